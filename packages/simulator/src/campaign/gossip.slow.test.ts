@@ -15,7 +15,7 @@ const ONCE_FAILED = [
   252, 317, 532, 693, 798, 1358, 500_178, 500_310, 700_034, 710_505, 710_977, 730_030, 730_781,
   721_530, 731_295, 740_035,
 ];
-const ONCE_FAILED_WITH_MAPS = [385];
+const ONCE_FAILED_WITH_MAPS = [1, 58, 385, 413, 417];
 
 /** Runs all seeds even after a failure, and returns the steps and the limits that they never reached. */
 async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]> {
@@ -32,7 +32,9 @@ async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]>
 }
 
 test("gossip nodes keep their guarantees through every kind of step and beyond every limit", async () => {
-  expect(await runAll("createGossip", seeds(56, 1000, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS]))).toEqual([]);
+  expect(
+    await runAll("createGossip", seeds(56, 1000, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS])),
+  ).toEqual([]);
 });
 
 test("the topics of createNode keep their guarantees in aged clusters", async () => {

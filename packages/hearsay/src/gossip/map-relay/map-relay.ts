@@ -382,7 +382,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   #takesOver({ store, ticket }: HandOverRequest, peer: PeerId): boolean {
     const { name, peers } = this.#options;
-    const mayAnswer = this.handOver === undefined || ticket === NO_TICKET || peers.nameOf(peer) < name;
+    const mayAnswer =
+      this.handOver === undefined || ticket === NO_TICKET || peers.nameOf(peer) < name;
     return mayAnswer && this.#hold(store) !== undefined;
   }
 

@@ -10,7 +10,7 @@ const SPREAD_MS = 15_000;
 /** Separate clusters merge through their seeds, which a node contacts about once a minute. */
 const MERGE_MS = 75_000;
 
-export function isSplit({ kind }: Fault): boolean {
+function isSplit({ kind }: Fault): boolean {
   return kind === "partition" || kind === "no seed";
 }
 
@@ -82,6 +82,29 @@ export function wasHandedOver(history: GossipHistory, sender: Run, call: SeenCal
   return !history.runs.some(
     (run) => exitedBadly(run) && call.calledMs <= run.exitMs && run.exitMs <= safeMs,
   );
+}
+
+/** Whether all nodes that had the data of `fromMs` may have exited before a newer node had copied it. */
+export function mayHaveLostAllCopies(history: GossipHistory, fromMs: number): boolean {
+  let keptMs = fromMs;
+  for (const { readyMs, exitMs } of history.runs) {
+    if (readyMs <= fromMs || spreadMs(history, readyMs) <= keptMs)
+      keptMs = Math.max(keptMs, exitMs);
+  }
+  if (keptMs === Infinity) return false;
+  return (
+    history.runs.some((run) => exitedBadly(run) && run.exitMs >= fromMs) ||
+    faultsAround(history, keptMs, Infinity).some(isSplit)
+  );
+}
+
+/** Whether newcomers may have formed a cluster of their own, as they do if one seed is new and the other is paused. */
+export function mayHaveBeenSplit(history: GossipHistory, fromMs: number, toMs: number): boolean {
+  const seeds = history.runs.filter(({ name }) => SEED_NODES.includes(name));
+  const hidesCluster = (fault: Fault): boolean =>
+    seeds.some((seed) => fault.side.has(seed)) &&
+    seeds.some(({ startMs, readyMs }) => startMs <= fault.toMs && fault.fromMs <= readyMs);
+  return faultsAround(history, fromMs, toMs).some((fault) => isSplit(fault) || hidesCluster(fault));
 }
 
 function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {

@@ -91,7 +91,7 @@ export interface Fault {
   readonly kind: "partition" | "no seed" | "pause" | "kill" | "loss" | "slow link";
   readonly fromMs: number;
   toMs: number;
-  /** The runs on one side of a partition, or the runs that started without a seed node. */
+  /** The runs on one side of a partition, the paused run, or the runs that started without a seed node. */
   readonly side: Set<Run>;
 }
 

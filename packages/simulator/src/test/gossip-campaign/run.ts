@@ -130,7 +130,9 @@ class Operator {
         if (this.#active("pause")) return undefined;
         return this.#reserve(node, async () => {
           this.#cluster.pause(name);
-          await this.#last(this.#begin("pause", name), forMs, () => this.#cluster.resume(name));
+          const fault = this.#begin("pause", name);
+          fault.side.add(node.run);
+          await this.#last(fault, forMs, () => this.#cluster.resume(name));
         });
       case "partition":
         return this.#active(kind) ? undefined : this.#partition(name, forMs);

@@ -2,7 +2,13 @@
  * The guarantees of the maps and aggregates of gossip nodes, as functions of a history.
  * @module
  */
-import { faultsAround, isSplit, spreadMs, wasHandedOver } from "./faults.ts";
+import {
+  faultsAround,
+  mayHaveBeenSplit,
+  mayHaveLostAllCopies,
+  spreadMs,
+  wasHandedOver,
+} from "./faults.ts";
 import { nameOf } from "./history.ts";
 import type { Contents, GossipHistory, SeenMap, Write } from "./history.ts";
 
@@ -75,7 +81,7 @@ export const STATE_CHECKERS: Record<StateChecker, (history: GossipHistory) => It
     for (const map of history.maps) {
       const { run, ready } = map;
       // New nodes that reach only each other cannot know of the map.
-      if (faultsAround(history, run.startMs, ready.settledMs).some(isSplit)) continue;
+      if (mayHaveBeenSplit(history, run.startMs, ready.settledMs)) continue;
       if (run.troubles.some(({ code }) => code === "ERR_SEPARATED")) continue;
       const earlier = owed.filter(({ writer, call }) => {
         const sentMs = Math.max(call.settledMs, Math.min(writer.readyMs, writer.exitMs));
@@ -150,7 +156,10 @@ function survivingWrites(history: GossipHistory): Write[] {
 
 function handedOverWrites(history: GossipHistory): Write[] {
   return history.writes.filter(
-    ({ writer, call }) => !call.error && wasHandedOver(history, writer, call),
+    ({ writer, call }) =>
+      !call.error &&
+      wasHandedOver(history, writer, call) &&
+      !mayHaveLostAllCopies(history, writer.exitMs),
   );
 }
 
