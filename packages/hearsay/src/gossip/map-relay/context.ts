@@ -35,6 +35,6 @@ export interface RelayContext {
   readonly effects: TenantEffects<RelayMessage> & RouteEffects;
 }
 
-export function notify({ effects }: RelayContext, event: MapRelayEvent["event"]): void {
+export function notifyMaps({ effects }: RelayContext, event: MapRelayEvent["event"]): void {
   effects.notify<MapRelayEvent>({ type: "mapRelay", event });
 }

@@ -17,7 +17,7 @@ import type { MapNeighbours } from "./neighbours.ts";
 export type HandOverRequest = Extract<AntiEntropyMessage, { type: "handOver" }>;
 
 /** Marks the request of a node that stays, and therefore needs no confirmation. */
-export const NO_TICKET = 0xffff_ffff;
+export const STAYING_TICKET = 0xffff_ffff;
 
 /** Asks a neighbour to fetch the rows that it lacks. */
 export function pullRequest({ name, index }: MapStore, ticket: number): HandOverRequest {

@@ -30,11 +30,11 @@ import type {
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
 import { KIND_NAMES, mapMachine, newReplicaId, readStoreName } from "../maps/protocol/index.ts";
 import type { MapsConfig, MapStore, MapStoreOptions } from "../maps/protocol/index.ts";
-import { notify } from "./context.ts";
+import { notifyMaps } from "./context.ts";
 import type { MapRelayCommand, MapRelayEvent, RelayContext } from "./context.ts";
 import { Distances, HORIZON } from "./distances.ts";
 import type { AnnouncedReplica } from "./distances.ts";
-import { MapHandOver, NO_TICKET, pullRequest } from "./hand-over.ts";
+import { MapHandOver, STAYING_TICKET, pullRequest } from "./hand-over.ts";
 import type { HandOverRequest } from "./hand-over.ts";
 import { MapNeighbours } from "./neighbours.ts";
 import type { NeighbourOptions } from "./neighbours.ts";
@@ -273,7 +273,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     if (status?.distance === READY) {
       this.#command({ type: "reconcile", id: OWN_COMMAND, store: name, peer });
     } else if (status && search.isOn && !hasSource && index.tree.size > 0 && !this.handOver) {
-      this.#context.effects.sendLinked(peer, pullRequest(store, NO_TICKET));
+      this.#context.effects.sendLinked(peer, pullRequest(store, STAYING_TICKET));
     }
   }
 
@@ -345,7 +345,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const options: MapStoreOptions = { ...this.#options.config, replica, searches: true };
     this.#command({ type: "open", id: OWN_COMMAND, store: name, kind: KIND.name, options });
     const store = this.antiEntropy.store(name) as MapStore | undefined;
-    if (store === undefined) return void notify(this.#context, { type: "mapSkipped", map: name });
+    if (store === undefined)
+      return void notifyMaps(this.#context, { type: "mapSkipped", map: name });
     const state = { isUsed: false, neededAt: now, hasSource: false, repairedFrom: undefined };
     this.replicas.set(name, { store, ...state, partialSources: new Set() });
     this.#reviewSoon();
@@ -361,12 +362,12 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     else if (store.transfer.isUnderWay(this.#context.now)) return;
     else if (hasSource) this.#reportPartial(store);
     search.end();
-    notify(this.#context, { type: "mapSearchEnded", map });
+    notifyMaps(this.#context, { type: "mapSearchEnded", map });
   }
 
   #reportPartial({ name: map, search }: MapStore): void {
     search.gap = "lost";
-    notify(this.#context, { type: "mapPartial", map, gap: "lost", lostRows: 0 });
+    notifyMaps(this.#context, { type: "mapPartial", map, gap: "lost", lostRows: 0 });
   }
 
   #removeIfUnused(replica: Replica): void {
@@ -383,7 +384,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   #takesOver({ store, ticket }: HandOverRequest, peer: PeerId): boolean {
     const { name, peers } = this.#options;
     const mayAnswer =
-      this.handOver === undefined || ticket === NO_TICKET || peers.nameOf(peer) < name;
+      this.handOver === undefined || ticket === STAYING_TICKET || peers.nameOf(peer) < name;
     return mayAnswer && this.#hold(store) !== undefined;
   }
 
@@ -391,7 +392,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const { hasHadPeer, hasSilentSeed } = this.#options.contact;
     const isLast = (this.isFirst || hasHadPeer) && !hasSilentSeed && this.neighbours.haveAllExited;
     this.isClosed = handOver.advance(this.stores, this.#context) || isLast;
-    if (this.isClosed) notify(this.#context, { type: "mapsHandedOver" });
+    if (this.isClosed) notifyMaps(this.#context, { type: "mapsHandedOver" });
   }
 
   // The inputs and effects of anti-entropy
@@ -425,7 +426,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       if (partialSources.has(event.holder) && !store.search.gap) this.#reportPartial(store);
       this.#reviewSoon();
     }
-    notify(this.#context, event);
+    notifyMaps(this.#context, event);
   }
 }
 

@@ -13,7 +13,7 @@ import type { AntiEntropyMessage } from "../anti-entropy/index.ts";
 import { sampleOf } from "../overlay/view.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
-import { notify } from "./context.ts";
+import { notifyMaps } from "./context.ts";
 import type { RelayContext } from "./context.ts";
 import { PacedLink } from "./paced-link.ts";
 import { RELAY_CHANNEL } from "./wire.ts";
@@ -184,7 +184,7 @@ export class MapNeighbours implements PeerSampler {
     }
     this.onLost(peer, "closed", context);
     this.skipped.set(this.#keyOf(peer), "tooOld");
-    notify(context, { type: "peerTooOld", name: peers.nameOf(peer) });
+    notifyMaps(context, { type: "peerTooOld", name: peers.nameOf(peer) });
   }
 
   onLost(peer: PeerId, reason: StreamFailure | "closed", context: RelayContext): void {

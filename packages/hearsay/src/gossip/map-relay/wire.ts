@@ -57,7 +57,7 @@ export type RelayMessage =
   | AntiEntropyMessage;
 
 /** The messages of anti-entropy that need no directory. */
-const CARRIED: readonly AntiEntropyMessage["type"][] = [
+const CARRIED = new Set<AntiEntropyMessage["type"]>([
   "talk",
   "news",
   "offer",
@@ -65,7 +65,7 @@ const CARRIED: readonly AntiEntropyMessage["type"][] = [
   "declined",
   "handOver",
   "handOverAnswer",
-];
+]);
 
 const REPLICA_STATUS = record<ReplicaStatus>({
   store: text(MAX_STORE_NAME),
@@ -75,7 +75,7 @@ const REPLICA_STATUS = record<ReplicaStatus>({
 });
 
 export const RELAY_MESSAGES: readonly MessageType<RelayMessage>[] = [
-  ...ANTI_ENTROPY_MESSAGES.filter(({ type }) => CARRIED.includes(type)).map(onRelayChannel),
+  ...ANTI_ENTROPY_MESSAGES.filter(({ type }) => CARRIED.has(type)).map(onRelayChannel),
   channelMessage<{ type: "join" }>(RELAY_CHANNEL, 0x20, "join", {}),
   channelMessage<{ type: "leave" }>(RELAY_CHANNEL, 0x21, "leave", {}),
   channelMessage<Status>(RELAY_CHANNEL, 0x22, "status", {
