@@ -2,7 +2,7 @@
  * What the injected faults mean for the nodes: when they were disturbed, and whom they could reach.
  * @module
  */
-import type { Fault, GossipHistory, Run } from "./history.ts";
+import type { Fault, GossipHistory, Run, SeenCall } from "./history.ts";
 import { SEED_NODES } from "./instance.ts";
 
 /** Several rounds of repair, which is time enough for a connected cluster to spread a message. */
@@ -39,7 +39,7 @@ export function spreadMs({ faults }: GossipHistory, fromMs: number): number {
 }
 
 /** The nodes that joined before a run closed, unless a partition hid them throughout the run. */
-export function possiblePeers(history: GossipHistory, run: Run): Run[] {
+function possiblePeers(history: GossipHistory, run: Run): Run[] {
   const splits = faultsAround(history, run.startMs).filter(
     (fault) => isSplit(fault) && run.closeMs <= recoveredMs(fault),
   );
@@ -71,4 +71,42 @@ export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number)
     ) || faultsAround(history, ms).some((fault) => isSplit(fault) || fault.kind === "pause");
   // The minute of waiting begins with the last message, whose confirmation can take some seconds.
   return Array.from({ length: 55 }, (_, second) => atMs - second * 1000).every(isAloneAt);
+}
+
+/** Whether the sender closed without a report, and nothing can have destroyed the copies of its peers. */
+export function wasHandedOver(history: GossipHistory, sender: Run, call: SeenCall): boolean {
+  if (sender.exitMs === Infinity || exitedBadly(sender)) return false;
+  const safeMs = spreadMs(history, sender.exitMs);
+  const peers = possiblePeers(history, sender);
+  if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
+  return !history.runs.some(
+    (run) => exitedBadly(run) && call.calledMs <= run.exitMs && run.exitMs <= safeMs,
+  );
+}
+
+/** Whether all nodes that had the data of `fromMs` may have exited before a newer node had copied it. */
+export function mayHaveLostAllCopies(history: GossipHistory, fromMs: number): boolean {
+  let keptMs = fromMs;
+  for (const { readyMs, exitMs } of history.runs) {
+    if (readyMs <= fromMs || spreadMs(history, readyMs) <= keptMs)
+      keptMs = Math.max(keptMs, exitMs);
+  }
+  if (keptMs === Infinity) return false;
+  return (
+    history.runs.some((run) => exitedBadly(run) && run.exitMs >= fromMs) ||
+    faultsAround(history, keptMs, Infinity).some(isSplit)
+  );
+}
+
+/** Whether newcomers may have formed a cluster of their own, as they do if one seed is new and the other is paused. */
+export function mayHaveBeenSplit(history: GossipHistory, fromMs: number, toMs: number): boolean {
+  const seeds = history.runs.filter(({ name }) => SEED_NODES.includes(name));
+  const hidesCluster = (fault: Fault): boolean =>
+    seeds.some((seed) => fault.side.has(seed)) &&
+    seeds.some(({ startMs, readyMs }) => startMs <= fault.toMs && fault.fromMs <= readyMs);
+  return faultsAround(history, fromMs, toMs).some((fault) => isSplit(fault) || hidesCluster(fault));
+}
+
+function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {
+  return wasKilled || troubles.some(({ atMs }) => atMs >= closeMs);
 }
