@@ -146,7 +146,7 @@ export type ErrorCode =
   | "ERR_HALTED"
   /**
    * Some members run a version before 0.5, and `received` has their names. Upgrade those members to
-   * 0.5 first; see docs/upgrading.md.
+   * 0.5 first; see docs/upgrading.md. On a gossip node, a peer is too old for maps or aggregates.
    */
   | "ERR_OLD_VERSION"
   /**

@@ -27,6 +27,12 @@ export interface AnnouncedReplica {
   hasSource: boolean;
 }
 
+/**
+ * Whose distances may rise now. A replica that knows of a source counts only once a second, because
+ * many joins at once can cut a few nodes off for a moment.
+ */
+export type Step = "none" | "withoutSource" | "all";
+
 export class Distances {
   /** What this node has announced, by store. */
   private readonly own = new Map<string, ReplicaStatus>();
@@ -43,7 +49,8 @@ export class Distances {
   }
 
   /** The distance of a replica that is not ready. A neighbour that has not answered may be ready. */
-  next({ store: { name }, hasSource }: AnnouncedReplica, mayRise: boolean): number {
+  next({ store: { name }, hasSource }: AnnouncedReplica, step: Step): number {
+    const mayRise = step === "all" || (step === "withoutSource" && !hasSource);
     const boundOf = (status: ReplicaStatus | undefined): number =>
       status && (status.hasSource === hasSource || status.distance >= HORIZON)
         ? status.distance
@@ -73,12 +80,12 @@ export class Distances {
   }
 
   /** Tells all neighbours what has changed since the last call. */
-  announce(all: Iterable<AnnouncedReplica>, mayRise: boolean, { effects }: RelayContext): void {
+  announce(all: Iterable<AnnouncedReplica>, step: Step, { effects }: RelayContext): void {
     const replicas: ReplicaStatus[] = [];
     const removed = new Set(this.own.keys());
     for (const replica of all) {
       const { name: store, search, index } = replica.store;
-      const distance = search.isOn ? this.next(replica, mayRise) : READY;
+      const distance = search.isOn ? this.next(replica, step) : READY;
       const hasSource = search.isOn ? replica.hasSource : index.tree.size > 0;
       const status = { store, distance, hasSource, isPartial: search.gap !== undefined };
       const last = this.own.get(store);

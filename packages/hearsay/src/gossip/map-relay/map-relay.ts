@@ -33,7 +33,7 @@ import type { MapsConfig, MapStore, MapStoreOptions } from "../maps/protocol/ind
 import { notifyMaps } from "./context.ts";
 import type { MapRelayCommand, MapRelayEvent, RelayContext } from "./context.ts";
 import { Distances, HORIZON } from "./distances.ts";
-import type { AnnouncedReplica } from "./distances.ts";
+import type { AnnouncedReplica, Step } from "./distances.ts";
 import { MapHandOver, STAYING_TICKET, pullRequest } from "./hand-over.ts";
 import type { HandOverRequest } from "./hand-over.ts";
 import { MapNeighbours } from "./neighbours.ts";
@@ -95,6 +95,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   private handOver: MapHandOver | undefined;
   private isFirst = false;
   private isClosed = false;
+  private slowStepAt = 0 as Instant;
   private reviewAt: Instant = NEVER;
 
   constructor(options: MapRelayOptions) {
@@ -240,14 +241,17 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     if (replicas.size > 0) neighbours.fill(handOver !== undefined, context);
     const hasJoined = neighbours.size > 0 || neighbours.hasOldPeer || this.isFirst;
     const mayRise = hasJoined && !neighbours.isDialing(context.now);
+    const isSlowStep = context.now >= this.slowStepAt;
+    if (isSlowStep) this.slowStepAt = later(context.now, RESPONSE_MS);
+    const step: Step = !mayRise ? "none" : isSlowStep ? "all" : "withoutSource";
     let isWaiting = handOver !== undefined;
     for (const replica of replicas.values()) {
-      if (replica.store.search.isOn) this.#reviewSearch(replica, mayRise);
+      if (replica.store.search.isOn) this.#reviewSearch(replica, step);
       if (!replica.store.search.isOn || !replica.hasSource) this.#passOnRepair(replica);
       isWaiting ||= replica.repairedFrom !== undefined || replica.store.search.isOn;
       this.#removeIfUnused(replica);
     }
-    this.distances.announce(replicas.values(), mayRise, context);
+    this.distances.announce(replicas.values(), step, context);
     const pauseMs = isWaiting ? 4 * REVIEW_MS : RESPONSE_MS;
     this.reviewAt = replicas.size === 0 ? NEVER : later(context.now, pauseMs);
     if (handOver !== undefined) this.#reviewHandOver(handOver);
@@ -354,11 +358,11 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   /** Makes a replica ready that will get no complete copy. A comparison ends the other searches. */
-  #reviewSearch(replica: Replica, mayRise: boolean): void {
+  #reviewSearch(replica: Replica, step: Step): void {
     const { store, hasSource } = replica;
     const { name: map, search } = store;
     if (store.isReportedFull) search.gap = "full";
-    else if (this.distances.next(replica, mayRise) < HORIZON) return;
+    else if (this.distances.next(replica, step) < HORIZON) return;
     else if (store.transfer.isUnderWay(this.#context.now)) return;
     else if (hasSource) this.#reportPartial(store);
     search.end();
