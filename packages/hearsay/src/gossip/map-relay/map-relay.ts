@@ -237,7 +237,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   #review(): void {
     const context = this.#context;
     const { neighbours, handOver, replicas } = this;
-    if (replicas.size > 0) neighbours.fill(handOver !== undefined, context);
+    const isSearching = this.stores.some(({ search }) => search.isOn);
+    if (replicas.size > 0) neighbours.fill(handOver !== undefined, isSearching, context);
     const hasJoined = neighbours.size > 0 || neighbours.hasOldPeer || this.isFirst;
     const mayRise = hasJoined && !neighbours.isDialing(context.now);
     let isWaiting = handOver !== undefined;
@@ -357,6 +358,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   #reviewSearch(replica: Replica, mayRise: boolean): void {
     const { store, hasSource } = replica;
     const { name: map, search } = store;
+    // The neighbours of a closing node would hear of a source, and lose it at once.
+    if (this.handOver !== undefined) return;
     if (store.isReportedFull) search.gap = "full";
     else if (this.distances.next(replica, mayRise) < HORIZON) return;
     else if (store.transfer.isUnderWay(this.#context.now)) return;

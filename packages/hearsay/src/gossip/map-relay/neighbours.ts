@@ -100,7 +100,7 @@ export class MapNeighbours implements PeerSampler {
   }
 
   /** Dials the missing neighbours. A closing node without any also tries peers outside its view. */
-  fill(isClosing: boolean, context: RelayContext): void {
+  fill(isClosing: boolean, isSearching: boolean, context: RelayContext): void {
     const { now, rng } = context;
     const { peers, view, overlay, remembered } = this.#options;
     if (this.deadline === NEVER) this.deadline = later(now, SWEEP_MS);
@@ -117,7 +117,9 @@ export class MapNeighbours implements PeerSampler {
         if (this.size >= DEGREE.wanted) this.remove(this.members[0] as PeerId, context);
       }
     }
-    if (!isClosing || this.size > 0) return;
+    // A view without links can consist of exited jobs and new nodes, which know of no map.
+    const needsSource = isSearching && overlay === undefined;
+    if (!needsSource && (!isClosing || this.size > 0)) return;
     for (const { name, address } of remembered()) {
       const peer = peers.intern(name, address);
       if (isShort()) this.#dial(peer, context);
