@@ -4,7 +4,7 @@ import { sized } from "../../../../../scripts/gate.mjs";
 import { Averaging } from "../../../../hearsay/src/entry/aggregation.ts";
 import type { Aggregate, GossipNode, GossipOptions } from "../../../../hearsay/src/entry/gossip.ts";
 import { simulated } from "../../test/gossip-maps.ts";
-import type { VirtualCluster } from "../virtual-cluster.ts";
+import { VirtualCluster } from "../virtual-cluster.ts";
 
 async function form(cluster: VirtualCluster, size: number, options: GossipOptions<[]> = {}) {
   const troubles: string[] = [];
@@ -151,4 +151,20 @@ test(
     expect(means).toEqual(new Set([50]));
     expectAccurate(loads);
   }),
+);
+
+test.each([60, 90, 110, 150])(
+  "two nodes that are %i ms apart agree, although their exchanges cross",
+  async (ms) => {
+    const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.9 * ms, 1.1 * ms] } });
+    await cluster.run(async () => {
+      const nodes = ["a", "b"].map((name) => cluster.createGossip({ name, seeds: ["a"] }));
+      await Promise.all(nodes.flatMap((node) => [node.start(), node.ready()]));
+      const [first] = nodes.map((node, i) => node.aggregate("x", () => i + 1));
+      for (let i = 0; i < 5; i++) {
+        const { mean, count } = await first!.next();
+        expect([mean, count]).toEqual([expect.closeTo(1.5, 2), expect.closeTo(2, 1)]);
+      }
+    });
+  },
 );

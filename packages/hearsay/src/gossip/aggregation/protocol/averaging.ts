@@ -329,7 +329,9 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     effects: Effects,
   ): void {
     if (!state.accepts(message)) return effects.drop("outOfBounds");
-    if (state.isOpenFor(message, now)) return this.#answer(state, message, from, effects);
+    const hasCrossed = state.outranks(message, from);
+    if (!hasCrossed && state.isOpenFor(message, now))
+      return this.#answer(state, message, from, effects);
     state.setAbsent(from, false);
     if (message.epoch > state.epoch || state.rewindsTo(message.epoch, from)) {
       this.#follow(state, message, from, now, rng, effects);
@@ -343,7 +345,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
       return effects.send(from, { type: "elsewhere", aggregate, epoch, cycle });
     }
     state.want(epoch + message.wanted);
-    if (state.isBusy(now)) {
+    if (hasCrossed || state.isBusy(now)) {
       const { replyMs } = this.#config;
       if (state.asks(from)) state.jitter(rng.below(replyMs + 1) - (replyMs >> 1), now);
       return effects.drop("busy");

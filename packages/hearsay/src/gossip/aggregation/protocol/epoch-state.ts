@@ -380,6 +380,14 @@ export class EpochState {
     ];
   }
 
+  /**
+   * Whether a peer's request has crossed this node's request to that peer, and must give way. If
+   * both nodes answered, they would swap their estimates instead of averaging them.
+   */
+  outranks({ number }: Exchange, from: PeerId): boolean {
+    return this.asks(from) && this.#get(PENDING) > number;
+  }
+
   /** Whether this node is waiting for an answer from that peer. */
   asks(peer: PeerId): boolean {
     return this.#get(PENDING) >= 0 && peer === this.#get(PARTNER);
