@@ -12,6 +12,8 @@ export type MapRelayCommand =
   | { readonly type: "use" | "release"; readonly store: string }
   /** Whether the seeds name no other node, so that maps can be ready without a neighbour. */
   | { readonly type: "seeds"; readonly isFirst: boolean }
+  /** A seed has advertised these maps. */
+  | { readonly type: "expect"; readonly stores: readonly string[] }
   /** No write follows. The event `mapsHandedOver` says that the node can exit. */
   | { readonly type: "shutDown" }
   | AntiEntropyCommand;

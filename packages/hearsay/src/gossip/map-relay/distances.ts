@@ -27,11 +27,16 @@ export interface AnnouncedReplica {
   hasSource: boolean;
 }
 
+/** Whether a replica is ready and has rows, or waits for such a replica. */
+export function leadsToRows({ store, hasSource }: AnnouncedReplica): boolean {
+  return store.search.isOn ? hasSource : store.index.tree.size > 0;
+}
+
 /**
- * Whose distances may rise now. A replica that knows of a source counts only once a second, because
- * many joins at once can cut a few nodes off for a moment.
+ * Whose distances may rise now. A replica that knows of a source counts slowly, because many joins at
+ * once, or a pause of the source, can cut nodes off for a while.
  */
-export type Step = "none" | "withoutSource" | "all";
+export type CountStep = "none" | "withoutSource" | "all";
 
 export class Distances {
   /** What this node has announced, by store. */
@@ -49,7 +54,7 @@ export class Distances {
   }
 
   /** The distance of a replica that is not ready. A neighbour that has not answered may be ready. */
-  next({ store: { name }, hasSource }: AnnouncedReplica, step: Step): number {
+  next({ store: { name }, hasSource }: AnnouncedReplica, step: CountStep): number {
     const mayRise = step === "all" || (step === "withoutSource" && !hasSource);
     const boundOf = (status: ReplicaStatus | undefined): number =>
       status && (status.hasSource === hasSource || status.distance >= HORIZON)
@@ -80,13 +85,13 @@ export class Distances {
   }
 
   /** Tells all neighbours what has changed since the last call. */
-  announce(all: Iterable<AnnouncedReplica>, step: Step, { effects }: RelayContext): void {
+  announce(all: Iterable<AnnouncedReplica>, step: CountStep, { effects }: RelayContext): void {
     const replicas: ReplicaStatus[] = [];
     const removed = new Set(this.own.keys());
     for (const replica of all) {
-      const { name: store, search, index } = replica.store;
+      const { name: store, search } = replica.store;
       const distance = search.isOn ? this.next(replica, step) : READY;
-      const hasSource = search.isOn ? replica.hasSource : index.tree.size > 0;
+      const hasSource = leadsToRows(replica);
       const status = { store, distance, hasSource, isPartial: search.gap !== undefined };
       const last = this.own.get(store);
       if (last?.distance !== distance || last.hasSource !== hasSource) replicas.push(status);

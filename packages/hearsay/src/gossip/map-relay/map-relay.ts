@@ -32,8 +32,8 @@ import { KIND_NAMES, mapMachine, newReplicaId, readStoreName } from "../maps/pro
 import type { MapsConfig, MapStore, MapStoreOptions } from "../maps/protocol/index.ts";
 import { notifyMaps } from "./context.ts";
 import type { MapRelayCommand, MapRelayEvent, RelayContext } from "./context.ts";
-import { Distances, HORIZON } from "./distances.ts";
-import type { AnnouncedReplica, Step } from "./distances.ts";
+import { Distances, HORIZON, leadsToRows } from "./distances.ts";
+import type { AnnouncedReplica, CountStep } from "./distances.ts";
 import { MapHandOver, STAYING_TICKET, pullRequest } from "./hand-over.ts";
 import type { HandOverRequest } from "./hand-over.ts";
 import { MapNeighbours } from "./neighbours.ts";
@@ -70,6 +70,10 @@ const OWN_COMMAND = 0;
  * node's first connections to finish.
  */
 const REVIEW_MS = 25;
+/** A replica that has lost its source waits half a minute, which covers the overlay's repair. */
+const SLOW_STEP_MS = 4 * RESPONSE_MS;
+/** The time in which a node that has asked this seed for its maps becomes a neighbour. */
+const JOIN_MS = 2 * RESPONSE_MS;
 /** An empty map that the application does not use is removed after this time. */
 const UNUSED_MS = MINUTE_MS;
 
@@ -95,6 +99,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   private handOver: MapHandOver | undefined;
   private isFirst = false;
   private isClosed = false;
+  private joinExpectedUntil = 0 as Instant;
   private slowStepAt = 0 as Instant;
   private reviewAt: Instant = NEVER;
 
@@ -121,6 +126,13 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   /** The replicas on this node, whether or not the application has opened them. */
   get stores(): MapStore[] {
     return Array.from(this.replicas.values(), ({ store }) => store);
+  }
+
+  /** Returns the maps that a node which joins through this seed must wait for. */
+  advertise(now: Instant): string[] {
+    if (this.isClosed) return [];
+    this.joinExpectedUntil = later(now, JOIN_MS);
+    return [...this.replicas.values()].filter(leadsToRows).map(({ store }) => store.name);
   }
 
   handle(
@@ -170,6 +182,12 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
         if (replica !== undefined) replica.isUsed = command.type === "use";
         return;
       }
+      case "expect":
+        for (const store of this.handOver === undefined ? command.stores : []) {
+          const replica = this.#hold(store);
+          if (replica !== undefined) replica.hasSource = true;
+        }
+        return this.#reviewSoon();
       case "seeds":
         this.isFirst = command.isFirst;
         return this.#reviewSoon();
@@ -243,8 +261,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const hasJoined = neighbours.size > 0 || neighbours.hasOldPeer || this.isFirst;
     const mayRise = hasJoined && !neighbours.isDialing(context.now);
     const isSlowStep = context.now >= this.slowStepAt;
-    if (isSlowStep) this.slowStepAt = later(context.now, RESPONSE_MS);
-    const step: Step = !mayRise ? "none" : isSlowStep ? "all" : "withoutSource";
+    if (isSlowStep) this.slowStepAt = later(context.now, SLOW_STEP_MS);
+    const step: CountStep = !mayRise ? "none" : isSlowStep ? "all" : "withoutSource";
     let isWaiting = handOver !== undefined;
     for (const replica of replicas.values()) {
       if (replica.store.search.isOn) this.#reviewSearch(replica, step);
@@ -359,7 +377,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   /** Makes a replica ready that will get no complete copy. A comparison ends the other searches. */
-  #reviewSearch(replica: Replica, step: Step): void {
+  #reviewSearch(replica: Replica, step: CountStep): void {
     const { store, hasSource } = replica;
     const { name: map, search } = store;
     // The neighbours of a closing node would hear of a source, and lose it at once.
@@ -397,7 +415,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   #reviewHandOver(handOver: MapHandOver): void {
     const { hasHadPeer, hasSilentSeed } = this.#options.contact;
-    const isLast = (this.isFirst || hasHadPeer) && !hasSilentSeed && this.neighbours.haveAllExited;
+    const mayHavePeer = hasSilentSeed || this.#context.now < this.joinExpectedUntil;
+    const isLast = (this.isFirst || hasHadPeer) && !mayHavePeer && this.neighbours.haveAllExited;
     this.isClosed = handOver.advance(this.stores, this.#context) || isLast;
     if (this.isClosed) notifyMaps(this.#context, { type: "mapsHandedOver" });
   }

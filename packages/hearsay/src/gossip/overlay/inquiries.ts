@@ -2,11 +2,11 @@
  * Asks the node at an address for its identity, which a node without a member list needs to join a
  * seed. A 0.5 node also uses an inquiry to ask whether a range of its publications has arrived.
  *
- *     [origin, epoch, first, last] ──▶      on one stream
- *                            ◀── [name, address, overlay, has all, time]
+ *     [origin, epoch, first, last, reads maps] ──▶      on one stream
+ *                            ◀── [name, address, overlay, has all, time, maps]
  * @module
  */
-import { address, bool, channelMessage, int, text, uint32 } from "../../core/codec/index.ts";
+import { address, bool, channelMessage, int, list, text, uint32 } from "../../core/codec/index.ts";
 import { DecodeError, MAX_NAME_BYTES, NEVER, registeredChannel } from "../../core/kernel/index.ts";
 import type {
   Address,
@@ -30,6 +30,8 @@ export interface Inquiry {
   readonly epoch: number;
   readonly first: number;
   readonly last: number;
+  /** False from a node of 0.5, which would refuse a long reply. */
+  readonly readsMaps: boolean;
 }
 
 export interface InquiryReply extends PeerEntry {
@@ -38,6 +40,8 @@ export interface InquiryReply extends PeerEntry {
   readonly hasAll: boolean;
   /** The stamp of the cluster clock. 0 from a node of 0.5. */
   readonly time: number;
+  /** The maps that a joining node must wait for. */
+  readonly maps: readonly string[];
 }
 
 export interface InquireCommand {
@@ -45,7 +49,7 @@ export interface InquireCommand {
   /** A positive number that the event `inquired` repeats. */
   readonly id: number;
   readonly to: Address;
-  readonly range?: Omit<Inquiry, "type"> | undefined;
+  readonly range?: Omit<Inquiry, "type" | "readsMaps"> | undefined;
 }
 
 export interface Inquired {
@@ -63,6 +67,7 @@ const INQUIRY = /* @__PURE__ */ channelMessage<Inquiry>(CHANNEL, 1, "inquiry", {
   epoch: uint32(),
   first: uint32(),
   last: uint32(),
+  readsMaps: bool(),
 });
 
 const REPLY = /* @__PURE__ */ channelMessage<InquiryReply>(CHANNEL, 2, "inquiryReply", {
@@ -71,9 +76,12 @@ const REPLY = /* @__PURE__ */ channelMessage<InquiryReply>(CHANNEL, 2, "inquiryR
   overlay: text(MAX_NAME_BYTES),
   hasAll: bool(),
   time: int(0),
+  maps: list(text(MAX_NAME_BYTES), 1024),
 });
 
-/** Bytes of an inquiry between gossip nodes, or of its reply. A longer stream is closed (`badInquiry`). */
+/** Bytes of the reply to an inquiry: room for the names of all maps. A longer stream is closed (`badInquiry`). */
+const MAX_INQUIRY_REPLY_BYTES = 68 << 10;
+/** Bytes of an inquiry between gossip nodes. A longer stream is closed (`badInquiry`). */
 const MAX_INQUIRY_BYTES = 1024;
 
 const NO_RANGE = { origin: "", epoch: 0, first: 0, last: 0 };
@@ -102,12 +110,20 @@ export class PeerInquiries implements Tenant<Message, InquireCommand> {
       case "command": {
         const { id, to, range = NO_RANGE } = input.command;
         effects.dial(id as ExchangeId, to);
-        return send(id as ExchangeId, INQUIRY, { ...range, type: "inquiry" }, effects);
+        return send(
+          id as ExchangeId,
+          INQUIRY,
+          { ...range, type: "inquiry", readsMaps: true },
+          effects,
+        );
       }
       case "chunk": {
         const { exchange, bytes } = input;
         const before = this.received.get(exchange) ?? [];
-        if (before.length + bytes.length > MAX_INQUIRY_BYTES)
+        if (
+          before.length + bytes.length >
+          (exchange > 0 ? MAX_INQUIRY_REPLY_BYTES : MAX_INQUIRY_BYTES)
+        )
           return this.#refuse(exchange, effects);
         return void this.received.set(exchange, [...before, ...bytes]);
       }

@@ -262,3 +262,36 @@ test(
     expect(() => small.map("m")).toThrow(/maxFrameBytes/u);
   }),
 );
+
+describe.each(["plumtree", "pushpull"] as const)("the only replica, %s", (protocol) => {
+  test(
+    "new nodes that have met through a replica wait while it is paused",
+    simulated(
+      async (cluster) => {
+        const [a] = await form(cluster, 1, { protocol });
+        await a.map.set("k", "real");
+        cluster.setTimeout(() => cluster.pause("n0", "5s"), 25);
+        const values = Array.from({ length: 20 }, async (_, i) => {
+          const { map } = await launch(cluster, `new${i}`, { protocol });
+          await map.ready({ complete: true });
+          return map.get("k");
+        });
+        expect(new Set(await Promise.all(values))).toEqual(new Set(["real"]));
+      },
+      { network: { latencyMs: [1, 5] } },
+    ),
+  );
+
+  test(
+    "a closing node waits for a successor that is not its peer yet",
+    simulated(async (cluster) => {
+      const [a] = await form(cluster, 1, { protocol });
+      await a.map.set("k", 1);
+      const b = await launch(cluster, "b", { protocol });
+      await b.gossip.ready();
+      await a.gossip.close();
+      await b.map.ready({ complete: true });
+      expect(b.map.get("k")).toBe(1);
+    }),
+  );
+});

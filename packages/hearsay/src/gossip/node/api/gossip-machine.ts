@@ -185,6 +185,7 @@ export function makeGossipMachine(
     overlay: overlay.name,
     hasAll: reliable.confirmRange(inquiry, now),
     time: reliable.clock.stampAt(now),
+    maps: inquiry.readsMaps ? relay.advertise(now) : [],
   }));
   const own = options.tenants({
     name: options.name ?? address,
@@ -195,7 +196,9 @@ export function makeGossipMachine(
     now: clock.now(),
     datagramBytes,
   });
-  if (!Array.isArray(own)) throw optionError("tenants", "a function that returns an array", own);
+  if (!Array.isArray(own) || !own.every((tenant) => Array.isArray(tenant?.wire?.messages))) {
+    throw optionError("tenants", "a function that returns an array of protocols", own);
+  }
   const relay = new MapRelay({
     name: self.name,
     peers,

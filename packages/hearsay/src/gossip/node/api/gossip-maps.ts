@@ -93,7 +93,7 @@ export class GossipMaps {
   /** The maps that the application has open, and how many of them are not ready. */
   get stats(): { readonly open: number; readonly loading: number } {
     const open = [...this.#open.stores.values()];
-    return { open: open.length, loading: open.filter(({ backend }) => backend.isLoading).length };
+    return { open: open.length, loading: open.filter(({ ready }) => !ready.isSettled).length };
   }
 
   /** The limits apply to all maps of the cluster, because the node holds them all. */
@@ -209,7 +209,8 @@ export class GossipMaps {
     if (this.#node === undefined) return;
     const { maps } = this.#node;
     if (maps === undefined) {
-      throw optionError("tenants", 'no protocol with the letter "n", to use maps', "one");
+      const message = `maps need the channel letter "n", which one of this node's tenants (${this.#node.ownTenants.join(", ")}) uses. Remove that tenant, or use createNode`;
+      throw new HearsayError("ERR_OPTION", message, { option: "tenants" });
     }
     if (maps.stores.length >= MAX_MAPS) throw calls.refused(tooManyMaps(name));
   }

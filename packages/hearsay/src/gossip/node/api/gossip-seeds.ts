@@ -13,6 +13,7 @@ import {
   within,
 } from "../../../core/kernel/index.ts";
 import type { Address } from "../../../core/kernel/index.ts";
+import type { MapRelayCommand } from "../../map-relay/index.ts";
 import type { Contact, Inquired, PeerEntry } from "../../overlay/index.ts";
 import {
   describeFailure,
@@ -209,7 +210,7 @@ export class GossipSeeds {
   }
 
   async #contact(address: Address, onAnswer: () => void = noop): Promise<Failures> {
-    const { inquire, overlay, driver, machine, options, ports, view } = this.#node;
+    const { inquire, overlay, driver, machine, options, ports, view, maps } = this.#node;
     const askedAt = ports.clock.now();
     const reply = await inquire(address);
     if (reply !== "timedOut") this.#silent.delete(address);
@@ -239,6 +240,8 @@ export class GossipSeeds {
       ...(needsName && { name }),
     });
     commandBroadcast(this.#node, { type: "seedAnswered", time: reply.time, askedAt });
+    const expected: MapRelayCommand = { type: "expect", stores: reply.maps };
+    if (maps !== undefined) driver.command(maps.name, expected);
     const join = { type: "join", contacts: this.#contacts() };
     driver.command(overlay.name, join);
     this.#onChange();
