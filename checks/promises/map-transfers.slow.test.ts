@@ -1,6 +1,6 @@
 /**
  * Maps are copied, repaired and handed over between today's nodes and nodes of 0.4.1, which know no pipelines. Among
- * today's nodes, that takes few round trips.
+ * today's nodes, that takes few round trips. Nodes of 0.5 accept a large first copy in the order of its table.
  */
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
@@ -10,19 +10,24 @@ import { nodesOf } from "./simulated.mjs";
 const ROUND_TRIP_MS = 80;
 const makers: Record<string, MakeNode> = {
   "0.4.1": await nodesOf("0.4.1"),
+  "0.5": await nodesOf("0.5"),
 };
 /** Only comparisons transfer rows. */
 const maps = { antiEntropy: { newsFanout: 0, maxWordsRows: 64 } };
 
-/** Returns the round trips of a first copy, a repair with the wait for its round, and a hand-over. */
-function transfer(from: string, to: string, keys: number): Promise<number[]> {
+function clusterOf(from: string, to: string): VirtualCluster {
   const makeNode: MakeNode = (options, ports) =>
     makers[options.name === "source" ? from : to]?.(options, ports);
-  const cluster = new VirtualCluster({
+  return new VirtualCluster({
     seed: 1,
     makeNode,
     network: { latencyMs: ROUND_TRIP_MS / 2 },
   });
+}
+
+/** Returns the round trips of a first copy, a repair with the wait for its round, and a hand-over. */
+function transfer(from: string, to: string, keys: number): Promise<number[]> {
+  const cluster = clusterOf(from, to);
   return cluster.run(async () => {
     const [source, copy] = await cluster.form(["source", "copy"], { maps });
     await source.map("m").ready();
@@ -56,4 +61,26 @@ test.each([
 
 test("today's nodes transfer 64 messages of rows within 25 round trips", async () => {
   expect(Math.max(...(await transfer("today", "today", 64 * 64)))).toBeLessThan(25);
+});
+
+test.each([
+  ["today", "0.5", true],
+  ["0.5", "today", false],
+  ["today", "today", true],
+])("a large map is copied from %s to %s, in order: %s", async (from, to, isOrdered) => {
+  const cluster = clusterOf(from, to);
+  await cluster.run(async () => {
+    const [source, copy] = await cluster.form(["source", "copy"]);
+    await source.map("m").ready();
+    const keys = Array.from({ length: 17_000 }, (_, i) => `key ${i}`);
+    await Promise.all(keys.map((key) => source.map("m").set(key, 1)));
+    await cluster.sleep("5s");
+    await copy.map("m").ready();
+    const copied = [...copy.map("m").keys()];
+    expect(copied.toSorted()).toEqual(keys.toSorted());
+    // The answer to a datagram brings a few rows before the pipeline begins.
+    const early = new Set(copied.slice(0, 256));
+    const rest = keys.filter((key) => !early.has(key));
+    expect(rest.every((key, i) => key === copied[early.size + i])).toBe(isOrdered);
+  });
 });

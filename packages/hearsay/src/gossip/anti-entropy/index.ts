@@ -58,6 +58,7 @@ export type {
   TalkPart,
 } from "./messages.ts";
 export { RangeBacklog } from "./range-answer.ts";
+export { LARGE_STORE_ITEMS } from "./table-copy.ts";
 export { RangeComparison } from "./range-comparison.ts";
 export type { RangeOptions, RangeReply, RangeStrategy } from "./range-comparison.ts";
 export type { RangeStore } from "./range-answer.ts";

@@ -19,6 +19,7 @@ import {
 } from "./range-wire.ts";
 import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { StoreTurn } from "./store.ts";
+import type { TableCopy, TableOrder } from "./table-copy.ts";
 import { stateClass } from "../../core/kernel/index.ts";
 
 /**
@@ -32,6 +33,10 @@ export interface RangeStore<E> {
   readonly field: Field<readonly E[]>;
   /** Items in a compact message, never larger than in `field`. @default `field` @internal */
   readonly compactField?: Field<readonly E[]>;
+  /** Allows a `TableCopy` of this store. @internal */
+  readonly order?: TableOrder | undefined;
+  /** The items of the first copy that this store waits for. @default 0 @internal */
+  readonly expectedItems?: number;
   /** The item of a slot. */
   at(slot: number): E;
   /** The fingerprint of an item, the same at every node. */
@@ -199,14 +204,19 @@ export class RangeAnswer<E> {
         if (position < at || position >= end) continue;
         const version = versionKey(tree.highOf(slot), tree.lowOf(slot));
         if (!isWanted(version) || sent.includes(version)) continue;
-        const item = this.#store.at(slot);
-        if (!this.#add(item) && this.#store.field.sizeOf([item]) <= this.#room) return at;
+        if (!this.give(slot)) return at;
         sent.push(version);
       }
       sent.length = 0;
       at = end;
     }
     return at;
+  }
+
+  /** Adds the item of a slot. Returns false if the item must wait for the next message. */
+  give(slot: number): boolean {
+    const item = this.#store.at(slot);
+    return this.#add(item) || this.#store.field.sizeOf([item]) > this.#room;
   }
 
   /** Defers a range: the answer ends with the sum of one range that covers all deferred ranges. */
@@ -326,10 +336,12 @@ export class RangeBacklog {
   wants = true;
   /** The approximate size of the questions. */
   bytes = 0;
+  /** Goes before all questions, whose answers would repeat its items. */
+  copy: TableCopy | undefined = undefined;
   private readonly questions: RangeQuestion[] = [];
 
   get isEmpty(): boolean {
-    return this.questions.length === 0;
+    return this.questions.length === 0 && this.copy === undefined;
   }
 
   /** Adds questions, in their order, before all others. */

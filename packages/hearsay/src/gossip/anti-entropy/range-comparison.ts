@@ -20,6 +20,7 @@
  */
 import type { Field } from "../../core/codec/index.ts";
 import { DecodeError } from "../../core/kernel/index.ts";
+import type { Fingerprint } from "../../core/kernel/index.ts";
 import { COMPACT_RANGE_TAG, readCompactRanges, writeCompactRanges } from "./compact-range-wire.ts";
 import { readField, writeTagged } from "./wire.ts";
 import { POSITIONS } from "./fingerprint-tree.ts";
@@ -36,6 +37,7 @@ import {
 } from "./range-wire.ts";
 import type { Range, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { StoreTurn } from "./store.ts";
+import { FEW_ITEMS, LARGE_STORE_ITEMS, TableCopy } from "./table-copy.ts";
 
 export type RangeStrategy = (typeof RANGE_STRATEGIES)[number];
 
@@ -84,6 +86,11 @@ export interface RangeReply {
   readonly gives: boolean;
   /** The number of items that the message contained. */
   readonly brought: number;
+}
+
+/** The peer would block its event loop if it checked one list of such a range. */
+function isWide({ from, last }: Range): boolean {
+  return last - from >= POSITIONS / 16;
 }
 
 export class RangeComparison<E> {
@@ -174,7 +181,8 @@ export class RangeComparison<E> {
     backlog.gives &&= heard.wants;
     backlog.wants &&= heard.gives && takes;
     this.#store.takeAll(heard.entries, turn);
-    backlog.add(this.#questionsOf(heard));
+    const isCopy = this.#beginsCopy(heard, backlog);
+    backlog.add(this.#questionsOf(isCopy ? { ...heard, have: [] } : heard));
     return heard.entries.length;
   }
 
@@ -243,8 +251,33 @@ export class RangeComparison<E> {
     return questions;
   }
 
+  #beginsCopy({ have }: RangeMessage<E>, backlog: RangeBacklog): boolean {
+    const { order, tree } = this.#store;
+    if (order === undefined || !backlog.gives || backlog.copy !== undefined) return false;
+    backlog.copy = TableCopy.of(have, tree.size);
+    return backlog.copy !== undefined;
+  }
+
+  #continueCopy(copy: TableCopy, backlog: RangeBacklog, answer: RangeAnswer<E>): void {
+    const { order, tree } = this.#store;
+    // One list for each message, because checking a list can scan its whole range.
+    const listed = copy.unchecked.shift();
+    if (listed !== undefined) this.#askForMissing(listed, readVersions(listed), answer);
+    if (answer.gives && order !== undefined && copy.fill(answer, order, tree)) return;
+    for (const range of copy.unchecked) answer.putOff(range);
+    backlog.copy = undefined;
+  }
+
   #answerBacklog(backlog: RangeBacklog, turn: StoreTurn): RangeAnswer<E> {
     const answer = this.#answer("ranges", backlog.gives, backlog.wants, turn);
+    const { copy } = backlog;
+    if (copy?.isOutrun === true) {
+      backlog.copy = undefined;
+      backlog.add(copy.lists.map((list) => ({ ...list, type: "have" })));
+    } else if (copy !== undefined) {
+      this.#continueCopy(copy, backlog, answer);
+      return answer;
+    }
     for (let question; (question = backlog.take()) !== undefined;) {
       const rest = this.#answerQuestion(question, "aligned", answer);
       if (rest !== undefined) backlog.add([rest]);
@@ -301,24 +334,40 @@ export class RangeComparison<E> {
   /** The other side has listed its versions: this one asks for those that it lacks, and gives those that are not in the list. */
   #compareVersions(listed: RangeQuestion, answer: RangeAnswer<E>): RangeQuestion | undefined {
     const theirs = readVersions(listed);
-    if (listed.type === "have" && answer.wants && theirs.size > 0) {
-      const missing = answer.missing(listed, theirs);
-      if (missing === undefined) return void answer.sum(listed);
-      // Requests come first: a sent entry may be older than that of the other side, and must not
-      // return.
-      answer.ask(listed, missing);
-    }
+    // Requests come first: a sent entry may be older than that of the other side, and must not
+    // return.
+    if (listed.type === "have" && !this.#askForMissing(listed, theirs, answer)) return undefined;
     if (!answer.gives) return undefined;
     const { last, versions, sent = [] } = listed;
     const from = answer.giveWhere(listed, (version) => !theirs.has(version), sent);
     return from > last ? undefined : { type: "rest", from, last, versions, sent };
   }
 
+  /** Returns false if the range must be compared again instead. */
+  #askForMissing(
+    range: Range,
+    theirs: ReadonlyMap<number, Fingerprint>,
+    answer: RangeAnswer<E>,
+  ): boolean {
+    if (!answer.wants || theirs.size === 0) return true;
+    const missing = answer.missing(range, theirs);
+    if (missing === undefined) answer.sum(range);
+    else answer.ask(range, missing);
+    return missing !== undefined;
+  }
+
   /** Two sums differ; the parts will show where. */
   #split(range: Range, splitting: Splitting, answer: RangeAnswer<E>): void {
     const parts = this.#partsOf(range, splitting);
     if (parts.length === 0) answer.list(range);
-    else answer.sums(parts, range);
+    else if (splitting !== "aligned" || !this.#awaitsCopy()) answer.sums(parts, range);
+    else for (const part of isWide(range) ? parts : [range]) answer.list(part);
+  }
+
+  /** Changes reach a new replica before its first copy. The replica lists them, because sums would not begin a `TableCopy`. */
+  #awaitsCopy(): boolean {
+    const { expectedItems = 0, tree } = this.#store;
+    return expectedItems > LARGE_STORE_ITEMS && tree.size <= FEW_ITEMS;
   }
 
   #partsOf(range: Range, splitting: Splitting): Range[] {

@@ -140,3 +140,28 @@ test("a cached read sees each write and deletion", () => {
   table.delete("key");
   expect(table.read("key")).toBeUndefined();
 });
+
+test.each([
+  ["stays", "", "cde"],
+  ["is deleted", "-c", "de"],
+  ["moves to the end", "-c +c", "dec"],
+  ["is deleted with all later keys", "-c -d -e", ""],
+  ["loses its slot to a new key", "-b -e -c +f", "df"],
+])("a walk continues if its next key %s, also in a restored table", (_, changes, expected) => {
+  const [table, restored] = [new KeyTable(), new KeyTable()];
+  for (const key of "abcde") table.set(key, undefined);
+  table.delete("a");
+  const place = table.walk(undefined, (slot) => table.keyAt(slot) !== "c");
+  for (const change of changes.split(" ")) {
+    if (change.startsWith("+")) table.set(change.slice(1), undefined);
+    else table.delete(change.slice(1));
+  }
+  for (const slot of table.slots()) restored.set(table.keyAt(slot), undefined);
+  restored.restoreGaps(table.saveGaps());
+  for (const one of [table, restored]) {
+    one.set("z", undefined);
+    const keys: string[] = [];
+    expect(one.walk(place, (slot) => keys.push(one.keyAt(slot)) > 0)).toBeUndefined();
+    expect(keys.join("")).toBe(`${expected}z`);
+  }
+});

@@ -46,6 +46,12 @@ interface ReadAids {
   ranges: KeyRanges | undefined;
 }
 
+/** A place in the order of insertion. The key only speeds up the search for the serial number. @internal */
+export interface KeyPlace {
+  readonly key: string;
+  readonly serial: number;
+}
+
 /** @internal */
 export class KeyTable {
   static {
@@ -216,6 +222,41 @@ export class KeyTable {
     }
   }
 
+  /**
+   * Visits slots in the order of insertion until `visit` returns false. Returns the place of that slot, or `undefined` at the end. The
+   * table may change between two calls.
+   */
+  walk(from: KeyPlace | undefined, visit: (slot: number) => boolean): KeyPlace | undefined {
+    let slot = from === undefined ? this.field(0, NEXT) : this.slotFrom(from);
+    while (slot !== 0 && visit(slot)) slot = this.field(slot, NEXT);
+    return slot === 0 ? undefined : { key: this.keyAt(slot), serial: this.serialOf(slot) };
+  }
+
+  /** The serial numbers that deletions have left unused, each run as the number of keys before it and its length. */
+  saveGaps(): [rank: number, length: number][] {
+    const gaps: [number, number][] = [];
+    let [rank, previous] = [0, 0];
+    for (const slot of this.slots()) {
+      const serial = this.serialOf(slot);
+      if (serial > previous + 1) gaps.push([rank, serial - previous - 1]);
+      previous = serial;
+      rank++;
+    }
+    if (this.lastSerial > previous) gaps.push([rank, this.lastSerial - previous]);
+    return gaps;
+  }
+
+  /** Makes the places of a saved table valid in this table, which has the same keys in the same order. */
+  restoreGaps(saved: readonly [rank: number, length: number][]): void {
+    const gaps = new Map(saved);
+    let [rank, serial] = [0, 0];
+    for (let slot = this.field(0, NEXT); slot !== 0; slot = this.field(slot, NEXT)) {
+      serial += 1 + (gaps.get(rank++) ?? 0);
+      this.serials.set(slot, serial);
+    }
+    this.lastSerial = serial + (gaps.get(rank) ?? 0);
+  }
+
   hasPrefix(slot: number, prefix: string): boolean {
     return commonLengthAt(this.bytesOf(slot), this.field(slot, OFFSET), prefix) === prefix.length;
   }
@@ -252,6 +293,12 @@ export class KeyTable {
   /** `Infinity` for a free slot, and for slot 0. */
   private serialOf(slot: number): number {
     return this.serials.get(slot) ?? Infinity;
+  }
+
+  /** The first slot at or after a place, or 0. */
+  private slotFrom({ key, serial }: KeyPlace): number {
+    const slot = this.find(key);
+    return this.serialOf(slot) === serial ? slot : this.field(this.lastUpTo(serial), NEXT);
   }
 
   /** The last slot whose serial number is at most this one, or 0. */

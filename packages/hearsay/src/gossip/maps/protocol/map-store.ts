@@ -86,6 +86,8 @@ const MAX_KNOWN_REPLICAS = 4096;
 /** The refusals of rows that are counted as drops. */
 const REASONS = ["tooManyEntries", "tooManyReplicas", "tooManyRuns", "leap", "illFormed"] as const;
 
+type SavedMap = [rows: Delta<unknown>, state: Saved, writer: string, ...gaps: [number, number][]];
+
 export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly name: string;
   readonly kind: MapKind<unknown, C>;
@@ -291,6 +293,16 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       this.map.keysWith?.(prefix) ??
       [...this.kind.keys(this.map)].filter((key) => key.startsWith(prefix))
     );
+  }
+
+  /** @internal Only packed rows are in a table. */
+  get table(): PackedRows["table"] | undefined {
+    return this.#packed?.table;
+  }
+
+  /** @internal The rows of the first copy that the store waits for. */
+  get expectedRows(): number {
+    return this.search.isOn ? this.reservedRows : 0;
   }
 
   /** Number of keys or elements. */
@@ -550,13 +562,14 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   save(): Saved {
     // The context keeps the order in which the replicas wrote.
     const rows = { ...this.map.save(), context: this.map.seenWithin(Infinity) };
-    return [rows, saveState(this), this.map.writer];
+    return [rows, saveState(this), this.map.writer, ...(this.table?.saveGaps() ?? [])];
   }
 
   restore(saved: Saved): void {
-    const [rows, state, writer] = saved as [Delta<unknown>, Saved, string];
+    const [rows, state, writer, ...gaps] = saved as SavedMap;
     this.map.writer = writer;
     this.map.restore(rows);
+    this.table?.restoreGaps(gaps);
     restoreState(this, state);
     this.#reserve(this.reservedRows);
     this.loading.reserve();

@@ -3,56 +3,8 @@ import { expect, test } from "vitest";
 import { MAX_IN_FLIGHT_BYTES } from "../../anti-entropy/index.ts";
 import { DecodeError, restoreState, saveState, Sfc32 } from "../../../core/kernel/index.ts";
 import { KINDS } from "./kinds/kinds.ts";
+import { Connection, MAX_ROWS } from "./test/connection.ts";
 import { rowsOf, Scene } from "./test/scene.ts";
-import type { Node } from "./test/scene.ts";
-
-const MAX_ROWS = 64;
-
-class Connection {
-  /** The messages on their way to each side. */
-  readonly queues: [Uint8Array[], Uint8Array[]];
-  readonly drops: string[] = [];
-  bytes = 0;
-  hasEnded = false;
-  readonly #scene: Scene;
-  readonly #nodes: readonly [Node, Node];
-
-  constructor(scene: Scene, from: Node, to: Node, first = from.comparison.begin(scene.turn)) {
-    this.#scene = scene;
-    this.#nodes = [from, to];
-    this.queues = [[], [first]];
-  }
-
-  get isQuiet(): boolean {
-    return this.queues.every((queue) => queue.length === 0);
-  }
-
-  deliver(side: number): void {
-    const message = this.queues[side]!.shift();
-    if (message === undefined) return;
-    const drop = (reason: string) => void this.drops.push(reason);
-    const turn = { ...this.#scene.turn, maxRows: MAX_ROWS, drop };
-    if (message.length > turn.maxBytes) throw new Error(`a message of ${message.length} bytes`);
-    this.bytes += message.length;
-    const answers = this.#nodes[side]!.comparison.answerOrdered(message, turn, 2);
-    this.hasEnded ||= answers === undefined;
-    this.queues[1 - side]!.push(...(answers ?? []));
-  }
-
-  /** Returns the number of round trips. */
-  run(most = 100, afterEach = () => {}): number {
-    let trips = 0;
-    for (; !this.isQuiet && trips < most; trips++) {
-      for (const side of [1, 0]) {
-        while (this.queues[side]!.length > 0) {
-          this.deliver(side);
-          afterEach();
-        }
-      }
-    }
-    return trips;
-  }
-}
 
 function firstCopy(keys = 1000, bytes = 8, limits = {}) {
   const scene = new Scene();
@@ -198,7 +150,7 @@ test.each(KINDS.filter(({ label }) => label !== "counter"))(
       while (!connection.isQuiet) {
         scene.now++;
         if (scene.now < 40) write(rng.below(700));
-        connection.deliver(rng.below(2));
+        connection.deliver(rng.below(2) as 0 | 1);
         for (const { store } of nodes) if (store.isInStep) expect(store.size).toBe(700);
       }
       expect([...nodes.map(({ store }) => store.isInStep), connection.hasEnded]).toEqual([

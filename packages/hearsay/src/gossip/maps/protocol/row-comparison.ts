@@ -14,7 +14,13 @@
  * @see gossip/anti-entropy/range-comparison.ts
  * @module
  */
-import { clockReadingOf, HASHER, RangeBacklog, RangeComparison } from "../../anti-entropy/index.ts";
+import {
+  clockReadingOf,
+  HASHER,
+  LARGE_STORE_ITEMS,
+  RangeBacklog,
+  RangeComparison,
+} from "../../anti-entropy/index.ts";
 import type {
   Comparison,
   RangeStore,
@@ -49,7 +55,7 @@ const MAX_BACKLOG_BYTES = 8 << 20;
  * The first rows of a process take ten times as long as later rows, because V8 has not compiled the code yet. So the first copy of a
  * large map begins with small messages. The number of messages doubles regardless, so that costs almost no time.
  */
-const LARGE_COPY = { rows: 16_384, firstRows: 40, rowsPerStep: 16 } as const;
+const LARGE_COPY = { firstRows: 40, rowsPerStep: 16 } as const;
 const TWO_32 = 0x1_0000_0000;
 /** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
 const PULL_IDS = 0x1_0000;
@@ -161,6 +167,7 @@ export class RowComparison implements Comparison {
       this.#hasEverythingOf(heard, turn);
       return undefined;
     }
+    if (this.#wouldReplaceCopy(heard, turn)) return undefined;
     const context = asksContext ? store.map.seenWithin(this.#roomForContext(turn)) : undefined;
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(context).length;
     const takes = this.#takesRows();
@@ -262,7 +269,7 @@ export class RowComparison implements Comparison {
 
   #roomForAnswer({ asks }: RowMessage, turn: StoreTurn, contextBytes = 0): StoreTurn {
     const room = roomFor(turn, contextBytes);
-    if (!asks || this.#store.index.tree.size <= LARGE_COPY.rows) return room;
+    if (!asks || this.#store.index.tree.size <= LARGE_STORE_ITEMS) return room;
     const { maxRows = Infinity, step = 0 } = turn;
     const rows = Math.max(LARGE_COPY.firstRows, LARGE_COPY.rowsPerStep * step);
     return { ...room, maxRows: Math.min(maxRows, rows) };
@@ -283,6 +290,16 @@ export class RowComparison implements Comparison {
 
   #isPull({ sender, comparisonId }: RowMessage): boolean {
     return this.#store.transfer.pulls.get(sender) === comparisonId;
+  }
+
+  /**
+   * Whether this node has just begun a comparison with a peer that it sends a first copy. The peer might prefer the new comparison,
+   * which would have to search for the remaining rows.
+   */
+  #wouldReplaceCopy(heard: RowMessage, { step, now }: StoreTurn): boolean {
+    return (
+      step === 1 && !this.#isPull(heard) && this.#store.transfer.isCopyingTo(heard.sender, now)
+    );
   }
 
   /** Whether the same rows arrive in another comparison. A closing store answers anyway, because its successor waits. */
@@ -376,6 +393,10 @@ function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
     get tree() {
       return index.tree;
     },
+    get expectedItems() {
+      return store.table === undefined ? 0 : store.expectedRows;
+    },
+    order: store.table,
     field: codec.viewedRows,
     compactField: codec.compactRows,
     at: (slot) => index.at(slot),

@@ -48,6 +48,15 @@ export class Transfer {
     this.prune(now);
   }
 
+  /** Whether a peer is receiving a `TableCopy` from this node. @internal */
+  isCopyingTo(peer: string, now: Instant): boolean {
+    for (const [key, { id, backlog, heardAt }] of this.pipelines) {
+      const isCopying = backlog.copy !== undefined && now - heardAt < SILENCE_MS;
+      if (isCopying && key === `${id} ${peer}`) return true;
+    }
+    return false;
+  }
+
   /** Forgets the pipelines that their peers have abandoned. @internal */
   prune(now: Instant): void {
     for (const [key, { heardAt }] of this.pipelines) {

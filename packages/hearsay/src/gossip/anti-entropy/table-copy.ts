@@ -1,0 +1,96 @@
+/**
+ * Sends a large store to a peer that has almost nothing, in the order in which the items were inserted. In the order of positions,
+ * each item would miss the sender's cache, and would fragment the receiver's set of seen writes.
+ *
+ *     ◀── have, have, … have       few versions, in adjacent ranges that cover almost all positions
+ *     entries ──▶  entries ──▶     all other items of these ranges
+ *
+ * The receiver cannot tell the difference, because a pipeline promises nothing about a range until it is complete.
+ * @see docs/protocols/anti-entropy.md#first-copies
+ * @module
+ */
+import { stateClass } from "../../core/kernel/index.ts";
+import { POSITIONS } from "./fingerprint-tree.ts";
+import type { FingerprintTree } from "./fingerprint-tree.ts";
+import type { RangeAnswer } from "./range-answer.ts";
+import { LISTED_VERSION_BYTES, readVersions, versionKey } from "./range-wire.ts";
+import type { Range, RangeVersions } from "./range-wire.ts";
+
+/** A place in the order of insertion. Unlike a slot, it stays valid when the table changes or is restored. @internal */
+export interface TablePlace {
+  readonly key: string;
+  readonly serial: number;
+}
+
+/** The slots of a store in the order of insertion. An item keeps its place or moves to the end. @internal */
+export interface TableOrder {
+  /** Visits slots until `visit` returns false, and returns the place of that slot; `undefined` at the end. */
+  walk(from: TablePlace | undefined, visit: (slot: number) => boolean): TablePlace | undefined;
+}
+
+/** A smaller store stays in the processor's cache. @internal */
+export const LARGE_STORE_ITEMS = 16_384;
+/** The items of a peer that has almost nothing. Their versions fit one message. @internal */
+export const FEW_ITEMS = 768;
+/** Items outside the ranges are visited in vain. */
+const LEAST_WIDTH = (15 / 16) * POSITIONS;
+
+/** @internal */
+export class TableCopy {
+  static {
+    stateClass("TableCopy", this);
+  }
+
+  /** The peer's lists, which this copy answers. */
+  readonly lists: readonly RangeVersions[];
+  /** The lists that may still have versions which this side lacks. */
+  readonly unchecked: RangeVersions[];
+  private readonly range: Range;
+  private readonly theirs: Set<number>;
+  private place: TablePlace | undefined = undefined;
+  private visitsLeft: number;
+
+  /** The copy that answers these lists, if they ask for almost all of a large store. */
+  static of(lists: readonly RangeVersions[], items: number): TableCopy | undefined {
+    const from = lists[0]?.from;
+    if (from === undefined || items <= LARGE_STORE_ITEMS) return undefined;
+    let [end, listed] = [from, 0];
+    for (const list of lists) {
+      if (list.from !== end) return undefined;
+      end = list.last + 1;
+      listed += (list.versions?.length ?? 0) / LISTED_VERSION_BYTES;
+    }
+    if (end - from < LEAST_WIDTH || listed > FEW_ITEMS) return undefined;
+    return new TableCopy({ from, last: end - 1 }, lists, items);
+  }
+
+  private constructor(range: Range, lists: readonly RangeVersions[], items: number) {
+    this.range = range;
+    this.lists = lists;
+    this.unchecked = lists.filter(({ versions }) => (versions?.length ?? 0) > 0);
+    this.theirs = new Set(lists.flatMap((list) => [...readVersions(list).keys()]));
+    this.visitsLeft = 2 * items;
+  }
+
+  /** The copy follows items that move to the end, so it would never end if the writers are faster. */
+  get isOutrun(): boolean {
+    return this.visitsLeft <= 0;
+  }
+
+  /** Adds the next items to an answer. Returns whether more items follow. */
+  fill<E>(answer: RangeAnswer<E>, order: TableOrder, tree: FingerprintTree): boolean {
+    this.place = order.walk(this.place, (slot) => {
+      if (this.isWanted(slot, tree) && !answer.give(slot)) return false;
+      this.visitsLeft--;
+      return true;
+    });
+    return this.place !== undefined;
+  }
+
+  private isWanted(slot: number, tree: FingerprintTree): boolean {
+    const { range, theirs } = this;
+    const position = tree.positionOf(slot);
+    if (position < range.from || position > range.last) return false;
+    return theirs.size === 0 || !theirs.has(versionKey(tree.highOf(slot), tree.lowOf(slot)));
+  }
+}
