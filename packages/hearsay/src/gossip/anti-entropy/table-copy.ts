@@ -12,7 +12,6 @@
 import { stateClass } from "../../core/kernel/index.ts";
 import { POSITIONS } from "./fingerprint-tree.ts";
 import type { FingerprintTree } from "./fingerprint-tree.ts";
-import type { RangeAnswer } from "./range-answer.ts";
 import { LISTED_VERSION_BYTES, readVersions, versionKey } from "./range-wire.ts";
 import type { Range, RangeVersions } from "./range-wire.ts";
 
@@ -78,7 +77,7 @@ export class TableCopy {
   }
 
   /** Adds the next items to an answer. Returns whether more items follow. */
-  fill<E>(answer: RangeAnswer<E>, order: TableOrder, tree: FingerprintTree): boolean {
+  fill(answer: { give(slot: number): boolean }, order: TableOrder, tree: FingerprintTree): boolean {
     this.place = order.walk(this.place, (slot) => {
       if (this.isWanted(slot, tree) && !answer.give(slot)) return false;
       this.visitsLeft--;
