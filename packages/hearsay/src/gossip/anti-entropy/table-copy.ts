@@ -18,6 +18,7 @@ import type { Range, RangeVersions } from "./range-wire.ts";
 /** A place in the order of insertion. Unlike a slot, it stays valid when the table changes or is restored. @internal */
 export interface TablePlace {
   readonly key: string;
+  readonly previousKey: string | undefined;
   readonly serial: number;
 }
 

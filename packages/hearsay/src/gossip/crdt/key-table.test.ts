@@ -145,6 +145,7 @@ test.each([
   ["stays", "", "cde"],
   ["is deleted", "-c", "de"],
   ["moves to the end", "-c +c", "dec"],
+  ["and the previous key move to the end", "-c +c -b +b", "decb"],
   ["is deleted with all later keys", "-c -d -e", ""],
   ["loses its slot to a new key", "-b -e -c +f", "df"],
 ])("a walk continues if its next key %s, also in a restored table", (_, changes, expected) => {

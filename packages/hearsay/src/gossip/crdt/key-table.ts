@@ -46,9 +46,10 @@ interface ReadAids {
   ranges: KeyRanges | undefined;
 }
 
-/** A place in the order of insertion. The key only speeds up the search for the serial number. @internal */
+/** A place in the order of insertion. While one of the keys stays there, no scan is needed to find the serial number. @internal */
 export interface KeyPlace {
   readonly key: string;
+  readonly previousKey: string | undefined;
   readonly serial: number;
 }
 
@@ -229,7 +230,10 @@ export class KeyTable {
   walk(from: KeyPlace | undefined, visit: (slot: number) => boolean): KeyPlace | undefined {
     let slot = from === undefined ? this.field(0, NEXT) : this.slotFrom(from);
     while (slot !== 0 && visit(slot)) slot = this.field(slot, NEXT);
-    return slot === 0 ? undefined : { key: this.keyAt(slot), serial: this.serialOf(slot) };
+    if (slot === 0) return undefined;
+    const previous = this.field(slot, PREVIOUS);
+    const previousKey = previous === 0 ? undefined : this.keyAt(previous);
+    return { key: this.keyAt(slot), previousKey, serial: this.serialOf(slot) };
   }
 
   /** The serial numbers that deletions have left unused, each run as the number of keys before it and its length. */
@@ -296,9 +300,11 @@ export class KeyTable {
   }
 
   /** The first slot at or after a place, or 0. */
-  private slotFrom({ key, serial }: KeyPlace): number {
+  private slotFrom({ key, previousKey, serial }: KeyPlace): number {
     const slot = this.find(key);
-    return this.serialOf(slot) === serial ? slot : this.field(this.lastUpTo(serial), NEXT);
+    if (this.serialOf(slot) === serial) return slot;
+    const previous = previousKey === undefined ? 0 : this.find(previousKey);
+    return this.field(this.serialOf(previous) < serial ? previous : this.lastUpTo(serial), NEXT);
   }
 
   /** The last slot whose serial number is at most this one, or 0. */
