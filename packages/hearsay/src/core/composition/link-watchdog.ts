@@ -6,13 +6,14 @@
  *
  * Any byte from the peer ends this sequence, and an idle link never starts it. On a slow link, the
  * ping waits behind the data, so a node that only receives data sends a pong each second unasked.
+ * If an overlay exchanges heartbeats on the link, the ping also waits until a heartbeat is overdue.
  *
  * The test connection is a link that ends before its hello. Only a running process closes the other
  * direction, so a link to a paused or partitioned peer stays, together with the data that it holds.
  * @see docs/protocols/sessions.md, Silent links
  * @module
  */
-import { Deadlines, later, LazyMap, OUTAGE_MS, RESPONSE_MS } from "../kernel/index.ts";
+import { Deadlines, later, LazyMap, OUTAGE_MS, RESPONSE_MS, ROUND_TRIP_MS } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, StreamFailure, StreamId } from "../kernel/index.ts";
 import { frameOf } from "./frames.ts";
 import type { NodeCall } from "./node-call.ts";
@@ -23,6 +24,8 @@ import type { StreamOwner, Streams } from "./streams.ts";
 
 /** The wait before the ping, and before each test connection. It covers one TCP retransmission. */
 const SILENCE_MS = 2 * RESPONSE_MS;
+/** The ping does not wait for rarer heartbeats, so that a silent link is replaced within 10 s. */
+const MAX_HEARTBEAT_MS = 4 * RESPONSE_MS;
 /** The time that a link gets to catch up after the peer has answered a test connection. */
 const GRACE_MS = 3 * RESPONSE_MS;
 /** If a link ends this soon after a ping of the peer, the peer may have given up on the link. */
@@ -64,6 +67,7 @@ export class LinkWatchdog implements StreamOwner {
   readonly #streams: Streams;
   readonly #call: NodeCall;
   readonly #links: WatchedLinks;
+  #heartbeatMs: ((peer: PeerId) => number) | undefined;
   private readonly watches = new LazyMap<PeerId, Watch>();
   private readonly tests = new LazyMap<StreamId, Watch>();
   private readonly timers = new Deadlines<PeerId>();
@@ -82,6 +86,11 @@ export class LinkWatchdog implements StreamOwner {
 
   get deadline(): Instant {
     return this.timers.next;
+  }
+
+  /** @param heartbeatMs returns the time between the heartbeats from a peer, or 0 */
+  expectHeartbeats(heartbeatMs: (peer: PeerId) => number): void {
+    this.#heartbeatMs = heartbeatMs;
   }
 
   watch(peer: PeerId): void {
@@ -203,6 +212,9 @@ export class LinkWatchdog implements StreamOwner {
   }
 
   #ping(watch: Watch): void {
+    const heartbeatMs = Math.min(this.#heartbeatMs?.(watch.peer) ?? 0, MAX_HEARTBEAT_MS);
+    watch.dueAt = later(watch.heardAt, heartbeatMs + ROUND_TRIP_MS);
+    if (this.#call.now < watch.dueAt) return this.#setTimer(watch);
     this.#write(watch, SESSION_PING);
     this.#enter(watch, "pinged", SILENCE_MS);
   }

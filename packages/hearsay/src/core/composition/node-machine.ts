@@ -41,7 +41,7 @@ import type { BrokenLink } from "./sessions/routes.ts";
 import { Sessions } from "./sessions/sessions.ts";
 import { RELAY_FRAME, SESSION_FRAME } from "./sessions/wire.ts";
 import { Drops } from "./stats.ts";
-import type { NodeStats } from "./stats.ts";
+import type { NodeStats, TrafficMeter } from "./stats.ts";
 import { Streams } from "./streams.ts";
 import { TCP_FALLBACK, TcpFallback } from "./tcp-fallback.ts";
 import { UdpMonitor } from "./udp-monitor.ts";
@@ -60,7 +60,9 @@ export interface NodeMachineOptions {
   /** The members of `tenants` that the application has supplied. @internal */
   readonly own?: readonly Tenant[];
   /** In a node without membership: the tenant whose datagrams are answered wherever UDP works. @internal */
-  readonly overlay?: Tenant;
+  readonly overlay?: Tenant & { heartbeatMs?(peer: PeerId): number };
+  /** Counts the bytes that are sent, by destination. @internal */
+  readonly meter?: TrafficMeter | undefined;
   /** Bytes that the envelope adds to each datagram. @default 0 */
   readonly envelopeBytes?: number;
   /** Whether the host begins streams with a handshake. @internal */
@@ -97,7 +99,7 @@ export class NodeMachine {
   private announcedNews = true;
 
   constructor(options: NodeMachineOptions) {
-    const { name, address, peers, tenants, hasHandshake = false } = options;
+    const { name, address, peers, tenants, overlay, meter, hasHandshake = false } = options;
     const config = resolveCompositionConfig(options.config);
     const registry = WireRegistry.of(tenants);
     const packetBytes = config.packetBytes - (options.envelopeBytes ?? 0);
@@ -105,6 +107,7 @@ export class NodeMachine {
     const channels = advertisedChannels(registry.channels, streamsOnly, hasHandshake);
     const call = new NodeCall(tenants, this.drops, options.own);
     const streams = new Streams(config, registry, call, {
+      meter,
       expectedLinks: () => Math.min(this.sessions.routes.members.size, maxLinks),
       handshakeWith: (to, raw) =>
         hasHandshake ? handshakeWith(peers, this.sessions.routes.members, to, raw) : undefined,
@@ -116,14 +119,18 @@ export class NodeMachine {
       up: (peer) => this.#onLink({ type: "linkUp", peer }),
       down: (peer, reason) => this.#onLink({ type: "linkDown", peer, reason }),
       notifyHolder: (holder, input) => this.#notifyHolder(holder, input),
-      message: (peer, bytes) => this.#onFrame(peer, bytes),
+      message: (peer, bytes) => {
+        if (meter !== undefined) streams.nameSender(peers.addressOf(peer));
+        this.#onFrame(peer, bytes);
+      },
       opening: (peer) => this.sessions.opening(peer),
       makeRoom: () => this.sessions.pool.makeRoom(),
     });
     streams.acceptors = { exchanges, links };
-    const monitor = options.overlay && new UdpMonitor(tenants.indexOf(options.overlay));
+    if (overlay?.heartbeatMs) links.watchdog.expectHeartbeats(overlay.heartbeatMs.bind(overlay));
+    const monitor = overlay && new UdpMonitor(tenants.indexOf(overlay));
     const fallback = new TcpFallback(streamsOnly, peers, links, call, monitor);
-    const queueing = { packetBytes, queue: config.queue };
+    const queueing = { packetBytes, queue: config.queue, meter };
     const outbox = new Outbox(queueing, tenants, registry, peers, fallback, call);
     const inbox = new Inbox(tenants, peers, registry, fallback, call);
     const sessions = new Sessions(tenants, peers, links, inbox, call, maxFrameBytes, streams);

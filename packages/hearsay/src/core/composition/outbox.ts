@@ -10,7 +10,7 @@ import type { NodeCall } from "./node-call.ts";
 import { Packer } from "./packer.ts";
 import type { PackerQueue } from "./packer.ts";
 import { Outgoing, Packet } from "./packet.ts";
-import type { QueueStats } from "./stats.ts";
+import type { QueueStats, TrafficMeter } from "./stats.ts";
 import type { TcpFallback } from "./tcp-fallback.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
 import type { WireRegistry } from "./wire-registry.ts";
@@ -19,6 +19,7 @@ export interface OutboxConfig {
   /** Bytes of a datagram without its envelope. */
   readonly packetBytes: number;
   readonly queue: QueueLimits;
+  readonly meter?: TrafficMeter | undefined;
 }
 
 const NO_QUEUE = { length: 0, bytes: 0, dropped: 0 };
@@ -30,6 +31,7 @@ export class Outbox {
   readonly #fallback: TcpFallback;
   readonly #call: NodeCall;
   readonly #limits: QueueLimits;
+  readonly #meter: TrafficMeter | undefined;
   /** Indexed by tenant, like the arrays below. A tenant gets its queue with its first gossip. */
   private readonly queues: (TransmitQueue | undefined)[];
   readonly #packerQueues: (PackerQueue | undefined)[];
@@ -63,6 +65,7 @@ export class Outbox {
     this.#registry = registry;
     this.#peers = peers;
     this.#limits = config.queue;
+    this.#meter = config.meter;
     this.queues = tenants.map(() => undefined);
     this.#packerQueues = tenants.map(() => undefined);
     this.#audienceTenant = tenants.findIndex(({ audience }) => audience !== undefined);
@@ -124,9 +127,7 @@ export class Outbox {
   sendAlone(tenant: number, to: Address, message: Message): void {
     this.#fallback.monitor?.onSent(tenant, this.#call.now);
     const packet = new Packet(new Outgoing(this.#registry.typeOf(tenant, message), message));
-    this.packetsSent++;
-    this.bytesSent += packet.size;
-    this.#fallback.send(to, NO_PEER, packet, false);
+    this.#emit(to, NO_PEER, packet, false);
   }
 
   /** A datagram of updates alone, if there are any for this peer. */
@@ -173,11 +174,18 @@ export class Outbox {
     const isLone = second === undefined && !this.hasUpdates;
     const packet = isLone ? lonePacket(first) : this.#fill(first, peer, second);
     if (packet === undefined) return;
+    const checksum = peer !== NO_PEER && this.#peers.checksums(peer) && !isLoneProbe(packet);
+    this.#emit(to, peer, packet, checksum);
+    if (!isLone) this.#reportSpent();
+  }
+
+  #emit(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void {
     this.packetsSent++;
     this.bytesSent += packet.size;
-    const checksum = peer !== NO_PEER && this.#peers.checksums(peer) && !isLoneProbe(packet);
+    const bytesOnLinks = this.#fallback.bytesSent;
     this.#fallback.send(to, peer, packet, checksum);
-    if (!isLone) this.#reportSpent();
+    // The streams meter a packet that goes on a link.
+    if (this.#fallback.bytesSent === bytesOnLinks) this.#meter?.(to, packet.size);
   }
 
   #fill(

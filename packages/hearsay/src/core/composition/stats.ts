@@ -3,6 +3,7 @@
  * @module
  */
 import { LazyMap } from "../kernel/index.ts";
+import type { Address } from "../kernel/index.ts";
 
 export interface QueueStats {
   readonly messages: number;
@@ -36,6 +37,9 @@ export interface NodeStats {
   readonly streams: number;
   readonly links: number;
 }
+
+/** Is told the destination of all bytes that count as `totalBytesSent`. */
+export type TrafficMeter = (to: Address, bytes: number) => void;
 
 /** Counts drops. Reasons come from code, never from the network, so their number is small. */
 export class Drops {

@@ -29,6 +29,7 @@ import type { Address, Instant, StreamFailure, StreamId, StreamPart } from "../k
 import type { CompositionConfig } from "./config.ts";
 import type { StreamInput } from "./host.ts";
 import type { NodeCall } from "./node-call.ts";
+import type { TrafficMeter } from "./stats.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 /** First byte of a stream between hearsay tenants; the channel letter follows. */
@@ -57,6 +58,7 @@ export interface StreamPeers {
   expectedLinks(): number;
   /** `raw`: the stream uses memberlist's protocol. */
   handshakeWith(to: Address, raw: boolean): HandshakeUse | undefined;
+  readonly meter?: TrafficMeter | undefined;
 }
 
 /** The two possible owners of an accepted stream. */
@@ -69,7 +71,8 @@ export interface StreamAcceptors {
 
 interface Stream {
   readonly id: StreamId;
-  readonly from: Address;
+  /** The other end. See also `nameSender`. */
+  from: Address;
   /** The end of its lifetime. Links have none. */
   readonly endsAt: Instant;
   /** When a dialed stream opened. */
@@ -127,6 +130,8 @@ export class Streams {
   readonly #registry: WireRegistry;
   readonly #call: NodeCall;
   readonly #peers: StreamPeers;
+  /** The stream of the latest chunk. */
+  #reading: StreamId | undefined;
   private readonly rows = new Map<StreamId, Stream>();
   private readonly silence = new Deadlines<StreamId>();
   private dialed = 0;
@@ -165,15 +170,19 @@ export class Streams {
   }
 
   write(id: StreamId, bytes: Uint8Array): void {
-    if (this.rows.get(id)?.finished !== false) return;
+    const stream = this.rows.get(id);
+    if (stream?.finished !== false) return;
     this.bytesSent += bytes.length;
+    this.#peers.meter?.(stream.from, bytes.length);
     this.#call.host.write(id, bytes);
   }
 
   writePart(id: StreamId, part: StreamPart): void {
     if (this.#call.host.writePart === undefined) return this.write(id, part.encode());
-    if (this.rows.get(id)?.finished !== false) return;
+    const stream = this.rows.get(id);
+    if (stream?.finished !== false) return;
     this.bytesSent += part.size;
+    this.#peers.meter?.(stream.from, part.size);
     this.#call.host.writePart(id, part);
   }
 
@@ -198,6 +207,12 @@ export class Streams {
     this.silence.delete(id);
   }
 
+  /** Names the peer of the link that is being read. An accepted link comes from an arbitrary port. */
+  nameSender(address: Address): void {
+    const stream = this.rows.get(this.#reading as StreamId);
+    if (stream?.owner === this.acceptors.links) stream.from = address;
+  }
+
   handle(input: StreamInput): void {
     if (input.type === "accepted") return this.#onAccepted(input.stream, input.from);
     const stream = this.rows.get(input.stream);
@@ -205,6 +220,7 @@ export class Streams {
     if (this.silence.get(stream.id) < Infinity) this.#awaitMore(stream);
     switch (input.type) {
       case "chunk":
+        this.#reading = stream.id;
         this.bytesReceived += input.part?.size ?? input.bytes.length;
         if (input.part !== undefined && this.#routePart(stream, input.part)) return;
         return this.#onChunk(stream, input.bytes);

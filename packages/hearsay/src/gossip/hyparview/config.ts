@@ -44,8 +44,8 @@ export interface HyParViewConfig {
    */
   readonly neighbourTimeoutMs: number;
   /**
-   * Milliseconds between heartbeats. A neighbour that misses three heartbeats is removed. With 0,
-   * only a closed link reveals a failure.
+   * The period of failure detection, in milliseconds. Neighbours exchange heartbeats in every second
+   * period, and four periods of silence remove a neighbour. With 0, only a closed link reveals a failure.
    * @default 0
    */
   readonly keepAliveMs: number;

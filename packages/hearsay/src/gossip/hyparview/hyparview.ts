@@ -21,7 +21,7 @@
  *    both nodes add the received peers to their passive views.
  * 4. View updates (`#addActive`, `#addPassive`). A full view evicts a random peer. An evicted
  *    neighbour is told (DISCONNECT), and the two nodes keep each other as passive peers.
- * 5. Additions to the paper: heartbeats, healing after a partition, and the use of a member list.
+ * 5. Additions to the paper: heartbeats, zones, healing after a partition, and a member list.
  *
  * Other protocols, such as Plumtree, follow the active view through the signals `neighbourUp` and
  * `neighbourDown`.
@@ -30,6 +30,7 @@
  *     ../overlay/pending-requests.ts   NEIGHBOR requests that await a link or an answer
  *     ../overlay/contacts.ts           probes the contact nodes and lost peers
  *     keep-alive.ts                    finds neighbours that have missed their heartbeats
+ *     zone-bias.ts                     in a node with a zone, narrows the random choices of peers
  *     wire.ts                          the messages
  *
  * @see Leitão, Pereira, Rodrigues 2007, HyParView, section 4
@@ -46,6 +47,7 @@ import {
   wiring,
 } from "../../core/kernel/index.ts";
 import type {
+  Address,
   Instant,
   NodeSignal,
   PeerId,
@@ -64,17 +66,18 @@ import { Contacts } from "../overlay/contacts.ts";
 import type { Contact, RememberedPeer } from "../overlay/contacts.ts";
 import { reportNeighbour } from "../overlay/events.ts";
 import { entryOf } from "../overlay/peer-entry.ts";
-import type { PeerEntry } from "../overlay/peer-entry.ts";
+import type { PeerEntry, ZonedEntry } from "../overlay/peer-entry.ts";
 import { PendingRequests } from "../overlay/pending-requests.ts";
 import type { WakeCommand } from "../overlay/on-demand.ts";
 import { Referrals } from "../overlay/probes.ts";
 import { Speakers } from "../overlay/speakers.ts";
-import { View } from "../overlay/view.ts";
+import { sampleOf, View } from "../overlay/view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
 import type { HyParViewConfig } from "./config.ts";
-import { KeepAlive } from "./keep-alive.ts";
+import { BEAT_PERIODS, KeepAlive } from "./keep-alive.ts";
 import { HYPARVIEW_CHANNEL, HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
 import type { ForwardJoin, HyParViewMessage, Shuffle } from "./wire.ts";
+import type { BiasedOverlay, ZoneBias } from "./zone-bias.ts";
 
 /** Options of `HyParView`. */
 export interface HyParViewOptions {
@@ -98,6 +101,8 @@ export interface HyParViewOptions {
    * @default 5000; 0 with `sampler` and `swapMs`, because swaps with members heal the overlay
    */
   readonly rejoinMs?: number;
+  /** Creates the bias of a gossip node with a zone. @internal */
+  readonly bias?: (overlay: BiasedOverlay) => ZoneBias;
 }
 
 /**
@@ -149,7 +154,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   };
   /** Only with `keepAliveMs`. */
   private readonly keepAlive: KeepAlive | undefined;
-  readonly #self: PeerEntry;
+  /** Only with a zone. It is not saved, because gossip nodes have no recordings. */
+  readonly #bias: ZoneBias | undefined;
+  readonly #self: ZonedEntry;
   readonly #sampler: PeerSampler | undefined;
   private isAwake: boolean;
   private swapAt: Instant = NEVER;
@@ -168,15 +175,17 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.activeView = new View(config.activeSize, peers);
     this.passiveView = new View(config.passiveSize, peers);
     this.requests = new PendingRequests(config, peers);
-    this.#self = self;
+    this.#bias = options.bias?.({ ...self, peers, active: this.activeView, passive: this.passiveView });
+    this.#self = { ...self, zone: this.#bias?.zone };
     const swapsWithMembers = sampler !== undefined && config.swapMs > 0;
     this.contacts = new Contacts(
-      self,
+      this.#self,
       peers,
       options.rejoinMs ?? (swapsWithMembers ? 0 : undefined),
     );
-    this.referrals = new Referrals(self);
-    this.keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs) : undefined;
+    this.referrals = new Referrals(this.#self);
+    const leads = (peer: PeerId): boolean => self.name < peers.nameOf(peer);
+    this.keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs, leads) : undefined;
   }
 
   get deadline(): Instant {
@@ -199,6 +208,16 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     return [...this.contacts.remembered, ...passive];
   }
 
+  /** Whether the node at this address is known to share this node's zone. @internal */
+  isInZone(address: Address): boolean {
+    return this.#bias?.zoneAt(address) === this.#self.zone;
+  }
+
+  /** The time between the heartbeats from a peer, or 0 if there are none. @internal */
+  heartbeatMs(peer: PeerId): number {
+    return this.activeView.has(peer) ? BEAT_PERIODS * this.#config.keepAliveMs : 0;
+  }
+
   save(): Saved {
     return saveState(this);
   }
@@ -215,6 +234,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   ): void {
     switch (input.type) {
       case "message":
+        this.#bias?.onMessage(input.message, input.peer);
         if (input.message.type === "probe") {
           effects.sendTo(input.from, this.referrals.answer(input.message, now, rng), "alone");
         } else if (input.message.type === "probeReply") {
@@ -225,6 +245,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
           if (input.peer === NO_PEER && !isAwaited) return effects.drop("unknownPeer");
           this.#wake(now, rng);
           this.#onMessage(input.message, input.peer, now, rng, effects);
+          if (this.activeView.has(input.peer)) this.keepAlive?.heard(input.peer, input.message, now);
         }
         break;
       case "timeout":
@@ -260,6 +281,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       earlier(this.requests.deadline, earlier(this.swapAt, this.contacts.deadline)),
       earlier(this.shuffler.nextAt, earlier(this.redialAt, this.keepAlive?.deadline ?? NEVER)),
     );
+    if (this.#bias !== undefined) this.dueAt = earlier(this.dueAt, this.#bias.schedule(now));
   }
 
   #onMessage(
@@ -269,7 +291,6 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     rng: Rng,
     effects: Effects,
   ): void {
-    this.keepAlive?.heard(peer, now);
     switch (message.type) {
       case "forwardJoin":
         return this.#onForwardJoin(message, peer, now, rng, effects);
@@ -286,7 +307,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       case "disconnect":
         return this.#onDisconnect(peer, now, rng, effects);
       case "beat":
-        return;
+        return message.isAnswer === true ? undefined : this.#answerHeartbeat(peer, effects);
+      case "bridges":
+        return this.#bias?.onReport(peer, message.bridges);
       default:
         assertNever(message);
     }
@@ -295,6 +318,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
     this.#expireRequests(now, rng, effects);
     this.#exchangeHeartbeats(now, rng, effects);
+    this.#followBias(now, rng, effects);
     if (now >= this.shuffler.nextAt) {
       this.requests.clearBackoffs();
       this.#shuffle(now, rng, effects);
@@ -310,6 +334,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     // Random offsets keep nodes that start together from shuffling and swapping together.
     if (shuffleIntervalMs > 0) this.shuffler.nextAt = later(now, rng.unit() * shuffleIntervalMs);
     this.keepAlive?.start(now);
+    this.#bias?.start(now, rng);
     if (swapMs > 0) this.swapAt = later(now, 1 + rng.below(swapMs));
   }
 
@@ -335,7 +360,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
    * neighbour.
    */
   #startWalks(peer: PeerId, effects: Effects): void {
-    const newcomer = entryOf(peer, this.#peers);
+    const newcomer = this.#entryOf(peer);
     for (const other of this.activeView.members) {
       if (other === peer) continue;
       effects.sendLinked(other, { type: "forwardJoin", newcomer, hops: this.#config.activeWalk });
@@ -396,7 +421,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   /** Asks random passive peers to become neighbours, one at a time, while the active view has room. */
   #fillActiveView(now: Instant, rng: Rng, effects: Effects): void {
     if (this.activeView.isFull || this.requests.isWaiting) return;
-    const candidate = this.requests.choose(this.passiveView.members, rng);
+    const candidate = this.requests.choose(this.#candidates(), rng);
     if (candidate === NO_PEER) {
       if (this.activeView.size === 0) this.#join(now, rng, effects);
       return;
@@ -417,18 +442,18 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   /** Sends the pending NEIGHBOR request, once its link is open. */
   #onLinkUp(peer: PeerId, effects: Effects): void {
     const priority = this.requests.linked(peer);
-    if (priority !== undefined) effects.sendLinked(peer, { type: "neighbour", priority });
+    if (priority !== undefined) effects.sendLinked(peer, { type: "neighbour", priority, zone: this.#self.zone });
   }
 
   /** Accepts a NEIGHBOR request, unless it has low priority and the active view is full. */
   #onNeighbour(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.activeView.has(peer);
     if (isNew && priority === PRIORITY.low && this.activeView.isFull) {
-      return effects.sendLinked(peer, { type: "refused" });
+      return effects.sendLinked(peer, { type: "refused", zone: this.#self.zone });
     }
     this.requests.end(peer);
     effects.link(peer);
-    effects.sendLinked(peer, { type: "accepted" });
+    effects.sendLinked(peer, { type: "accepted", zone: this.#self.zone });
     if (isNew) this.#addActive(peer, rng, effects);
     if (priority === PRIORITY.join) this.#startWalks(peer, effects);
   }
@@ -471,7 +496,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     shuffler.awaitsReply = true;
     shuffler.sent = this.passiveView.sample(shufflePassive, NO_PEER, rng);
     const chosen = [...this.activeView.sample(shuffleActive, next, rng), ...shuffler.sent];
-    const entries = chosen.map((peer) => entryOf(peer, this.#peers));
+    const entries = chosen.map((peer) => this.#entryOf(peer));
     effects.sendLinked(next, { type: "shuffle", origin: this.#self, hops: activeWalk, entries });
   }
 
@@ -488,7 +513,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.shuffler.answers++;
     const sent = this.passiveView.sample(entries.length, NO_PEER, rng);
     const peer = this.#peers.intern(origin.name, origin.address);
-    const reply = sent.map((one) => entryOf(one, this.#peers));
+    const reply = sent.map((one) => this.#entryOf(one));
     effects.send(peer, { type: "shuffleReply", entries: reply });
     this.#peers.release(peer);
     this.#mergePassive([origin, ...entries], sent, rng);
@@ -517,16 +542,21 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   /** Adds a linked peer to the active view. A full view first evicts a random neighbour. */
   #addActive(peer: PeerId, rng: Rng, effects: Effects): void {
     if (this.activeView.isFull) {
-      const dropped = this.activeView.pick(NO_PEER, rng);
-      effects.sendLinked(dropped, { type: "disconnect" });
-      this.#removeActive(dropped, effects);
-      this.#addPassive(dropped, rng);
-      effects.unlink(dropped);
+      const evicted = this.#bias?.evictedNeighbour(peer, rng) ?? this.activeView.pick(NO_PEER, rng);
+      this.#evict(evicted, rng, effects);
     }
     this.activeView.add(peer);
+    this.#bias?.onNeighbourUp(peer);
     this.contacts.forgetLost(this.#peers.addressOf(peer));
     this.passiveView.delete(peer);
     reportNeighbour("neighbourUp", HYPARVIEW, peer, this.#peers, effects);
+  }
+
+  #evict(neighbour: PeerId, rng: Rng, effects: Effects): void {
+    effects.sendLinked(neighbour, { type: "disconnect" });
+    this.#removeActive(neighbour, effects);
+    this.#addPassive(neighbour, rng);
+    effects.unlink(neighbour);
   }
 
   /** A live neighbour has evicted this node from its active view. */
@@ -543,6 +573,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
     this.activeView.delete(peer);
     this.keepAlive?.forget(peer);
+    this.#bias?.onNeighbourDown(peer);
     return true;
   }
 
@@ -553,7 +584,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (passive.isFull) {
       let evicted = evictFirst.pop();
       while (evicted !== undefined && !passive.has(evicted)) evicted = evictFirst.pop();
-      passive.delete(evicted ?? passive.pick(NO_PEER, rng));
+      passive.delete(this.#bias?.evictedSpare(rng) ?? evicted ?? passive.pick(NO_PEER, rng));
     }
     passive.add(peer);
   }
@@ -562,14 +593,37 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
 
   /** Sends the heartbeats that are due, and removes the neighbours that have been silent. */
   #exchangeHeartbeats(now: Instant, rng: Rng, effects: Effects): void {
-    if (this.keepAlive?.isDue(now) !== true) return;
-    const silent = this.keepAlive.beat(this.activeView.members, now);
-    for (const peer of this.activeView.members) effects.sendLinked(peer, { type: "beat" });
+    if (this.keepAlive === undefined || now < this.keepAlive.deadline) return;
+    const { due, silent } = this.keepAlive.onDeadline(now);
+    for (const peer of due) effects.sendLinked(peer, { type: "beat", isAnswer: false });
     for (const peer of silent) {
       this.contacts.lose(entryOf(peer, this.#peers), now, rng);
       this.#removeActive(peer, effects);
       effects.unlink(peer);
     }
+  }
+
+  /** A peer that wrongly takes this node for a neighbour gets no answer, and so removes this node. */
+  #answerHeartbeat(peer: PeerId, effects: Effects): void {
+    if (this.activeView.has(peer)) effects.sendLinked(peer, { type: "beat", isAnswer: true });
+  }
+
+  /** Closes redundant links between zones, and opens a link that the node or its zone lacks. */
+  #followBias(now: Instant, rng: Rng, effects: Effects): void {
+    if (this.#bias === undefined) return;
+    const { evicted, wanted } = this.#bias.onDeadline(now, rng, effects);
+    this.#requestHighPriority(wanted, now, effects);
+    for (const peer of evicted) this.#evict(peer, rng, effects);
+  }
+
+  /** The passive peers that may fill a free place in the active view. */
+  #candidates(): readonly PeerId[] {
+    return this.#bias?.candidates() ?? this.passiveView.members;
+  }
+
+  #entryOf(peer: PeerId): ZonedEntry {
+    const { name, address } = entryOf(peer, this.#peers);
+    return { name, address, zone: this.#bias?.zoneAt(address) };
   }
 
   /** Probes contacts and lost peers, so that the two sides of a healed partition find each other. */
@@ -578,7 +632,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     const isNewRound = this.contacts.onTimeout(size === 0, now, rng, effects);
     // A few nodes that are linked only to each other would be refused by all full views forever.
     if (isNewRound && size < limit - 1) {
-      this.#requestHighPriority(this.passiveView.pick(NO_PEER, rng), now, effects);
+      const [candidate = NO_PEER] = sampleOf(this.#candidates(), 1, NO_PEER, rng);
+      this.#requestHighPriority(candidate, now, effects);
     }
   }
 

@@ -1,61 +1,79 @@
 /**
  * Heartbeats on the links of the active view. TCP alone does not notice a host that has lost its
  * power.
+ *
+ * The node with the lower name sends a heartbeat in every second period, and its neighbour answers
+ * immediately. The answer carries TCP's acknowledgement, and satisfies the links' watchdog. A node
+ * of 0.5 does not answer, but sends a heartbeat in every period.
  * @module
  */
-import { later, NEVER } from "../../core/kernel/index.ts";
+import { earlier, later, NEVER } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import type { HyParViewMessage } from "./wire.ts";
 
-/** Heartbeats that a neighbour may miss, so that a short pause does not close its link. */
-const MISSED_BEATS = 3;
+/** Periods from one exchange of heartbeats to the next. */
+export const BEAT_PERIODS = 2;
+/** Periods of silence that remove a neighbour. They allow for a pause of about two periods. */
+const SILENT_PERIODS = { afterExchange: 4, afterOtherMessage: 3.5 } as const;
+
+interface Pulse {
+  silentAt: Instant;
+  periodsSinceBeat: number;
+}
 
 export class KeepAlive {
+  deadline: Instant = NEVER;
   readonly #periodMs: number;
-  private nextAt: Instant = NEVER;
-  /** When each neighbour last sent a message; `undefined` before the start. */
-  private heardAt: Map<PeerId, Instant> | undefined;
+  /** Whether this node starts the exchanges with a neighbour. */
+  readonly #leads: (peer: PeerId) => boolean;
+  private periodEndsAt: Instant = NEVER;
+  private readonly pulses = new Map<PeerId, Pulse>();
 
-  constructor(periodMs: number) {
+  constructor(periodMs: number, leads: (peer: PeerId) => boolean) {
     this.#periodMs = periodMs;
-  }
-
-  get deadline(): Instant {
-    return this.nextAt;
+    this.#leads = leads;
   }
 
   start(now: Instant): void {
-    this.nextAt = later(now, this.#periodMs);
-    this.heardAt = new Map();
+    this.deadline = this.periodEndsAt = later(now, this.#periodMs);
   }
 
-  isDue(now: Instant): boolean {
-    return now >= this.nextAt;
-  }
-
-  heard(peer: PeerId, now: Instant): void {
-    this.heardAt?.set(peer, now);
+  /** A neighbour is watched from its first message, which is the one that makes it a neighbour. */
+  heard(neighbour: PeerId, message: HyParViewMessage, now: Instant): void {
+    const pulse = this.pulses.get(neighbour) ?? { silentAt: now, periodsSinceBeat: 1 };
+    const isExchange = message.type === "beat" && message.isAnswer !== undefined;
+    const periods = isExchange ? SILENT_PERIODS.afterExchange : SILENT_PERIODS.afterOtherMessage;
+    const silentAt = later(now, periods * this.#periodMs);
+    if (message.type === "beat" || silentAt > pulse.silentAt) pulse.silentAt = silentAt;
+    if (message.type === "beat") pulse.periodsSinceBeat = 0;
+    this.pulses.set(neighbour, pulse);
   }
 
   forget(peer: PeerId): void {
-    this.heardAt?.delete(peer);
+    this.pulses.delete(peer);
   }
 
   /**
-   * Starts the next period, and returns the neighbours that have been silent for too long. Time
-   * during which this node itself was paused does not count.
+   * Returns the neighbours that are due for a heartbeat, and those that have been silent for too
+   * long. Time during which this node itself was paused does not count.
    */
-  beat(neighbours: readonly PeerId[], now: Instant): readonly PeerId[] {
-    const heardAt = this.heardAt as Map<PeerId, Instant>;
-    const lateness = now - this.nextAt;
-    this.nextAt = later(now, this.#periodMs);
-    const known = new Map<PeerId, Instant>();
-    const silent: PeerId[] = [];
-    for (const peer of neighbours) {
-      const heard = later(heardAt.get(peer) ?? now, lateness);
-      known.set(peer, heard);
-      if (now - heard > MISSED_BEATS * this.#periodMs) silent.push(peer);
+  onDeadline(now: Instant): { due: PeerId[]; silent: PeerId[] } {
+    const dueAt = this.deadline;
+    const isNewPeriod = now >= this.periodEndsAt;
+    if (isNewPeriod) this.periodEndsAt = later(now, this.#periodMs);
+    this.deadline = this.periodEndsAt;
+    const [due, silent]: [PeerId[], PeerId[]] = [[], []];
+    for (const [peer, pulse] of this.pulses) {
+      if (pulse.silentAt <= dueAt) {
+        silent.push(peer);
+        continue;
+      }
+      pulse.silentAt = later(pulse.silentAt, now - dueAt);
+      this.deadline = earlier(this.deadline, pulse.silentAt);
+      // The other node steps in one period later, because the leader may have a longer period.
+      const periods = this.#leads(peer) ? BEAT_PERIODS : BEAT_PERIODS + 1;
+      if (isNewPeriod && ++pulse.periodsSinceBeat >= periods) due.push(peer);
     }
-    this.heardAt = known;
-    return silent;
+    return { due, silent };
   }
 }

@@ -11,7 +11,7 @@ import { checkInteger, DAY_MS, earlier, later, NEVER, NO_PEER } from "../../core
 import type { Address, Instant, Peers, Rng, TenantEffects } from "../../core/kernel/index.ts";
 import type { ContactMessage, ProbeReply } from "./probes.ts";
 import type { ContactAnswered, ContactReplaced } from "./events.ts";
-import type { PeerEntry } from "./peer-entry.ts";
+import type { PeerEntry, ZonedEntry } from "./peer-entry.ts";
 
 /** A node through which another node joins an overlay. */
 export interface Contact {
@@ -51,7 +51,7 @@ const ROUNDS_PER_CONTACT = 6;
 const RETRY_MS = 500;
 
 export class Contacts {
-  readonly #self: PeerEntry;
+  readonly #self: ZonedEntry;
   readonly #peers: Peers;
   readonly #rejoinMs: number;
   /** The contacts that were given with a name. */
@@ -62,9 +62,9 @@ export class Contacts {
   private retryAt: Instant = NEVER;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ name, address }: PeerEntry, peers: Peers, rejoinMs = 5000) {
+  constructor({ name, address, zone }: ZonedEntry, peers: Peers, rejoinMs = 5000) {
     checkInteger("rejoinMs", rejoinMs, 0, DAY_MS);
-    this.#self = { name, address };
+    this.#self = { name, address, zone };
     this.#peers = peers;
     this.#rejoinMs = rejoinMs;
   }

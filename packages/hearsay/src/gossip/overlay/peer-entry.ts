@@ -2,7 +2,7 @@
  * The name and address by which the messages of overlays refer to a peer.
  * @module
  */
-import { address, record, text } from "../../core/codec/index.ts";
+import { address, optional, record, text, uint32 } from "../../core/codec/index.ts";
 import type { Field } from "../../core/codec/index.ts";
 import { MAX_NAME_BYTES } from "../../core/kernel/index.ts";
 import type { Address, PeerId, Peers } from "../../core/kernel/index.ts";
@@ -16,6 +16,17 @@ export const PEER_ENTRY: Field<PeerEntry> = record<PeerEntry>({
   name: text(MAX_NAME_BYTES),
   address: address(),
 });
+
+export interface ZonedEntry extends PeerEntry {
+  /** A hash of the name of the peer's zone, if the sender knows it. */
+  readonly zone?: number | undefined;
+}
+
+/** Without a zone, it has the same bytes as `PEER_ENTRY`. */
+export const ZONED_ENTRY: Field<ZonedEntry> = record<ZonedEntry>(
+  { name: text(MAX_NAME_BYTES), address: address(), zone: optional(uint32()) },
+  1,
+);
 
 export function entryOf(peer: PeerId, peers: Peers): PeerEntry {
   return { name: peers.nameOf(peer), address: peers.addressOf(peer) };

@@ -10,8 +10,8 @@
 import { bool, channelMessage, list, optional, text, uint32 } from "../../core/codec/index.ts";
 import { MAX_NAME_BYTES } from "../../core/kernel/index.ts";
 import type { Channel, MessageType, Instant, Rng } from "../../core/kernel/index.ts";
-import { PEER_ENTRY } from "./peer-entry.ts";
-import type { PeerEntry } from "./peer-entry.ts";
+import { ZONED_ENTRY } from "./peer-entry.ts";
+import type { ZonedEntry } from "./peer-entry.ts";
 
 /** Peers that the reply to a probe names. A reply with more is invalid (`tooMany`). */
 const MAX_REFERRALS = 5;
@@ -19,7 +19,7 @@ const MAX_REFERRALS = 5;
 interface ContactProbe {
   readonly type: "probe";
   readonly number: number;
-  readonly sender: PeerEntry;
+  readonly sender: ZonedEntry;
   /** The name of the node that the sender knows at this address. @default any node may answer */
   readonly target?: string | undefined;
 }
@@ -27,17 +27,17 @@ interface ContactProbe {
 export interface ProbeReply {
   readonly type: "probeReply";
   readonly number: number;
-  readonly sender: PeerEntry;
+  readonly sender: ZonedEntry;
   /** Whether the sender gets so many probes that a newcomer should join through a referral. */
   readonly isBusy: boolean;
   /** A random sample of the sender and the nodes that have probed it recently. */
-  readonly referrals: readonly PeerEntry[];
+  readonly referrals: readonly ZonedEntry[];
 }
 
 export type ContactMessage = ContactProbe | ProbeReply;
 
 export function contactMessages(channel: Channel): readonly MessageType<ContactMessage>[] {
-  const fields = { number: uint32(), sender: PEER_ENTRY };
+  const fields = { number: uint32(), sender: ZONED_ENTRY };
   return [
     channelMessage<ContactProbe>(
       channel,
@@ -50,7 +50,7 @@ export function contactMessages(channel: Channel): readonly MessageType<ContactM
     channelMessage<ProbeReply>(channel, 0xe1, "probeReply", {
       ...fields,
       isBusy: bool(),
-      referrals: list(PEER_ENTRY, MAX_REFERRALS),
+      referrals: list(ZONED_ENTRY, MAX_REFERRALS),
     }),
   ];
 }
@@ -67,18 +67,18 @@ const BUSY_MS = 500;
  * even if they are in separate overlays, and the contact does not become a hub.
  */
 export class Referrals {
-  readonly #self: PeerEntry;
+  readonly #self: ZonedEntry;
   /** The senders of recent probes, the oldest first. */
-  private readonly visitors: { readonly entry: PeerEntry; readonly at: Instant }[] = [];
+  private readonly visitors: { readonly entry: ZonedEntry; readonly at: Instant }[] = [];
 
-  constructor({ name, address }: PeerEntry) {
-    this.#self = { name, address };
+  constructor({ name, address, zone }: ZonedEntry) {
+    this.#self = { name, address, zone };
   }
 
   answer({ number, sender, target }: ContactProbe, now: Instant, rng: Rng): ProbeReply {
     const { visitors } = this;
     while (now - (visitors[0]?.at ?? now) > VISITOR_MS) visitors.shift();
-    const referrals = new Set<PeerEntry>();
+    const referrals = new Set<ZonedEntry>();
     for (let i = 0; i < MAX_REFERRALS; i++) {
       const entry = visitors[rng.below(visitors.length + 1)]?.entry ?? this.#self;
       if (entry.address !== sender.address) referrals.add(entry);

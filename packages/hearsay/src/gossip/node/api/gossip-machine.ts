@@ -43,7 +43,7 @@ import type { PlumtreeConfig } from "../../plumtree/index.ts";
 import type { ReliableBroadcastOptions } from "../../reliable-broadcast/index.ts";
 import type { RepairConfig } from "../../repair/index.ts";
 import type { RumorConfig } from "../../rumor-mongering/index.ts";
-import { GOSSIP_HYPARVIEW, HyParView, resolveHyParViewConfig } from "../../hyparview/index.ts";
+import { GOSSIP_HYPARVIEW, HyParView, resolveHyParViewConfig, ZoneBias } from "../../hyparview/index.ts";
 import {
   GOSSIP_SAMPLING,
   PeerSampling,
@@ -75,6 +75,7 @@ const UNNAMED_BYTES = 64;
 export interface GossipConfigs {
   readonly composition: CompositionConfig;
   readonly datagramBytes: number;
+  readonly zone: string | undefined;
   readonly hyparview: HyParViewConfig;
   readonly plumtree: PlumtreeConfig;
   readonly sampling: PeerSamplingConfig;
@@ -92,6 +93,8 @@ interface Protocols {
   readonly remembered: () => PeerEntry[];
   /** The machine inside `broadcast`. */
   readonly reliable: ReliableBroadcast;
+  /** Only in a node with a zone. */
+  readonly isInZone?: (address: Address) => boolean;
 }
 
 /** What `ReliableBroadcast` needs from every overlay. */
@@ -109,6 +112,7 @@ export interface GossipMachine extends Protocols {
   readonly ownTenants: readonly string[];
   readonly warnings: readonly HearsayError[];
   readonly peers: () => PeerEntry[];
+  readonly crossZoneBytesSent: () => number;
 }
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -141,6 +145,7 @@ export function gossipConfigs(
   return {
     composition,
     datagramBytes: packetBytes,
+    zone: options.zone,
     hyparview: resolveHyParViewConfig({ ...GOSSIP_HYPARVIEW, ...options.hyparview }),
     plumtree: resolvePlumtreeConfig({ ...GOSSIP_PLUMTREE, ...options.plumtree }),
     sampling: resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options.sampling }),
@@ -178,7 +183,7 @@ export function makeGossipMachine(
     now: clock.now(),
   };
   const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
-  const { overlay, broadcast, view, remembered, reliable } = protocols;
+  const { overlay, broadcast, view, remembered, reliable, isInZone } = protocols;
   const inquiries = new PeerInquiries((inquiry, now) => ({
     type: "inquiryReply",
     ...self,
@@ -213,12 +218,17 @@ export function makeGossipMachine(
     new AggregateRelay({ ...naming, view, config: configs.aggregates }),
   );
   const relays = [maps ?? [], aggregates ? enveloped(aggregates, naming) : []].flat();
+  let crossZoneBytes = 0;
+  const meter = (to: Address, bytes: number): void => {
+    if (isInZone?.(to) === false) crossZoneBytes += bytes;
+  };
   const machine = new NodeMachine({
     ...self,
     peers,
     tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...relays, ...own],
     own,
     overlay,
+    meter: isInZone && meter,
     envelopeBytes: wire.envelope.overheadBytes,
     hasHandshake: hasHandshake(wire.sealing),
     config: composition,
@@ -236,6 +246,7 @@ export function makeGossipMachine(
       ...own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
       ...unmetNeeds(own, overlay),
     ],
+    crossZoneBytesSent: () => crossZoneBytes,
     peers: () =>
       view.members.map((peer) => ({
         name: nameWithoutRun(peers.nameOf(peer)),
@@ -269,7 +280,8 @@ function withUnknownChannels(view: PeerSampler): PeerSampler {
 
 function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
   const { origin, peers, frameBytes } = common;
-  const overlay = new HyParView({ self, peers, config: configs.hyparview });
+  const { zone } = configs;
+  const overlay = new HyParView({ self, peers, config: configs.hyparview, ...(zone !== undefined && { bias: (views) => new ZoneBias(zone, views) }) });
   const plumtree: Plumtree = new Plumtree({
     name: origin,
     epoch: RUN_EPOCH,
@@ -286,7 +298,7 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     remembered,
     overlay: overlay.name,
   });
-  return { overlay, broadcast: reliable, view, remembered, reliable };
+  return { overlay, broadcast: reliable, view, remembered, reliable, ...(zone !== undefined && { isInZone: (address) => overlay.isInZone(address) }) };
 }
 
 function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {

@@ -90,6 +90,12 @@ export interface GossipOptions<
    * @default "plumtree"
    */
   readonly protocol?: "plumtree" | "push" | "pull" | "pushpull";
+  /**
+   * The node's availability zone or region. The node prefers neighbours with the same zone, and
+   * the nodes keep about three links between any two zones. Only for the protocol `plumtree`.
+   * @default none
+   */
+  readonly zone?: string | undefined;
   /** Options of the overlay of `plumtree`. */
   readonly hyparview?: Partial<HyParViewConfig>;
   /** Options of `plumtree`. */
@@ -164,6 +170,7 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
       undefined,
     ),
     protocol: option.oneOf(["plumtree", "push", "pull", "pushpull"], "plumtree"),
+    zone: option.rule("a string that is not empty", (value) => typeof value === "string" && value !== "", undefined),
     hyparview: group(),
     plumtree: group(),
     sampling: group(),
@@ -185,9 +192,11 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
 /** @throws HearsayError `ERR_OPTION` or `ERR_KEY` */
 export function checkGossipOptions(given: GossipOptions): CheckedGossipOptions {
   const options = GOSSIP_OPTIONS.resolve(given);
-  const { bind, advertise, seeds, discovery, logger, transport } = options;
+  const { bind, advertise, seeds, discovery, logger, transport, zone, protocol } = options;
   if (discovery !== undefined && (typeof seeds === "function" || seeds.length > 0))
     throw optionError("seeds", "none beside `discovery`", seeds);
+  if (zone !== undefined && protocol !== "plumtree")
+    throw optionError("zone", `none with the protocol "${protocol}": use "plumtree"`, zone);
   return {
     ...options,
     bind: checkBind(bind, transport === undefined),
