@@ -177,3 +177,23 @@ test.each(["plumtree", "pushpull"] as const)(
     });
   },
 );
+
+test("nodes with zones keep their links to nodes of 0.5", async () => {
+  const { cluster, start, publish, all, reports } = stage(1, { hyparview: { swapMs: 0 } });
+  await cluster.run(async () => {
+    const nodes: Instance[] = [];
+    for (const zone of "-ab".repeat(6)) {
+      const isOld = zone === "-";
+      nodes.push(await start(`n${nodes.length}`, isOld, isOld ? {} : { zone }));
+    }
+    for (const node of nodes) await publish(node);
+    await cluster.sleep("90s");
+    for (const { gossip } of nodes) gossip.on("neighbourDown", () => reports.push("link closed"));
+    for (const node of nodes) await publish(node);
+    await cluster.sleep("20s");
+    expect(nodes.map(sorted)).toEqual(nodes.map(all));
+    expect(reports).toEqual([]);
+    const drops = nodes.flatMap(({ gossip }) => Object.keys(gossip.stats().drops));
+    for (const reason of ["unknownType", "malformed"]) expect(drops).not.toContain(reason);
+  });
+});

@@ -37,6 +37,16 @@ test("a gossip node is ready from when it has its maps until it closes", async (
   expect(await statusesOf(handler)).toEqual([503, 503, 200]);
 });
 
+test("the metrics count the bytes that leave the zone", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const a = cluster.createGossip({ name: "a", zone: "east" });
+  const b = cluster.createGossip({ name: "b", zone: "west", seeds: ["a"] });
+  await cluster.run(() => Promise.all([a.start(), b.start(), b.ready()]));
+  expect(await (await get(createHandler(b), "/metrics")).text()).toContain(
+    `\nhearsay_gossip_cross_zone_sent_bytes_total ${b.stats().totalBytesSent}\n`,
+  );
+});
+
 test("a node without a name has metrics before it starts", async () => {
   expect(await statusesOf(createHandler(createGossip()))).toEqual([503, 503, 200]);
 });

@@ -121,7 +121,11 @@ export function gossipFamilies(gossip: GossipFigures): readonly Family[] {
     counter("hearsay_gossip_delivered_total", "Messages delivered.", stats.delivered),
     counter("hearsay_gossip_missed_total", "Messages lost for this node.", stats.missed),
     counter("hearsay_gossip_undecodable_total", "Values that did not decode.", stats.undecodable),
-    counter("hearsay_gossip_cross_zone_sent_bytes_total", "Bytes sent to peers that are not known to be in this node's zone.", stats.crossZoneBytesSent),
+    counter(
+      "hearsay_gossip_cross_zone_sent_bytes_total",
+      "Bytes sent to peers that are not known to be in this node's zone.",
+      stats.crossZoneBytesSent,
+    ),
     gauge("hearsay_gossip_maps", "Open maps.", stats.maps.open),
     gauge("hearsay_gossip_maps_loading", "Open maps that are not ready.", stats.maps.loading),
     nodeInfo(isRunning ? [gossip.name] : []),

@@ -13,7 +13,14 @@
  * @see docs/protocols/sessions.md, Silent links
  * @module
  */
-import { Deadlines, later, LazyMap, OUTAGE_MS, RESPONSE_MS, ROUND_TRIP_MS } from "../kernel/index.ts";
+import {
+  Deadlines,
+  later,
+  LazyMap,
+  OUTAGE_MS,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, StreamFailure, StreamId } from "../kernel/index.ts";
 import { frameOf } from "./frames.ts";
 import type { NodeCall } from "./node-call.ts";

@@ -175,7 +175,12 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.activeView = new View(config.activeSize, peers);
     this.passiveView = new View(config.passiveSize, peers);
     this.requests = new PendingRequests(config, peers);
-    this.#bias = options.bias?.({ ...self, peers, active: this.activeView, passive: this.passiveView });
+    this.#bias = options.bias?.({
+      ...self,
+      peers,
+      active: this.activeView,
+      passive: this.passiveView,
+    });
     this.#self = { ...self, zone: this.#bias?.zone };
     const swapsWithMembers = sampler !== undefined && config.swapMs > 0;
     this.contacts = new Contacts(
@@ -245,7 +250,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
           if (input.peer === NO_PEER && !isAwaited) return effects.drop("unknownPeer");
           this.#wake(now, rng);
           this.#onMessage(input.message, input.peer, now, rng, effects);
-          if (this.activeView.has(input.peer)) this.keepAlive?.heard(input.peer, input.message, now);
+          if (this.activeView.has(input.peer))
+            this.keepAlive?.heard(input.peer, input.message, now);
         }
         break;
       case "timeout":
@@ -442,7 +448,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   /** Sends the pending NEIGHBOR request, once its link is open. */
   #onLinkUp(peer: PeerId, effects: Effects): void {
     const priority = this.requests.linked(peer);
-    if (priority !== undefined) effects.sendLinked(peer, { type: "neighbour", priority, zone: this.#self.zone });
+    if (priority !== undefined)
+      effects.sendLinked(peer, { type: "neighbour", priority, zone: this.#self.zone });
   }
 
   /** Accepts a NEIGHBOR request, unless it has low priority and the active view is full. */

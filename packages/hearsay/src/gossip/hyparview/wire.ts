@@ -12,7 +12,15 @@
  *     08 76 09 [bridges]                 bridges        only for a neighbour that has stated a zone
  * @module
  */
-import { bool, channelMessage, list, optional, record, uint32, uint8 } from "../../core/codec/index.ts";
+import {
+  bool,
+  channelMessage,
+  list,
+  optional,
+  record,
+  uint32,
+  uint8,
+} from "../../core/codec/index.ts";
 import type { RecordTable, WireMessage } from "../../core/codec/index.ts";
 import { registeredChannel } from "../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../core/kernel/index.ts";
@@ -98,7 +106,11 @@ export type HyParViewMessage =
   | ContactMessage;
 
 /** Defines a message whose last field is unknown to nodes of 0.5, and is omitted when empty. */
-function extended<M extends HyParViewMessage>(kind: number, type: M["type"], fields: RecordTable<M>): WireMessage<M> {
+function extended<M extends HyParViewMessage>(
+  kind: number,
+  type: M["type"],
+  fields: RecordTable<M>,
+): WireMessage<M> {
   return channelMessage<M>(HYPARVIEW_CHANNEL, kind, type, fields, undefined, 1);
 }
 
@@ -121,7 +133,10 @@ export const HYPARVIEW_MESSAGES: readonly MessageType<HyParViewMessage>[] = [
   }),
   extended<NeighbourBeat>(8, "beat", { isAnswer: optional(bool()) }),
   channelMessage<BridgeReport>(HYPARVIEW_CHANNEL, 9, "bridges", {
-    bridges: list(record<Bridge>({ zone: uint32(), rank: uint32(), hops: uint8() }), MAX_LISTED_BRIDGES),
+    bridges: list(
+      record<Bridge>({ zone: uint32(), rank: uint32(), hops: uint8() }),
+      MAX_LISTED_BRIDGES,
+    ),
   }),
   ...contactMessages(HYPARVIEW_CHANNEL),
 ];

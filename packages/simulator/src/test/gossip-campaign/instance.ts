@@ -66,10 +66,11 @@ export class GossipInstance {
       wasKilled: false,
     };
     history.runs.push(this.run);
-    const { api, options } = history.plan;
+    const { api, options, zones } = history.plan;
+    const zone = zones?.[history.runs.length % zones.length];
     const gossip =
       api === "createGossip"
-        ? cluster.createGossip({ ...options, name, seeds: SEED_NODES })
+        ? cluster.createGossip({ ...options, name, zone, seeds: SEED_NODES })
         : undefined;
     this.#node = gossip ?? nodeOf(cluster, history.plan, name);
     this.state = gossip && new SharedState(gossip, history, this);

@@ -14,6 +14,8 @@ export const STEP_KINDS: readonly StepKind[] = [...TRAFFIC, ...CHURN, ...FAULTS]
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** In this random stream, the seeds that once failed with topics draw neither maps nor aggregates. */
 const STATE_STREAM = 105_978;
+const ZONE_STREAM = 88;
+const ZONES = [["a", "b"], ["a", "b", "c"], ["a", "a", "b", undefined], [..."abcdefgh"]];
 
 export type StepKind = (typeof TRAFFIC | typeof CHURN | typeof FAULTS)[number];
 type Draw = <T>(items: readonly T[]) => T;
@@ -45,6 +47,8 @@ export interface GossipPlan {
   /** Whether the steps that publish also write to maps. */
   readonly usesMaps: boolean;
   readonly usesAggregates: boolean;
+  /** Each process takes the next of these zones, so a restart can change the zone. */
+  readonly zones?: readonly (string | undefined)[] | undefined;
   readonly steps: readonly GossipStep[];
 }
 
@@ -93,6 +97,7 @@ export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"
     };
   });
   const state = ["maps", "maps", "both", "aggregates"][new Sfc32(seed, STATE_STREAM).below(8)];
+  const zones = ZONES[new Sfc32(seed, ZONE_STREAM).below(2 * ZONES.length)];
   return {
     seed,
     api,
@@ -103,6 +108,7 @@ export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"
     mayLoseSeeds: oneIn(6),
     usesMaps: isGossip && (state === "maps" || state === "both"),
     usesAggregates: isGossip && (state === "aggregates" || state === "both"),
+    zones: options.protocol === "plumtree" ? zones : undefined,
     steps,
   };
 }

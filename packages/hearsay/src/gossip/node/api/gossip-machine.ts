@@ -43,7 +43,12 @@ import type { PlumtreeConfig } from "../../plumtree/index.ts";
 import type { ReliableBroadcastOptions } from "../../reliable-broadcast/index.ts";
 import type { RepairConfig } from "../../repair/index.ts";
 import type { RumorConfig } from "../../rumor-mongering/index.ts";
-import { GOSSIP_HYPARVIEW, HyParView, resolveHyParViewConfig, ZoneBias } from "../../hyparview/index.ts";
+import {
+  GOSSIP_HYPARVIEW,
+  HyParView,
+  resolveHyParViewConfig,
+  ZoneBias,
+} from "../../hyparview/index.ts";
 import {
   GOSSIP_SAMPLING,
   PeerSampling,
@@ -281,7 +286,12 @@ function withUnknownChannels(view: PeerSampler): PeerSampler {
 function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
   const { origin, peers, frameBytes } = common;
   const { zone } = configs;
-  const overlay = new HyParView({ self, peers, config: configs.hyparview, ...(zone !== undefined && { bias: (views) => new ZoneBias(zone, views) }) });
+  const overlay = new HyParView({
+    self,
+    peers,
+    config: configs.hyparview,
+    ...(zone !== undefined && { bias: (views) => new ZoneBias(zone, views) }),
+  });
   const plumtree: Plumtree = new Plumtree({
     name: origin,
     epoch: RUN_EPOCH,
@@ -298,7 +308,14 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     remembered,
     overlay: overlay.name,
   });
-  return { overlay, broadcast: reliable, view, remembered, reliable, ...(zone !== undefined && { isInZone: (address) => overlay.isInZone(address) }) };
+  return {
+    overlay,
+    broadcast: reliable,
+    view,
+    remembered,
+    reliable,
+    ...(zone !== undefined && { isInZone: (address) => overlay.isInZone(address) }),
+  };
 }
 
 function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {

@@ -170,7 +170,11 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
       undefined,
     ),
     protocol: option.oneOf(["plumtree", "push", "pull", "pushpull"], "plumtree"),
-    zone: option.rule("a string that is not empty", (value) => typeof value === "string" && value !== "", undefined),
+    zone: option.rule(
+      "a string that is not empty",
+      (value) => typeof value === "string" && value !== "",
+      undefined,
+    ),
     hyparview: group(),
     plumtree: group(),
     sampling: group(),
