@@ -149,7 +149,10 @@ export class LinkWatchdog implements StreamOwner {
     if (watch === undefined) return;
     watch.sentAt = this.#call.now;
     watch.unansweredBytes = 0;
-    if (!isAnswer && watch.phase === "idle") this.#enter(watch, "sent", SILENCE_MS);
+    if (isAnswer || watch.phase !== "idle") return;
+    const heartbeatMs = Math.min(this.#heartbeatMs?.(peer) ?? 0, MAX_HEARTBEAT_MS);
+    const overdueAt = watch.heardAt + heartbeatMs + ROUND_TRIP_MS;
+    this.#enter(watch, "sent", Math.max(SILENCE_MS, overdueAt - watch.sentAt));
   }
 
   /** Bytes have arrived, which may be only a part of a frame. 0 stands for a part of an encrypted record. */
@@ -219,9 +222,6 @@ export class LinkWatchdog implements StreamOwner {
   }
 
   #ping(watch: Watch): void {
-    const heartbeatMs = Math.min(this.#heartbeatMs?.(watch.peer) ?? 0, MAX_HEARTBEAT_MS);
-    watch.dueAt = later(watch.heardAt, heartbeatMs + ROUND_TRIP_MS);
-    if (this.#call.now < watch.dueAt) return this.#setTimer(watch);
     this.#write(watch, SESSION_PING);
     this.#enter(watch, "pinged", SILENCE_MS);
   }

@@ -36,7 +36,11 @@ export interface HyParViewConfig {
   readonly shuffleActive: number;
   /** The number of peers from the passive view that a shuffle includes (kp). @default 4 */
   readonly shufflePassive: number;
-  /** Milliseconds between shuffles; 0 disables shuffles. @default 10000 */
+  /**
+   * Milliseconds between shuffles; 0 disables shuffles. A gossip node with stable views waits four
+   * times as long.
+   * @default 10000
+   */
   readonly shuffleIntervalMs: number;
   /**
    * Milliseconds to wait for a new neighbour to answer before another peer is asked.

@@ -30,12 +30,19 @@ class Bench {
   readonly #rng = new Sfc32(1);
   now = 0 as Instant;
 
-  constructor(config: Partial<HyParViewConfig> = {}, members = "") {
+  constructor(config: Partial<HyParViewConfig> = {}, members = "", skippedShuffles = 0) {
     const self = entry("self");
     const live = [...members].map((name) => this.peer(name));
     for (const peer of live) this.peers.setChannels(peer, parseChannels("v"));
     const sampler = { size: live.length, sample: (count: number) => live.slice(0, count) };
-    this.machine = new HyParView({ self, peers: this.peers, config, sampler, rejoinMs: 0 });
+    this.machine = new HyParView({
+      self,
+      peers: this.peers,
+      config,
+      sampler,
+      rejoinMs: 0,
+      skippedShuffles,
+    });
     this.put({ type: "start", channels: 0 as ChannelSet });
   }
 
@@ -272,6 +279,19 @@ describe("a neighbour that is lost", () => {
     bench.at(60_000);
     expect(bench.active).toEqual(["a", "b"]);
   });
+});
+
+test("a node with stable views skips shuffles until it loses a neighbour", () => {
+  const bench = new Bench({}, "", 3);
+  for (const name of "ab") bench.hears(name, { type: "neighbour", priority: PRIORITY.low });
+  const shuffles = (cycle: number) =>
+    bench
+      .at(10_000 * cycle)
+      .join()
+      .includes("shuffle");
+  expect([1, 2, 3, 4, 5, 6].filter(shuffles)).toEqual([1, 5]);
+  bench.down("a");
+  expect([7, 8].filter(shuffles)).toEqual([7]);
 });
 
 describe("who wants to be a neighbour", () => {

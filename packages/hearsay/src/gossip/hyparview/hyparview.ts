@@ -101,6 +101,8 @@ export interface HyParViewOptions {
    * @default 5000; 0 with `sampler` and `swapMs`, because swaps with members heal the overlay
    */
   readonly rejoinMs?: number;
+  /** Shuffles that a node skips in a row while its views are stable. @default 0 @internal */
+  readonly skippedShuffles?: number;
   /** Creates the bias of a gossip node with a zone. @internal */
   readonly bias?: (overlay: BiasedOverlay) => ZoneBias;
 }
@@ -136,6 +138,8 @@ interface ShuffleState {
   /** The number of shuffles that this node has answered since its own last shuffle. */
   answers: number;
   awaitsReply: boolean;
+  /** Shuffles to skip. A lost neighbour or a growing passive view resets the number to 0. */
+  skips: number;
 }
 
 export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | WakeCommand> {
@@ -143,6 +147,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   readonly wire: TenantWire<HyParViewMessage> = wiring(WIRE);
   readonly #peers: Peers;
   readonly #config: HyParViewConfig;
+  readonly #skippedShuffles: number;
   private readonly activeView: View;
   private readonly passiveView: View;
   private readonly requests: PendingRequests;
@@ -151,6 +156,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     sent: [],
     answers: 0,
     awaitsReply: false,
+    skips: 0,
   };
   /** Only with `keepAliveMs`. */
   private readonly keepAlive: KeepAlive | undefined;
@@ -170,6 +176,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     const config = resolveHyParViewConfig(options.config);
     this.#peers = peers;
     this.#config = config;
+    this.#skippedShuffles = options.skippedShuffles ?? 0;
     this.#sampler = sampler;
     this.isAwake = options.awake ?? true;
     this.activeView = new View(config.activeSize, peers);
@@ -498,8 +505,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     const { shuffleIntervalMs, shuffleActive, shufflePassive, activeWalk } = this.#config;
     shuffler.nextAt = later(now, shuffleIntervalMs);
     shuffler.answers = 0;
+    if (shuffler.skips > 0) return void shuffler.skips--;
     const next = this.activeView.pick(NO_PEER, rng);
     if (next === NO_PEER) return;
+    shuffler.skips = this.#skippedShuffles;
     shuffler.awaitsReply = true;
     shuffler.sent = this.passiveView.sample(shufflePassive, NO_PEER, rng);
     const chosen = [...this.activeView.sample(shuffleActive, next, rng), ...shuffler.sent];
@@ -579,6 +588,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (!this.activeView.has(peer)) return false;
     reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
     this.activeView.delete(peer);
+    this.shuffler.skips = 0;
     this.keepAlive?.forget(peer);
     this.#bias?.onNeighbourDown(peer);
     return true;
@@ -592,7 +602,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       let evicted = evictFirst.pop();
       while (evicted !== undefined && !passive.has(evicted)) evicted = evictFirst.pop();
       passive.delete(this.#bias?.evictedSpare(rng) ?? evicted ?? passive.pick(NO_PEER, rng));
-    }
+    } else this.shuffler.skips = 0;
     passive.add(peer);
   }
 

@@ -76,6 +76,8 @@ import { unmetNeeds } from "./tenant-needs.ts";
 const SENDER_BYTES = 4;
 /** An origin is at most this long if the node is named after its address. */
 const UNNAMED_BYTES = 64;
+/** The walks of shuffles would otherwise be more than a quarter of an idle node's packets. */
+const SKIPPED_SHUFFLES = 3;
 
 export interface GossipConfigs {
   readonly composition: CompositionConfig;
@@ -290,6 +292,7 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     self,
     peers,
     config: configs.hyparview,
+    skippedShuffles: SKIPPED_SHUFFLES,
     ...(zone !== undefined && { bias: (views) => new ZoneBias(zone, views) }),
   });
   const plumtree: Plumtree = new Plumtree({
