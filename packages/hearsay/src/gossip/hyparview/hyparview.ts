@@ -140,6 +140,8 @@ interface ShuffleState {
   awaitsReply: boolean;
   /** Shuffles to skip. A lost neighbour or a growing passive view resets the number to 0. */
   skips: number;
+  /** Whether the latest shuffle was skipped. */
+  hasSkipped: boolean;
 }
 
 export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | WakeCommand> {
@@ -157,6 +159,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     answers: 0,
     awaitsReply: false,
     skips: 0,
+    hasSkipped: false,
   };
   /** Only with `keepAliveMs`. */
   private readonly keepAlive: KeepAlive | undefined;
@@ -332,10 +335,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.#expireRequests(now, rng, effects);
     this.#exchangeHeartbeats(now, rng, effects);
     this.#followBias(now, rng, effects);
-    if (now >= this.shuffler.nextAt) {
-      this.requests.clearBackoffs();
-      this.#shuffle(now, rng, effects);
-    }
+    if (now >= this.shuffler.nextAt) this.#shuffle(now, rng, effects);
     this.#probeContacts(now, rng, effects);
     if (now >= this.redialAt) this.redialAt = NEVER;
     if (now >= this.swapAt) this.#swap(now, rng, effects);
@@ -505,7 +505,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     const { shuffleIntervalMs, shuffleActive, shufflePassive, activeWalk } = this.#config;
     shuffler.nextAt = later(now, shuffleIntervalMs);
     shuffler.answers = 0;
-    if (shuffler.skips > 0) return void shuffler.skips--;
+    shuffler.hasSkipped = shuffler.skips > 0;
+    if (shuffler.hasSkipped) return void shuffler.skips--;
+    this.requests.clearBackoffs();
     const next = this.activeView.pick(NO_PEER, rng);
     if (next === NO_PEER) return;
     shuffler.skips = this.#skippedShuffles;
@@ -588,6 +590,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (!this.activeView.has(peer)) return false;
     reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
     this.activeView.delete(peer);
+    // Refusals from before skipped shuffles are too old to delay the replacement.
+    if (this.shuffler.hasSkipped) this.requests.clearBackoffs();
     this.shuffler.skips = 0;
     this.keepAlive?.forget(peer);
     this.#bias?.onNeighbourDown(peer);
