@@ -205,9 +205,9 @@ export class ZoneBias {
   /** A mention may describe an earlier process, so a neighbour's own statement has precedence. */
   #onMentions(entries: readonly ZonedEntry[]): void {
     const { active, peers } = this.#overlay;
-    const neighbours = active.members.map((peer) => peers.addressOf(peer));
+    const neighbours = new Set(active.members.map((peer) => peers.addressOf(peer)));
     for (const { address, zone } of entries) {
-      if (zone !== undefined && !neighbours.includes(address)) this.#remember(address, zone);
+      if (zone !== undefined && !neighbours.has(address)) this.#remember(address, zone);
     }
   }
 
@@ -216,9 +216,11 @@ export class ZoneBias {
     this.zones.delete(address);
     if (zone !== undefined) this.zones.set(address, zone);
     if (this.zones.size <= MAX_ADDRESSES + active.limit + passive.limit) return;
-    const inViews = [...active.members, ...passive.members].map((peer) => peers.addressOf(peer));
+    const inViews = new Set(
+      [...active.members, ...passive.members].map((peer) => peers.addressOf(peer)),
+    );
     for (const oldest of this.zones.keys()) {
-      if (!inViews.includes(oldest)) return void this.zones.delete(oldest);
+      if (!inViews.has(oldest)) return void this.zones.delete(oldest);
     }
   }
 
