@@ -134,7 +134,7 @@ export function resolveRumorConfig(partial?: Partial<RumorConfig>): RumorConfig 
 }
 
 /** The options of `createGossip`. Repair delivers the rumors that expire too early. @internal */
-export const GOSSIP_RUMOR: Partial<RumorConfig> = { fanout: 2, expiry: { afterMs: 10_000 } };
+export const GOSSIP_RUMOR: Partial<RumorConfig> = { fanout: 2, maxHot: 4096, expiry: { afterMs: 10_000 } };
 
 function parseExpiry(name: string, expiry: unknown): RumorExpiry {
   if (expiry === "none") return expiry;

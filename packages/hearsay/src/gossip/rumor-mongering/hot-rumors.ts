@@ -14,6 +14,8 @@ import type { RumorConfig } from "./config.ts";
 import { MAX_RUMORS, PACKET_OVERHEAD } from "./wire.ts";
 import type { Rumor, Rumors } from "./wire.ts";
 
+const SHORT_BACKLOG_PACKETS = 2;
+
 export interface HotRumor {
   /** The rumor as it is sent, except for its counter and age. */
   readonly rumor: Rumor;
@@ -92,7 +94,8 @@ export class HotRumors {
     };
     // A new array of the exact length: `push` would reserve 16 more slots in each of a million
     // nodes.
-    this.rumors = this.rumors.length === 0 ? [hot] : [hot, ...this.rumors];
+    if (this.rumors.length === 0) this.rumors = [hot];
+ else this.rumors.unshift(hot);
     this.only = undefined;
     if (this.rumors.length <= this.config.maxHot) return true;
     this.rumors.splice(this.longest(), 1);
@@ -143,8 +146,20 @@ export class HotRumors {
     return { type: "rumors", asks, rumors: chosen.map((hot) => this.outgoing(hot, now)) };
   }
 
+  /**
+   * Takes the rumors that are due in a contact, but were not `exchanged` in its packets. A short
+   * backlog is left to the next cycles, which is cheaper than opening links.
+   */
+  backlog(exchanged: readonly PublicationId[], now: Instant): HotRumor[] {
+    const due = this.rumors.filter((hot) => this.maySend(hot, exchanged, now));
+    const bytes = due.reduce((sum, hot) => sum + hot.bytes, 0);
+    if (bytes <= SHORT_BACKLOG_PACKETS * this.config.packetBytes) return [];
+    for (const hot of due) hot.pushes++;
+    return due;
+  }
+
   /** The counter is sent only with `minimization`, which compares counters. */
-  private outgoing({ rumor, counter, learntAt }: HotRumor, now: Instant): Rumor {
+  outgoing({ rumor, counter, learntAt }: HotRumor, now: Instant): Rumor {
     const counted = this.config.minimization ? { ...rumor, counter } : rumor;
     if (rumor.ageMs === undefined) return counted;
     return { ...counted, ageMs: ageSince(later(learntAt, -rumor.ageMs), now) };

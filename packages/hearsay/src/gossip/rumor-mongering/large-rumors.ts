@@ -6,6 +6,14 @@
  *     08 72 07 [origin, epoch, number, topic, hops, payload, stamp?, age?]   body   on a link
  *
  * A node spreads a large rumor only when it has the payload, and normally receives the payload once.
+ *
+ * If many more rumors are hot than fit into a packet, a contact also announces the ids of the rest.
+ * The two answers are the paper's feedback. Nodes of 0.5 ignore an announcement.
+ *
+ *     08 72 08 [[block, …]]     announce   in a datagram, like its answers
+ *     08 72 09 [[block, …]]     needless   the receiver has these rumors
+ *     08 72 0a [[block, …]]     needed     the receiver lacks these rumors; their bodies follow
+ *
  * The guarantee is that of `RumorMongering`.
  * @module
  */
@@ -52,9 +60,11 @@ import type { Sequencer } from "../broadcast/publisher.ts";
 import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
-import { RumorMongering } from "./rumor-mongering.ts";
+import { blocksOf, ID_BLOCK, idsOf, includesId, inPackets } from "./id-blocks.ts";
+import type { IdBlock } from "./id-blocks.ts";
+import { MAX_RECIPIENTS, RumorMongering } from "./rumor-mongering.ts";
 import type { RumorOptions } from "./rumor-mongering.ts";
-import type { RumorMessage, Rumors } from "./wire.ts";
+import type { Rumor, RumorMessage, Rumors } from "./wire.ts";
 import { channelMessage, list, optional, record, uint32 } from "../../core/codec/index.ts";
 import { KeptPublications } from "../broadcast/kept.ts";
 import { MAX_RUMORS, RUMOR_CHANNEL } from "./wire.ts";
@@ -73,8 +83,10 @@ type Effects = TenantEffects<LargeRumorMessage>;
 const OMITTED = new Uint8Array(0);
 /** Room in a packet for an origin, a topic and some numbers. */
 const PACKET_MARGIN_BYTES = 320;
+/** Datagrams of ids in one contact. A longer burst could overflow the receiver's socket. */
+const MAX_ID_PACKETS = 8;
 
-/** Rumor mongering that sends large payloads on links. Use it on every node. */
+/** Rumor mongering that sends large payloads and backlogs on links. Use it on every node. */
 export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   readonly name: string = "rumor";
   readonly wire: TenantWire<LargeRumorMessage>;
@@ -84,6 +96,8 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
    * The time after which each requested payload may be requested again; the earliest comes first.
    */
   private readonly requested = new LazyMap<string, Instant>();
+  /** The latest peers that got an announcement. Only their feedback counts. */
+  private readonly recipients: PeerId[] = [];
   readonly #config: RumorConfig;
   readonly #maxPayloadBytes: number;
 
@@ -91,6 +105,10 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     this.#config = resolveRumorConfig(options.config);
     this.#maxPayloadBytes = maxLinkedPayload(frameBytes);
     this.inner = new RumorMongering(options);
+    this.inner.announceWith((peer, ids, effects) => {
+      if (this.recipients.push(peer) > MAX_RECIPIENTS) this.recipients.shift();
+      this.#sendIds("announce", ids, peer, effects);
+    });
     this.transfers = new Transfers(this.#config.maxHot);
     const { wire } = this.inner;
     this.wire = wiring({ ...wire, messages: [...wire.messages, ...transferMessages()] });
@@ -172,35 +190,60 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     if (peer === NO_PEER) return effects.drop("stranger");
     if (message.type === "want") return this.transfers.onWant(message.ids, peer, effects);
     if (message.type === "body") return void this.takeUp(message, message.hops, now, effects);
+    if (message.type === "announce") return this.#onAnnounce(message, peer, now, effects);
+    if ("blocks" in message) return this.#onAnswer(message, peer, now, rng, effects);
     if (message.type === "rumors") message = this.#requestOmitted(message, peer, now, effects);
     this.inner.handle({ type: "message", message, from, peer, carrier }, now, rng, effects);
   }
 
+  #onAnnounce({ blocks }: Ids, from: PeerId, now: Instant, effects: Effects): void {
+    const seen: PublicationId[] = [];
+    const unseen: PublicationId[] = [];
+    for (const id of idsOf(blocks)) (this.inner.hasSeen(id) ? seen : unseen).push(id);
+    this.#sendIds("needed", this.#request(unseen, now, effects), from, effects);
+    if (this.#config.response === "feedback") this.#sendIds("needless", seen, from, effects);
+  }
+
+  #onAnswer({ type, blocks }: Ids, from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    const isNamed = (id: PublicationId): boolean => includesId(blocks, id);
+    if (type === "needed") {
+      for (const rumor of this.inner.select(isNamed, now)) this.transfers.keepSmall(rumor, now);
+      this.transfers.onWant(idsOf(blocks), from, effects);
+    }
+    if (this.recipients.includes(from)) this.inner.countFeedback(isNamed, type === "needed", rng);
+    else effects.drop("notAsked");
+  }
+
+  #sendIds(type: Ids["type"], ids: readonly PublicationId[], to: PeerId, effects: Effects): void {
+    const packets = inPackets(blocksOf(ids), this.#config.packetBytes);
+    for (const blocks of packets.slice(0, MAX_ID_PACKETS)) effects.send(to, { type, blocks });
+  }
+
   /** Requests the payloads of new large rumors, and returns the message without these rumors. */
-  #requestOmitted(
-    message: Rumors,
-    from: PeerId,
-    now: Instant,
-    effects: Effects & RouteEffects,
-  ): Rumors {
+  #requestOmitted(message: Rumors, from: PeerId, now: Instant, effects: Effects): Rumors {
+    const omitted = message.rumors.filter((one) => isOmitted(one) && !this.inner.hasSeen(one));
+    const ids = this.#request(omitted, now, effects);
+    if (omitted.length === 0) return message;
+    if (ids.length > 0) effects.send(from, { type: "want", ids });
+    return { ...message, rumors: message.rumors.filter((one) => !omitted.includes(one)) };
+  }
+
+  /** Returns the ids that no other peer is being asked for, and records them as requested. */
+  #request(unseen: readonly PublicationId[], now: Instant, effects: Effects & RouteEffects): PublicationId[] {
     for (const [key, until] of this.requested) {
       // A payload that is still arriving is not requested again.
       if (until > now || effects.isReceiving?.() === true) break;
       this.requested.delete(key);
     }
-    const omitted = message.rumors.filter(
-      (one) => (one.payload?.length ?? 0) === 0 && !this.inner.hasSeen(one),
-    );
-    if (omitted.length === 0) return message;
     const ids: PublicationId[] = [];
-    for (const { origin, epoch, number } of omitted) {
+    for (const { origin, epoch, number } of unseen) {
       const id = { origin, epoch, number };
-      if (this.requested.has(keyOf(id)) || this.requested.size >= this.#config.maxHot) continue;
-      this.requested.set(keyOf(id), later(now, RESPONSE_MS));
+      const key = keyOf(id);
+      if (this.requested.has(key) || this.requested.size >= this.#config.maxHot) continue;
+      this.requested.set(key, later(now, RESPONSE_MS));
       ids.push(id);
     }
-    if (ids.length > 0) effects.send(from, { type: "want", ids });
-    return { ...message, rumors: message.rumors.filter((one) => !omitted.includes(one)) };
+    return ids;
   }
 
   /** A cycle sends one packet to a peer, so a payload may take only a part of that packet. */
@@ -219,6 +262,15 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   }
 }
 
+function isOmitted({ payload = OMITTED }: Rumor): boolean {
+  return payload.length === 0;
+}
+
+interface Ids {
+  readonly type: "announce" | "needless" | "needed";
+  readonly blocks: readonly IdBlock[];
+}
+
 interface Want {
   readonly type: "want";
   readonly ids: readonly PublicationId[];
@@ -231,10 +283,11 @@ interface Body extends Publication, Stamped {
   readonly ageMs?: number | undefined;
 }
 
-type TransferMessage = Want | Body;
+type TransferMessage = Want | Body | Ids;
 
 function transferMessages(): readonly MessageType<TransferMessage>[] {
   const ids = list(record<PublicationId>(PUBLICATION_ID_FIELDS), MAX_RUMORS);
+  const blocks = list(ID_BLOCK, MAX_RUMORS);
   return [
     channelMessage<Want>(RUMOR_CHANNEL, 6, "want", { ids }),
     channelMessage<Body>(
@@ -245,6 +298,9 @@ function transferMessages(): readonly MessageType<TransferMessage>[] {
       undefined,
       2,
     ),
+    channelMessage<Ids>(RUMOR_CHANNEL, 8, "announce", { blocks }),
+    channelMessage<Ids>(RUMOR_CHANNEL, 9, "needless", { blocks }),
+    channelMessage<Ids>(RUMOR_CHANNEL, 10, "needed", { blocks }),
   ];
 }
 
@@ -259,8 +315,10 @@ const WINDOW_BYTES: number = 256 << 10;
 class Transfers {
   private readonly kept: KeptPublications<Body>;
   private readonly queued = new LazyMap<PeerId, PublicationId[]>();
+  readonly #maxQueued: number;
 
   constructor(maxKept: number) {
+this.#maxQueued = Math.max(maxKept, MAX_RUMORS);
     this.kept = new KeptPublications(maxKept, MAX_LARGE_RUMOR_BYTES);
   }
 
@@ -271,14 +329,22 @@ class Transfers {
     this.kept.add(body, later(now, -ageMs));
   }
 
+  /** Keeps a requested rumor that has its payload, because it may cool before the link opens. */
+  keepSmall(rumor: Rumor, now: Instant): void {
+    if (isOmitted(rumor) || this.kept.get(rumor) !== undefined) return;
+    const { origin, epoch, number, topic, hops, payload, stamp, ageMs = 0 } = rumor;
+    const body: Body = { type: "body", origin, epoch, number, topic, hops, payload, stamp };
+    this.kept.add(body, later(now, -ageMs));
+  }
+
   onWant(ids: readonly PublicationId[], peer: PeerId, effects: Effects): void {
     const held = ids.filter((id) => this.kept.get(id) !== undefined);
     if (held.length === 0) return effects.drop("wantOfUnknown");
     const queue = this.queued.get(peer);
     const isFull =
-      queue === undefined ? this.queued.size >= MAX_TRANSFERS : queue.length >= MAX_RUMORS;
+      queue === undefined ? this.queued.size >= MAX_TRANSFERS : queue.length >= this.#maxQueued;
     if (isFull) return effects.drop("tooManyTransfers");
-    if (queue !== undefined) return void queue.push(...held);
+    if (queue !== undefined) return void this.queued.set(peer, queue.concat(held));
     this.queued.set(peer, held);
     effects.link(peer);
   }

@@ -28,7 +28,8 @@
  * the cycle" is what a node knew before the current instant, so a synchronous round is one instant.
  *
  *     hot-rumors.ts     the list of hot rumors, their expiry, and which of them fill a packet
- *     large-rumors.ts   a wrapper for payloads that do not fit into a datagram
+ *     large-rumors.ts   a wrapper for payloads and backlogs that do not fit into a datagram
+ *     id-blocks.ts      the bit vectors in which that wrapper announces a backlog
  *     wire.ts           the messages
  *
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 1.4
@@ -91,12 +92,15 @@ export interface RumorOptions {
 
 type Effects = TenantEffects<RumorMessage>;
 
+/** Tells a peer of the rumors that did not fit into the packet of a contact. */
+type Announce = (peer: PeerId, ids: readonly PublicationId[], effects: Effects) => void;
+
 const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR_MESSAGES };
 /**
  * Peers whose feedback on a rumor counts: the latest peers to which the rumor was sent. Other
  * feedback is ignored (`notAsked`). With the default fanout of 1, the limit covers many cycles.
  */
-const MAX_RECIPIENTS = 16;
+export const MAX_RECIPIENTS = 16;
 
 /**
  * A copy of a hot rumor up to this age is a duplicate without a look-up, because the rumor's origin
@@ -116,6 +120,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   deadline: Instant = NEVER;
   readonly #config: RumorConfig;
   readonly #sampler: PeerSampler;
+  #announce: Announce | undefined;
   private readonly publisher: Publisher;
   /** Allocated on first use, so that a node without rumors needs almost no memory. */
   private rumors: HotRumors | undefined;
@@ -156,6 +161,23 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   /** @internal */
   delegate(sequencer: Sequencer): void {
     this.publisher.delegate(sequencer);
+  }
+
+  /** Extends each contact to all hot rumors, however many there are. @internal */
+  announceWith(announce: Announce): void {
+    this.#announce = announce;
+  }
+
+  /** Counts a peer's feedback on announced rumors. @internal */
+  countFeedback(isNamed: (id: PublicationId) => boolean, needed: boolean, rng: Rng): void {
+    if (this.#config.response === "blind") return;
+    for (const hot of this.rumors?.all ?? []) if (isNamed(hot.rumor)) this.#count(hot, needed, rng);
+  }
+
+  /** Some of the hot rumors, as they would be sent now. @internal */
+  select(isNamed: (id: PublicationId) => boolean, now: Instant): Rumor[] {
+    const { rumors } = this;
+    return rumors?.all.filter((hot) => isNamed(hot.rumor)).map((hot) => rumors.outgoing(hot, now)) ?? [];
   }
 
   consult(isUndelivered: (id: PublicationId) => boolean): void {
@@ -302,8 +324,19 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     const { direction } = this.#config;
     if (direction === "pull") return effects.send(peer, ASK);
     const asks = direction === "pushpull";
-    const packet = this.#packet(peer, asks, NOTHING, now, rng) ?? (asks ? ASK : undefined);
-    if (packet !== undefined) effects.send(peer, packet);
+    if (!this.#share(peer, asks, NOTHING, now, rng, effects) && asks) effects.send(peer, ASK);
+  }
+
+  /** Sends a packet of hot rumors, and announces the rest. Returns false if there is none to send. */
+  #share(peer: PeerId, asks: boolean, received: readonly PublicationId[], now: Instant, rng: Rng, effects: Effects): boolean {
+    const packet = this.#packet(peer, asks, received, now, rng);
+    if (packet === undefined) return false;
+    effects.send(peer, packet);
+    if (this.#announce === undefined) return true;
+    const backlog = this.rumors?.backlog([...received, ...packet.rumors], now) ?? [];
+    if (backlog.length > 0) this.#announce(peer, backlog.map(({ rumor }) => rumor), effects);
+    if (this.#config.response === "blind") for (const hot of backlog) this.#count(hot, false, rng);
+    return true;
   }
 
   /** Builds the packet for a peer. With `blind`, sending a rumor counts as a needless contact. */
@@ -349,8 +382,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     if (asks) {
       // With `pull`, no call came first, so the limit applies here.
       if (direction === "pull" && !this.#accepts(now)) return effects.send(from, REFUSE);
-      const packet = this.#packet(from, false, rumors, now, rng);
-      if (packet !== undefined) effects.send(from, packet);
+      this.#share(from, false, rumors, now, rng, effects);
     }
     if (response === "feedback" && verdicts.length > 0) {
       effects.send(from, { type: "feedback", verdicts });

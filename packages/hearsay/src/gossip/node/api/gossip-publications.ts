@@ -15,14 +15,13 @@ import { storedSizeOf } from "../../broadcast/index.ts";
 import type { PublishCommand } from "../../broadcast/index.ts";
 import { checkPayload, copyOf } from "../../../runtime/encoding/payload.ts";
 import { publicationOverflow } from "../../topic/api/topic-limits.ts";
+import { RUMOR_CAPACITY, RumorWindow } from "./rumor-window.ts";
 import { commandBroadcast } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 const POLL_MS = 20;
 /** How long a message waits for room while the node has no peer. */
 const ALONE_TIMEOUT_MS = MINUTE_MS;
-/** Rumors are slow, so their window is sized as if the log held no more messages than this. */
-const RUMOR_CAPACITY = 256;
 /** Publishers wait while unconfirmed messages take this share of the log, so that repair can keep up. */
 const WINDOW_SHARE = 1 / 4;
 
@@ -32,6 +31,7 @@ export class GossipPublications {
   readonly #node: RunningGossip;
   readonly #isFirst: () => boolean;
   readonly #warn: (error: HearsayError) => void;
+  readonly #rumorWindow: RumorWindow | undefined;
   readonly #queue = new Fifo<Waiter<void> & { readonly command: PublishCommand }>();
   readonly #progress = new Waiters();
   readonly #handedOver = new Latch();
@@ -49,6 +49,7 @@ export class GossipPublications {
     this.#node = node;
     this.#isFirst = isFirst;
     this.#warn = warn;
+ this.#rumorWindow = node.options.protocol === "plumtree" ? undefined : new RumorWindow(node);
   }
 
   /** Publishes at once, or resolves when there is room. */
@@ -173,16 +174,17 @@ export class GossipPublications {
 
   /** Whether few enough messages are unconfirmed. Asks for a confirmation before the window is full. */
   #isInWindow({ payload }: PublishCommand): boolean {
-    const { options, repair, reliable } = this.#node;
+    const { ports, repair, reliable } = this.#node;
     const { confirmed, unconfirmedBytes } = reliable.log;
     const { maxCount, maxBytes } = repair;
     const capacity =
-      options.protocol === "plumtree" ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
+this.#rumorWindow === undefined ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
     const share = Math.max((this.count - confirmed) / capacity, unconfirmedBytes / maxBytes);
     const fits = unconfirmedBytes + storedSizeOf(payload) <= maxBytes;
     const needsConfirmation = share >= WINDOW_SHARE / 2 || !fits;
     if (needsConfirmation && this.#requested <= confirmed) this.#confirm(this.#flushes > 0);
-    return (share < WINDOW_SHARE && fits) || this.#hasNoPeerToWaitFor();
+    const isOpen = share < WINDOW_SHARE || (unconfirmedBytes < WINDOW_SHARE * maxBytes && this.#rumorWindow?.admits(payload, this.count, ports.clock.now()) === true);
+    return (isOpen && fits) || this.#hasNoPeerToWaitFor();
   }
 
   #hasNoPeerToWaitFor(): boolean {
