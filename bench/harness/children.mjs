@@ -34,8 +34,13 @@ export function next(child) {
 export class Child {
   #child;
 
-  constructor(file) {
-    this.#child = fork(file, { serialization: "advanced" });
+  /** With `hasOwnNetwork`, the process runs in a new network namespace of Linux. */
+  constructor(file, { hasOwnNetwork = false } = {}) {
+    const launcher = hasOwnNetwork && {
+      execPath: "unshare",
+      execArgv: [process.getuid() === 0 ? "-n" : "-rn", process.execPath, ...process.execArgv],
+    };
+    this.#child = fork(file, { serialization: "advanced", ...launcher });
   }
 
   ask(question) {

@@ -1,143 +1,104 @@
-// `createGossip` compared with js-libp2p's gossipsub: latency, CPU time and bytes of 100 encrypted nodes.
-//
-//   npm install --prefix bench/gossipsub --no-package-lock
-//   node bench/toolkit/gossip.mjs [--nodes 100] [--messages 40] [--bytes 256] [--rate 2] [--delay 0] [--only hearsay]
-//
-// It needs Node.js 22 for libp2p, and Linux with `unshare` and `ip`. Each system runs all its nodes in
-// one process, in a network namespace of its own, so latency includes the wait for the shared core.
-// Twenty publishers take turns, after one message each as a warm-up. Bytes are those of the loopback
-// interface, with headers and background traffic. `--delay` adds milliseconds to each hop, through a proxy.
-// Gossipsub signs each message by default and hearsay does not, so gossipsub also runs unsigned.
-import { execFileSync, fork } from "node:child_process";
-import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
+/**
+ * Gossip nodes and the topics of `createNode`, compared with NATS, js-libp2p's gossipsub and a bare
+ * relay tree: at full speed, at a low rate, and idle. It takes three to four minutes.
+ *
+ *     npm run build && npm install --prefix bench/gossipsub --no-package-lock
+ *     node bench/toolkit/gossip.mjs [--systems gossip,topics,nats,gossipsub,floor] [--cases 10:1:100,50:idle]
+ *         [--rounds 3] [--ms 1000] [--idle-ms 10000]
+ *
+ * A case is `nodes:publishers:bytes` for full speed, `nodes:publishers:bytes:messages per second`, or
+ * `nodes:idle`. `gossip@FOLDER` and `topics@FOLDER` measure another built checkout, and
+ * `gossipsub-signed` signs each message. It needs Linux with `unshare`, `ip` and `nats-server`, and
+ * Node.js 22 for libp2p. The systems take turns of `--ms`, after a warm-up of twice that time.
+ * @see gossip-host.mjs for the measurements
+ * @module
+ */
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { bytesEncoding, createGossip } from "hearsay/gossip";
-import { digits, printMachine, quantile, table } from "../harness/measure.mjs";
+import { askAll, Child } from "../harness/children.mjs";
+import { digits, median, printMachine, spread, table } from "../harness/measure.mjs";
 
-const PUBLISHERS = 20;
-const [FIRST_PORT, FIRST_PROXY_PORT] = [10_000, 20_000];
-const SECRET = randomBytes(32).toString("base64");
-const DEFAULTS = {
-  nodes: "100",
-  messages: "40",
-  bytes: "256",
-  rate: "2",
-  delay: "0",
-  only: "",
-  child: "",
-};
+const HOST = fileURLToPath(new URL("gossip-host.mjs", import.meta.url));
 const { values: args } = parseArgs({
-  options: Object.fromEntries(
-    Object.entries(DEFAULTS).map(([name, value]) => [name, { type: "string", default: value }]),
-  ),
+  options: {
+    systems: { type: "string", default: "gossip,topics,nats,gossipsub,floor" },
+    cases: {
+      type: "string",
+      default: "10:1:100,10:1:1024,10:1:65536,50:20:100,50:20:256:20,50:idle",
+    },
+    rounds: { type: "string", default: "3" },
+    ms: { type: "string", default: "1000" },
+    "idle-ms": { type: "string", default: "10000" },
+  },
 });
+const systems = args.systems.split(",");
 
-const gossipsub = (policy) => async (ports, earlier, onMessage) => {
-  const { startGossipsub } = await import("../gossipsub/peer.mjs");
-  return startGossipsub(ports, earlier, onMessage, policy);
-};
-const SYSTEMS = {
-  hearsay: startHearsay,
-  gossipsub: gossipsub("StrictSign"),
-  "gossipsub-unsigned": gossipsub("StrictNoSign"),
-};
+const TRAFFIC = { bytes: "bytes", packets: "packets" };
+const AT_FULL_SPEED = { ...TRAFFIC, perSecond: "deliveries/s", missing: "missing" };
+const AT_A_RATE = { ...TRAFFIC, p50: "p50 ms", p99: "p99 ms", missing: "missing" };
 
-async function startHearsay({ own, advertised }, earlier, onMessage) {
-  const seeds = earlier.slice(0, 1).map(({ address }) => address);
-  const gossip = createGossip({
-    bind: `127.0.0.1:${own}`,
-    advertise: `127.0.0.1:${advertised}`,
-    seeds,
-    secret: SECRET,
-  });
-  const topic = gossip.topic("bench", { encoding: bytesEncoding });
-  topic.subscribe(({ value, hops }) => hops > 0 && onMessage(value));
-  await gossip.start();
-  await gossip.ready();
-  return { address: gossip.address, publish: (bytes) => topic.publish(bytes) };
-}
-
-function loopbackBytes() {
-  return Number(/lo:\s*(\d+)/.exec(readFileSync("/proc/net/dev", "utf8"))[1]);
-}
-
-async function measure(start) {
-  execFileSync("ip", ["link", "set", "lo", "up"]);
-  const nodes = [];
-  let [latencies, since] = [[], 0];
-  const onMessage = ({ buffer, byteOffset }) => {
-    const sentAt = new DataView(buffer, byteOffset).getFloat64(0);
-    if (sentAt >= since) latencies.push(performance.now() - sentAt);
-  };
-  const proxy =
-    args.delay === "0"
-      ? undefined
-      : fork(new URL("../harness/delay-proxy.mjs", import.meta.url), [
-          FIRST_PORT,
-          FIRST_PROXY_PORT,
-          args.nodes,
-          args.delay,
-        ]);
-  if (proxy) await once(proxy, "message");
-  for (let i = 0; i < Number(args.nodes); i++) {
-    const ports = { own: FIRST_PORT + i, advertised: (proxy ? FIRST_PROXY_PORT : FIRST_PORT) + i };
-    nodes.push(await start(ports, nodes, onMessage));
+function parseCase(text) {
+  if (!/^\d+(:idle|(:[1-9]\d*){2,3})$/.test(text)) {
+    throw new Error(`the case "${text}" is neither nodes:publishers:bytes[:rate] nor nodes:idle`);
   }
-  proxy?.send("delay");
-  await sleep(3000);
-  const publish = async (count) => {
-    [latencies, since] = [[], performance.now()];
-    for (let i = 0; i < count; i++) {
-      await sleep(Math.max(0, since + (1000 * i) / args.rate - performance.now()));
-      const payload = randomBytes(Number(args.bytes));
-      payload.writeDoubleBE(performance.now());
-      await nodes[Math.floor(((i % PUBLISHERS) * nodes.length) / PUBLISHERS)].publish(payload);
-    }
-    const [expected, deadline] = [count * (nodes.length - 1), performance.now() + 10_000];
-    do await sleep(200);
-    while (latencies.length < expected && performance.now() < deadline);
-    return latencies.length / expected;
-  };
-  await publish(PUBLISHERS);
-  const [cpu, bytes] = [process.cpuUsage(), loopbackBytes()];
-  const share = await publish(Number(args.messages));
-  const { user, system } = process.cpuUsage(cpu);
-  return {
-    "delivered, %": 100 * share,
-    "p50 latency, ms": quantile(latencies, 0.5),
-    "p99 latency, ms": quantile(latencies, 0.99),
-    "CPU per delivery, µs": (user + system) / latencies.length,
-    "bytes per delivery": (loopbackBytes() - bytes) / (proxy ? 2 : 1) / latencies.length,
-  };
+  const [nodes, publishers, bytes, rate] = text.split(":").map(Number);
+  return { nodes, publishers, bytes, rate, isIdle: text.endsWith("idle") };
 }
 
-function runAlone(name) {
-  const command = [
-    process.execPath,
-    ...process.execArgv,
-    ...process.argv.slice(1),
-    "--child",
-    name,
-  ];
-  const flags = process.getuid() === 0 ? "-n" : "-rn";
-  return JSON.parse(execFileSync("unshare", [flags, ...command], { encoding: "utf8" }));
+async function compareIdle(hosts, { nodes }) {
+  const results = await askAll(hosts, { type: "idle", ms: Number(args["idle-ms"]) });
+  print(
+    `Idle, per node and second: ${nodes} nodes`,
+    TRAFFIC,
+    results.map((result) => [result]),
+  );
 }
 
-if (args.child !== "") {
-  console.log(JSON.stringify(await measure(SYSTEMS[args.child])));
-  process.exit(0);
+async function compareLoaded(hosts, { nodes, publishers, bytes, rate }) {
+  const load = { type: "publish", publishers, bytes, rate, ms: Number(args.ms) };
+  for (const host of hosts) await host.ask({ ...load, ms: 2 * load.ms });
+  const runs = hosts.map(() => []);
+  for (let round = 0; round < Number(args.rounds); round++) {
+    for (const [i, host] of hosts.entries()) runs[i].push(await host.ask(load));
+  }
+  const [pace, columns] =
+    rate === undefined ? ["Full speed", AT_FULL_SPEED] : [`${rate} messages/s`, AT_A_RATE];
+  print(
+    `${pace}, per delivery: ${nodes} nodes, ${publishers} publishing ${bytes} bytes`,
+    columns,
+    runs,
+  );
 }
-printMachine();
-const names = args.only === "" ? Object.keys(SYSTEMS) : args.only.split(",");
-const [ours, ...peers] = names.map(runAlone);
-table(
-  ["figure", names[0], ...names.slice(1).flatMap((name) => [name, "ratio"])],
-  Object.entries(ours).map(([what, value]) =>
-    [what, digits(value)].concat(
-      peers.flatMap((peer) => [digits(peer[what]), (value / peer[what]).toFixed(2)]),
+
+/** `runs` has the rounds of each system. */
+function print(title, columns, runs) {
+  const peer = Math.max(0, systems.indexOf("nats"));
+  const values = (i, key) => runs[i].map((round) => round[key]);
+  // A loss must show even if it happens in only one round.
+  const figure = (i, key) => median(values(i, key))[key === "missing" ? "high" : "median"];
+  console.log(`## ${title}\n`);
+  table(
+    ["system", "CPU µs", `CPU / ${systems[peer]}`, ...Object.values(columns)],
+    systems.map((system, i) =>
+      [system, spread(values(i, "cpu")), digits(figure(i, "cpu") / figure(peer, "cpu"))].concat(
+        Object.keys(columns).map((key) => digits(figure(i, key))),
+      ),
     ),
-  ),
-);
+  );
+}
+
+const cases = args.cases.split(",").map(parseCase);
+printMachine();
+for (const nodes of new Set(cases.map((one) => one.nodes))) {
+  const hosts = systems.map(() => new Child(HOST, { hasOwnNetwork: true }));
+  try {
+    await Promise.all(
+      hosts.map((host, i) => host.ask({ type: "start", system: systems[i], nodes })),
+    );
+    for (const one of cases) {
+      if (one.nodes === nodes) await (one.isIdle ? compareIdle : compareLoaded)(hosts, one);
+    }
+  } finally {
+    for (const host of hosts) host.end();
+  }
+}
