@@ -78,7 +78,7 @@ export interface RumorConfig {
   readonly packetBytes: number;
   /**
    * The maximum number of rumors that a node spreads at the same time. Beyond it, the oldest rumor
-   * is dropped (`tooManyRumors`).
+   * is dropped (`tooManyRumors`). A gossip node's default is 4096.
    * @default 512
    */
   readonly maxHot: number;
@@ -134,7 +134,11 @@ export function resolveRumorConfig(partial?: Partial<RumorConfig>): RumorConfig 
 }
 
 /** The options of `createGossip`. Repair delivers the rumors that expire too early. @internal */
-export const GOSSIP_RUMOR: Partial<RumorConfig> = { fanout: 2, maxHot: 4096, expiry: { afterMs: 10_000 } };
+export const GOSSIP_RUMOR: Partial<RumorConfig> = {
+  fanout: 2,
+  maxHot: 4096,
+  expiry: { afterMs: 10_000 },
+};
 
 function parseExpiry(name: string, expiry: unknown): RumorExpiry {
   if (expiry === "none") return expiry;

@@ -95,7 +95,7 @@ export class HotRumors {
     // A new array of the exact length: `push` would reserve 16 more slots in each of a million
     // nodes.
     if (this.rumors.length === 0) this.rumors = [hot];
- else this.rumors.unshift(hot);
+    else this.rumors.unshift(hot);
     this.only = undefined;
     if (this.rumors.length <= this.config.maxHot) return true;
     this.rumors.splice(this.longest(), 1);

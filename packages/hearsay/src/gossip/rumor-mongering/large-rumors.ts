@@ -83,7 +83,7 @@ type Effects = TenantEffects<LargeRumorMessage>;
 const OMITTED = new Uint8Array(0);
 /** Room in a packet for an origin, a topic and some numbers. */
 const PACKET_MARGIN_BYTES = 320;
-/** Datagrams of ids in one contact. A longer burst could overflow the receiver's socket. */
+/** Datagrams of ids in one contact. Further rumors are announced in a later cycle. */
 const MAX_ID_PACKETS = 8;
 
 /** Rumor mongering that sends large payloads and backlogs on links. Use it on every node. */
@@ -229,7 +229,11 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   }
 
   /** Returns the ids that no other peer is being asked for, and records them as requested. */
-  #request(unseen: readonly PublicationId[], now: Instant, effects: Effects & RouteEffects): PublicationId[] {
+  #request(
+    unseen: readonly PublicationId[],
+    now: Instant,
+    effects: Effects & RouteEffects,
+  ): PublicationId[] {
     for (const [key, until] of this.requested) {
       // A payload that is still arriving is not requested again.
       if (until > now || effects.isReceiving?.() === true) break;
@@ -318,7 +322,7 @@ class Transfers {
   readonly #maxQueued: number;
 
   constructor(maxKept: number) {
-this.#maxQueued = Math.max(maxKept, MAX_RUMORS);
+    this.#maxQueued = Math.max(maxKept, MAX_RUMORS);
     this.kept = new KeptPublications(maxKept, MAX_LARGE_RUMOR_BYTES);
   }
 

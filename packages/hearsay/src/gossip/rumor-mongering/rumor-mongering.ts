@@ -177,7 +177,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   /** Some of the hot rumors, as they would be sent now. @internal */
   select(isNamed: (id: PublicationId) => boolean, now: Instant): Rumor[] {
     const { rumors } = this;
-    return rumors?.all.filter((hot) => isNamed(hot.rumor)).map((hot) => rumors.outgoing(hot, now)) ?? [];
+    return (
+      rumors?.all.filter((hot) => isNamed(hot.rumor)).map((hot) => rumors.outgoing(hot, now)) ?? []
+    );
   }
 
   consult(isUndelivered: (id: PublicationId) => boolean): void {
@@ -328,13 +330,25 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   }
 
   /** Sends a packet of hot rumors, and announces the rest. Returns false if there is none to send. */
-  #share(peer: PeerId, asks: boolean, received: readonly PublicationId[], now: Instant, rng: Rng, effects: Effects): boolean {
+  #share(
+    peer: PeerId,
+    asks: boolean,
+    received: readonly PublicationId[],
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): boolean {
     const packet = this.#packet(peer, asks, received, now, rng);
     if (packet === undefined) return false;
     effects.send(peer, packet);
     if (this.#announce === undefined) return true;
     const backlog = this.rumors?.backlog([...received, ...packet.rumors], now) ?? [];
-    if (backlog.length > 0) this.#announce(peer, backlog.map(({ rumor }) => rumor), effects);
+    if (backlog.length > 0)
+      this.#announce(
+        peer,
+        backlog.map(({ rumor }) => rumor),
+        effects,
+      );
     if (this.#config.response === "blind") for (const hot of backlog) this.#count(hot, false, rng);
     return true;
   }

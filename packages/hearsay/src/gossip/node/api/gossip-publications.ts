@@ -49,7 +49,7 @@ export class GossipPublications {
     this.#node = node;
     this.#isFirst = isFirst;
     this.#warn = warn;
- this.#rumorWindow = node.options.protocol === "plumtree" ? undefined : new RumorWindow(node);
+    this.#rumorWindow = node.options.protocol === "plumtree" ? undefined : new RumorWindow(node);
   }
 
   /** Publishes at once, or resolves when there is room. */
@@ -178,13 +178,16 @@ export class GossipPublications {
     const { confirmed, unconfirmedBytes } = reliable.log;
     const { maxCount, maxBytes } = repair;
     const capacity =
-this.#rumorWindow === undefined ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
+      this.#rumorWindow === undefined ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
     const share = Math.max((this.count - confirmed) / capacity, unconfirmedBytes / maxBytes);
     const fits = unconfirmedBytes + storedSizeOf(payload) <= maxBytes;
     const needsConfirmation = share >= WINDOW_SHARE / 2 || !fits;
     if (needsConfirmation && this.#requested <= confirmed) this.#confirm(this.#flushes > 0);
-    const isOpen = share < WINDOW_SHARE || (unconfirmedBytes < WINDOW_SHARE * maxBytes && this.#rumorWindow?.admits(payload, this.count, ports.clock.now()) === true);
-    return (isOpen && fits) || this.#hasNoPeerToWaitFor();
+    const hasBytes = fits && unconfirmedBytes < WINDOW_SHARE * maxBytes;
+    const isOpen = share < WINDOW_SHARE;
+    const isAdmitted =
+      this.#rumorWindow?.admits(payload, this.count, isOpen, ports.clock.now()) ?? isOpen;
+    return (hasBytes && isAdmitted) || this.#hasNoPeerToWaitFor();
   }
 
   #hasNoPeerToWaitFor(): boolean {

@@ -2,10 +2,11 @@
  * How many unconfirmed messages a publisher of rumors may have.
  *
  * A rumor can miss a node, so a message must stay in the logs until repair has had a round. The window
- * therefore starts small and grows with confirmations, like TCP's slow start. It is small again while a
- * leaky bucket shows that all publishers together fill the log too fast.
+ * therefore starts small and grows with confirmations, like TCP's slow start. Publishers also wait while a
+ * leaky bucket shows that they together fill the log too fast.
  * @module
  */
+import { SECOND_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { storedSizeOf } from "../../broadcast/index.ts";
 import { highestOf } from "../../reliable-broadcast/number-ranges.ts";
@@ -14,10 +15,12 @@ import type { GossipMachine } from "./gossip-machine.ts";
 
 /** The small window is sized as if the log held no more messages than this. */
 export const RUMOR_CAPACITY = 256;
+/** Messages per second that bypass the bucket, so that a busy publisher cannot starve the others. */
+const ASSURED_RATE = 64;
 /** Each recently confirmed message makes room for this many messages. */
 const GROWTH = 4;
 /** The share of the log that can be unconfirmed. A confirmation takes up to two seconds. */
-const MAX_SHARE = 1 / 2;
+const UNCONFIRMED_SHARE = 1 / 2;
 /** The size of the bucket, as a share of the log. */
 const BURST_SHARE = 1 / 8;
 /** Counting the messages of other nodes visits every publisher, so a count is reused for this time. */
@@ -35,17 +38,21 @@ export class RumorWindow {
     this.#repairedMs = IN_FLIGHT_MS + node.repair.intervalMs;
   }
 
-  /** Whether a message may follow the `published` ones, although the small window is full. */
-  admits(payload: Uint8Array, published: number, now: Instant): boolean {
+  /** Whether a message may follow the `published` ones. */
+  admits(payload: Uint8Array, published: number, isInSmallWindow: boolean, now: Instant): boolean {
     const { maxCount, maxBytes } = this.#node.repair;
     const { own, confirmed } = this.#node.reliable.log;
     const capacity = Math.min(maxCount, maxBytes / storedSizeOf(payload));
-    const unconfirmed = published - confirmed;
-    if (capacity <= RUMOR_CAPACITY || unconfirmed >= MAX_SHARE * capacity) return false;
+    if (capacity <= RUMOR_CAPACITY) return isInSmallWindow;
+    const ageOf = (number: number): number => now - (own.get(number)?.since ?? -Infinity);
+    if (isInSmallWindow && ageOf(published + 1 - ASSURED_RATE) >= SECOND_MS) return true;
     const level = this.#fillBucket(published + this.#countOthers(now), capacity, now);
-    const earlier = own.get(confirmed - Math.floor(unconfirmed / GROWTH));
-    const hasGrown = earlier !== undefined && now - earlier.since < this.#repairedMs;
-    return hasGrown && level < BURST_SHARE * capacity;
+    const unconfirmed = published - confirmed;
+    if (level >= BURST_SHARE * capacity || unconfirmed >= UNCONFIRMED_SHARE * capacity)
+      return false;
+    return (
+      isInSmallWindow || ageOf(confirmed - Math.floor(unconfirmed / GROWTH)) < this.#repairedMs
+    );
   }
 
   /** Returns how many messages the cluster is ahead of the rate that repair can follow. */
