@@ -14,6 +14,8 @@ import { quantile } from "../harness/measure.mjs";
 import { startSystem } from "./gossip-systems.mjs";
 
 const SETTLE_MS = 3000;
+/** V8 shrinks its heap about eight seconds after a busy period, which is no idle cost. */
+const COLLECTED_MS = 10_000;
 /** Delayed announcements are a part of the cost. */
 const TRAILING_MS = 250;
 const DELIVERY_TIMEOUT_MS = 10_000;
@@ -111,7 +113,7 @@ serve({
     await sleep(SETTLE_MS);
   },
   async idle({ ms }) {
-    await sleep(SETTLE_MS);
+    await sleep(COLLECTED_MS);
     const before = counters();
     await sleep(ms);
     return costSince(before, (running.nodes.length * ms) / 1000);

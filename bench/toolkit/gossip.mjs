@@ -24,7 +24,7 @@ const { values: args } = parseArgs({
     systems: { type: "string", default: "gossip,topics,nats,gossipsub,floor" },
     cases: {
       type: "string",
-      default: "10:1:100,10:1:1024,10:1:65536,50:20:100,50:20:256:20,50:idle",
+      default: "10:1:100,10:1:1024,10:1:65536,50:idle,50:20:100,50:20:256:20",
     },
     rounds: { type: "string", default: "3" },
     ms: { type: "string", default: "1000" },
