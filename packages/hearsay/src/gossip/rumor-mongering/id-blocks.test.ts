@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { blocksOf, ID_BLOCK, idsOf, includesId, inPackets } from "./id-blocks.ts";
+import { idBlocksOf, ID_BLOCK, idsOf, includesId, inPackets } from "./id-blocks.ts";
 import { PACKET_OVERHEAD } from "./wire.ts";
 
 const IDS = ["ann", "bob"].flatMap((origin) =>
@@ -10,8 +10,8 @@ const IDS = ["ann", "bob"].flatMap((origin) =>
 
 test("blocks hold exactly their ids", () => {
   const some = IDS.filter((_, i) => i % 3 > 0);
-  expect(idsOf(blocksOf(some))).toEqual(some);
-  expect(IDS.filter((id) => includesId(blocksOf(some), id))).toEqual(some);
+  expect(idsOf(idBlocksOf(some))).toEqual(some);
+  expect(IDS.filter((id) => includesId(idBlocksOf(some), id))).toEqual(some);
 });
 
 test("missing bytes of a block name no rumor", () => {
@@ -19,7 +19,7 @@ test("missing bytes of a block name no rumor", () => {
 });
 
 test("blocks are split into packets that fit", () => {
-  const packets = inPackets(blocksOf(IDS), 128);
+  const packets = inPackets(idBlocksOf(IDS), 128);
   expect(idsOf(packets.flat())).toEqual(IDS);
   for (const blocks of packets) {
     const bytes = blocks.reduce((sum, block) => sum + ID_BLOCK.sizeOf(block), PACKET_OVERHEAD);

@@ -23,11 +23,11 @@ export interface IdBlock {
 export const ID_BLOCK: Field<IdBlock> = record<IdBlock>({
   origin: PUBLICATION_ID_FIELDS.origin,
   epoch: PUBLICATION_ID_FIELDS.epoch,
-  index: int(0, 2 ** 32 / BLOCK_IDS - 1),
+  index: int(0, indexOf(0xffff_ffff)),
   bits: bytes(BLOCK_BYTES),
 });
 
-export function blocksOf(ids: readonly PublicationId[]): IdBlock[] {
+export function idBlocksOf(ids: readonly PublicationId[]): IdBlock[] {
   const byOrigin = new Map<string, (IdBlock & { bits: Uint8Array })[]>();
   for (const id of ids) {
     const { origin, epoch, number } = id;

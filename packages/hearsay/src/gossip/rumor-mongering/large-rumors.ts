@@ -60,7 +60,7 @@ import type { Sequencer } from "../broadcast/publisher.ts";
 import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
-import { blocksOf, ID_BLOCK, idsOf, includesId, inPackets } from "./id-blocks.ts";
+import { idBlocksOf, ID_BLOCK, idsOf, includesId, inPackets } from "./id-blocks.ts";
 import type { IdBlock } from "./id-blocks.ts";
 import { MAX_RECIPIENTS, RumorMongering } from "./rumor-mongering.ts";
 import type { RumorOptions } from "./rumor-mongering.ts";
@@ -215,7 +215,7 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   }
 
   #sendIds(type: Ids["type"], ids: readonly PublicationId[], to: PeerId, effects: Effects): void {
-    const packets = inPackets(blocksOf(ids), this.#config.packetBytes);
+    const packets = inPackets(idBlocksOf(ids), this.#config.packetBytes);
     for (const blocks of packets.slice(0, MAX_ID_PACKETS)) effects.send(to, { type, blocks });
   }
 
