@@ -19,14 +19,23 @@ type Effects = TenantEffects<PlumtreeMessage>;
 /** An announcement that is extended while it waits to be sent. */
 type Range = { -readonly [Field in keyof Announcement]: Announcement[Field] };
 
+type Announce = (
+  peer: PeerId,
+  ranges: readonly Announcement[],
+  now: Instant,
+  effects: Effects,
+) => void;
+
 export class Announcements {
+  readonly #announce: Announce;
   readonly #everyMs: number;
   readonly #readsRanges: (peer: PeerId) => boolean;
   /** The waiting announcements for each peer that got one recently. Allocated on first use. */
   private waiting: Map<PeerId, Range[]> | undefined;
   private flushAt: Instant = NEVER;
 
-  constructor(everyMs: number, readsRanges: (peer: PeerId) => boolean) {
+  constructor(everyMs: number, readsRanges: (peer: PeerId) => boolean, announce: Announce) {
+    this.#announce = announce;
     this.#everyMs = everyMs;
     this.#readsRanges = readsRanges;
   }
@@ -48,31 +57,37 @@ export class Announcements {
       return;
     }
     const range = announcementOf(message, isLate);
-    if (this.#everyMs === 0) return announce(peer, [range], effects);
+    if (this.#everyMs === 0) return this.#announce(peer, [range], now, effects);
     this.waiting ??= new Map();
     const waiting = this.waiting.get(peer);
     if (waiting === undefined) {
       this.waiting.set(peer, []);
       if (this.flushAt === NEVER) this.flushAt = later(now, this.#everyMs);
-      return announce(peer, [range], effects);
+      return this.#announce(peer, [range], now, effects);
     }
     if (isLate) this.flushAt = now;
-    const last = waiting.at(-1);
-    if (last !== undefined && follows(last, range) && this.#readsRanges(peer)) {
+    const last = waiting.findLast((earlier) => follows(earlier, range));
+    if (last !== undefined && this.#readsRanges(peer)) {
       last.more += 1 + range.more;
       return;
     }
     waiting.push(range);
-    if (waiting.length >= MAX_ANNOUNCED) announce(peer, waiting.splice(0), effects);
+    if (waiting.length >= MAX_ANNOUNCED) this.#announce(peer, waiting.splice(0), now, effects);
   }
 
   flush(now: Instant, effects: Effects): void {
     if (now < this.flushAt || this.waiting === undefined) return;
     for (const [peer, waiting] of this.waiting) {
       if (waiting.length === 0) this.waiting.delete(peer);
-      else announce(peer, waiting.splice(0), effects);
+      else this.#announce(peer, waiting.splice(0), now, effects);
     }
     this.flushAt = this.waiting.size === 0 ? NEVER : later(now, this.#everyMs);
+  }
+
+  /** Sends a peer's announcements before they are due. */
+  sendTo(peer: PeerId, now: Instant, effects: Effects): void {
+    const waiting = this.waiting?.get(peer) ?? [];
+    if (waiting.length > 0) this.#announce(peer, waiting.splice(0), now, effects);
   }
 
   forget(peer: PeerId): void {
@@ -100,10 +115,6 @@ function follows(range: Range, next: Range): boolean {
     range.askAfterMs === next.askAfterMs &&
     range.more + 1 + next.more <= MAX_RUN
   );
-}
-
-function announce(peer: PeerId, announcements: readonly Announcement[], effects: Effects): void {
-  effects.sendLinked(peer, { type: "announce", announcements });
 }
 
 type Send = (message: Gossip | Batch, now: Instant, effects: Effects) => void;

@@ -20,6 +20,8 @@ import type { Announcement } from "./wire.ts";
 export interface Announcer {
   readonly peer: PeerId;
   readonly hops: number;
+  /** When the payload is overdue according to this announcement. */
+  readonly waitsUntil: Instant;
 }
 
 interface Missing {
@@ -77,12 +79,20 @@ export class MissingPublications {
     now: Instant,
   ): boolean {
     this.missing ??= new Map();
+    this.deadlines ??= new Deadlines();
     const id = { origin, epoch, number };
     const key = keyOf(id);
     const known = this.missing.get(key);
+    const waitsUntil = later(now, askAfterMs || this.#config.graftAfterMs);
+    const dueAt = isUrgent ? now : waitsUntil;
     if (known !== undefined) {
-      if (!known.announcers.some((one) => one.peer === peer)) known.announcers.push({ peer, hops });
-      if (isUrgent && !known.isAsked) this.deadlines?.set(key, now);
+      if (!known.announcers.some((one) => one.peer === peer)) {
+        known.announcers.push({ peer, hops, waitsUntil });
+        // Delayed announcements arrive in any order, and the fastest path should be asked first.
+        known.announcers.sort((a, b) => a.waitsUntil - b.waitsUntil);
+      }
+      const isEarlier = isUrgent || dueAt < this.deadlines.get(key);
+      if (isEarlier && !known.isAsked) this.deadlines.set(key, dueAt);
       return true;
     }
     const { maxMissing } = this.#config;
@@ -90,10 +100,9 @@ export class MissingPublications {
     if (this.missing.size >= maxMissing || owned >= Math.ceil(maxMissing / NEIGHBOUR_SHARES))
       return false;
     (this.owned ??= new Map()).set(peer, owned + 1);
-    const announcers = [{ peer, hops }];
+    const announcers = [{ peer, hops, waitsUntil }];
     this.missing.set(key, { id, tree, owner: peer, announcers, isAsked: false, isLarge });
-    this.deadlines ??= new Deadlines();
-    this.deadlines.set(key, isUrgent ? now : later(now, askAfterMs || this.#config.graftAfterMs));
+    this.deadlines.set(key, dueAt);
     return true;
   }
 

@@ -108,7 +108,7 @@ function summary(message: PlumtreeMessage): string {
       return `batch ${origin}${number}-${number + payloads.length - 1} at ${hops}${of(tree)}`;
     }
     case "announce":
-      return `announce ${message.announcements.map((one) => `${one.origin}${one.number}`).join(" ")}`;
+      return `announce ${message.announcements.map((one) => `${one.origin}${one.number}${one.askAfterMs > 0 ? ` in ${one.askAfterMs}` : ""}`).join(" ")}`;
     case "graft":
       return `graft${message.wanted === undefined ? "" : ` ${message.wanted.number}`}${of(message.tree)}`;
     case "prune":
@@ -141,9 +141,9 @@ function gossip(number: number, hops = 1, origin = "o", tree = ""): Gossip {
   };
 }
 
-function announce(number: number, hops = 1): PlumtreeMessage {
+function announce(number: number, hops = 1, askAfterMs = 0): PlumtreeMessage {
   const announcements: Announcement[] = [
-    { origin: "o", epoch: 1, number, hops, tree: "", isLate: false, askAfterMs: 0, more: 0 },
+    { origin: "o", epoch: 1, number, hops, tree: "", isLate: false, askAfterMs, more: 0 },
   ];
   return { type: "announce", announcements };
 }
@@ -344,6 +344,58 @@ describe("an announcement", () => {
   });
 });
 
+describe("delayed announcements", () => {
+  /** The lazy neighbour b is owed announcements of o1 since 0 ms, and of o2 since 100 ms. */
+  function owing(): Bench {
+    const config = { graftAfterMs: 500, announceEveryMs: 100, delayAnnouncements: true };
+    const bench = new Bench("ab", config, "ab");
+    bench.hears("b", PRUNE);
+    for (const number of [1, 2]) expect(bench.hears("a", gossip(number))).toHaveLength(1);
+    expect(bench.at(100)).toEqual([]);
+    return bench;
+  }
+
+  test("share a message, and leave the receiver the rest of its wait", () => {
+    const bench = owing();
+    expect(bench.at(250)).toEqual([]);
+    expect(bench.machine.deadline).toBeLessThanOrEqual(375);
+    expect(bench.at(375)).toEqual(["b: announce o1 in 125 o2 in 225"]);
+    expect(bench.machine.deadline).toBe(Infinity);
+    expect(owing().at(9000)).toEqual(["b: announce o1 in 125 o2 in 125"]);
+  });
+
+  test("omit what the peer has announced, and peers that are gone", () => {
+    const [bench, deserted] = [owing(), owing()];
+    bench.hears("b", announce(1));
+    expect(bench.at(375)).toEqual(["b: announce o2 in 225"]);
+    deserted.neighbour("neighbourDown", "b");
+    expect(deserted.at(375)).toEqual([]);
+  });
+
+  test("go at once to a peer that grafts, as one range for each publisher", () => {
+    const bench = owing();
+    for (const number of [1, 2])
+      for (const origin of "pq") bench.hears("a", gossip(number, 1, origin));
+    expect(bench.hears("b", GRAFT)).toEqual([
+      "b: announce o1 in 400 o2 in 500 p1 in 500 q1 in 500",
+    ]);
+  });
+
+  test("do not delay a publication with its own timeout", () => {
+    const bench = owing();
+    bench.at(375);
+    expect(bench.hears("a", { ...gossip(3), askAfterMs: 20 })).toContain("b: announce o3 in 20");
+  });
+
+  test("cause a graft to the neighbour that had the payload first", () => {
+    const bench = new Bench("abc");
+    bench.hears("a", announce(1, 1, 200));
+    bench.hears("b", announce(1, 1, 150));
+    bench.hears("c", announce(1, 1, 170));
+    expect(bench.at(150)).toEqual(["b: graft 1"]);
+  });
+});
+
 describe("a neighbour", () => {
   test("that brought the payloads and is lost is replaced at once by all others, if told to", () => {
     const bench = new Bench("abc", { replaceParent: true });
@@ -394,6 +446,14 @@ describe("a graft", () => {
 
 describe("with a tree for each origin", () => {
   const each = { trees: "each", graftAfterMs: 100 } as const;
+
+  test("a nearer announcer becomes the parent, so the old parent is not grafted again", () => {
+    const bench = new Bench("ab", { ...each, optimizeHops: 3 });
+    bench.hears("b", announce(1, 2));
+    expect(bench.hears("a", gossip(1, 5))).toContain("a: prune of o");
+    expect(bench.hears("a", announce(2, 5))).toEqual([]);
+    expect(bench.hears("b", gossip(1, 2))).toEqual(["drop repeated"]);
+  });
 
   test("publications of two origins at the same moment prune nothing of each other", () => {
     const bench = new Bench("ab", each);

@@ -30,6 +30,7 @@
  *     missing.ts    the announcers and the timer of each payload that has not arrived
  *     payloads.ts   the stored payloads, from which grafts are answered
  *     batching.ts   combines outgoing announcements, and bursts of payloads, into fewer messages
+ *     delayed-announcements.ts   holds announcements back until their receiver needs them
  *     wire.ts       the messages and their codecs
  *
  * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 3. Unlike line 30 of its
@@ -71,6 +72,7 @@ import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
 import { Announcements, OutgoingBatch } from "./batching.ts";
 import { resolvePlumtreeConfig } from "./config.ts";
 import type { PlumtreeConfig } from "./config.ts";
+import { DelayedAnnouncements } from "./delayed-announcements.ts";
 import { MissingPublications } from "./missing.ts";
 import type { Announcer } from "./missing.ts";
 import { Payloads } from "./payloads.ts";
@@ -144,6 +146,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   /** After the loss of a parent, announced payloads are requested without delay until this time. */
   private brokenUntil: Instant = 0 as Instant;
   private readonly announcements: Announcements;
+  private readonly delayed: DelayedAnnouncements | undefined;
   private readonly batch = new OutgoingBatch((message, now, effects) => {
     this.#forward(message, NO_PEER, now, effects);
   });
@@ -162,9 +165,16 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.payloads = new Payloads(config, options.kept);
     this.missing = new MissingPublications(config);
     this.#peers = options.peers;
-    this.announcements = new Announcements(config.announceEveryMs, (peer) =>
-      this.#readsBatches(peer),
+    this.announcements = new Announcements(
+      config.announceEveryMs,
+      (peer) => this.#readsBatches(peer),
+      (peer, announcements, now, effects) => {
+        if (this.delayed !== undefined) this.delayed.add(peer, announcements, now, effects);
+        else effects.sendLinked(peer, { type: "announce", announcements });
+      },
     );
+    const delays = config.delayAnnouncements === true && config.announceEveryMs > 0;
+    this.delayed = delays ? new DelayedAnnouncements(config.graftAfterMs) : undefined;
   }
 
   get deadline(): Instant {
@@ -205,7 +215,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   handle(
     input: TenantInput<PlumtreeMessage, PublishCommand>,
     now: Instant,
-    _rng: Rng,
+    rng: Rng,
     effects: Effects,
   ): void {
     switch (input.type) {
@@ -230,6 +240,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
         // The overlay manages the links. Plumtree uses no streams and no piggybacked gossip.
         return;
     }
+    this.delayed?.schedule(now, rng);
     this.#rearm();
   }
 
@@ -256,6 +267,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       case "batch":
         return this.#onBatch(message, from, now, effects);
       case "announce":
+        this.delayed?.omit(from, message.announcements);
         for (const announcement of message.announcements) {
           this.#onAnnouncement(announcement, from, now, effects);
         }
@@ -280,11 +292,12 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.batch.release(now, effects);
     this.#graftOverdue(now, effects);
     this.announcements.flush(now, effects);
+    this.delayed?.flush(now, effects);
   }
 
   #rearm(): void {
     this.dueAt = earlier(
-      this.missing.deadline,
+      earlier(this.missing.deadline, this.delayed?.deadline ?? NEVER),
       earlier(this.announcements.deadline, this.batch.deadline),
     );
   }
@@ -455,7 +468,14 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   /** Makes the link eager, and sends the requested payload if it is still stored. */
   #onGraft({ wanted, tree: name }: Graft, from: PeerId, now: Instant, effects: Effects): void {
     for (const tree of this.trees.named(name)) tree.makeEager(from);
-    if (wanted === undefined) return;
+    if (wanted !== undefined) this.#answer(wanted, from, now, effects);
+    if (this.delayed === undefined) return;
+    // The peer's tree is broken, so the peer may request other payloads without waiting.
+    this.announcements.sendTo(from, now, effects);
+    this.delayed.sendTo(from, now, effects);
+  }
+
+  #answer(wanted: PublicationId, from: PeerId, now: Instant, effects: Effects): void {
     const answer = this.payloads.answerTo(wanted, now);
     if (answer === undefined) effects.drop("graftOfUnknown");
     else effects.sendLinked(from, answer);
@@ -471,6 +491,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   #onNeighbourDown(peer: PeerId, now: Instant, effects: Effects): void {
     this.missing.forget(peer);
     this.announcements.forget(peer);
+    this.delayed?.forget(peer);
     const orphaned = this.trees.forget(peer);
     if (!this.#config.replaceParent || orphaned.length === 0) return;
     for (const tree of orphaned) {
@@ -497,6 +518,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     if (nearer === undefined || nearer.peer === parent || !this.neighbours.has(nearer.peer)) return;
     this.#graft(tree, nearer.peer, undefined, effects);
     this.#prune(tree, parent, effects);
+    if (tree.parent === parent) tree.parent = nearer.peer;
   }
 
   // Batches, which the paper does not have: consecutive payloads of one publisher in one message
