@@ -7,7 +7,7 @@
  * decrypted. An empty message ends its direction, which distinguishes an end from a truncation.
  * @module
  */
-import { DecodeError } from "../kernel/index.ts";
+import { BURST_SLAB_BYTES, DecodeError, Slab } from "../kernel/index.ts";
 import { TAG_BYTES } from "./aead.ts";
 import { joined, NO_BYTES } from "./field.ts";
 import type { NoiseCiphers } from "./noise-handshake.ts";
@@ -15,6 +15,7 @@ import type { NoiseCiphers } from "./noise-handshake.ts";
 const LENGTH_BYTES = 2;
 /** Noise limits a message to 65,535 bytes. */
 const MAX_PLAIN_BYTES = 65_535 - TAG_BYTES;
+const SEALED = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 
 export class NoiseFrames {
   readonly #ciphers: NoiseCiphers;
@@ -42,7 +43,7 @@ export class NoiseFrames {
   /** The messages for `plain`; without bytes, the last message. */
   seal(plain: Uint8Array): Uint8Array {
     const count = Math.max(1, Math.ceil(plain.length / MAX_PLAIN_BYTES));
-    const out = new Uint8Array(plain.length + count * (LENGTH_BYTES + TAG_BYTES));
+    const out = SEALED.room(plain.length + count * (LENGTH_BYTES + TAG_BYTES));
     for (let from = 0, at = 0; at < out.length; from += MAX_PLAIN_BYTES) {
       const part = count === 1 ? plain : plain.subarray(from, from + MAX_PLAIN_BYTES);
       const length = part.length + TAG_BYTES;

@@ -128,6 +128,11 @@ export class WrappedStream {
     return hasHandshake(this.#sealing) && this.#noise === undefined && !this.isHandshaking;
   }
 
+  /** What `seal` and `finish` use after a handshake. @internal */
+  get records(): Pick<NoiseFrames, "seal"> | undefined {
+    return this.#noise?.frames;
+  }
+
   /** @internal */
   get isClosed(): boolean {
     return this.#isClosed;

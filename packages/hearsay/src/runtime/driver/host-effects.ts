@@ -39,8 +39,17 @@ interface OpenStream {
   readonly connection: Connection | DialedStream;
   /** Known with the first bytes from the dialer. */
   pacing: Pacing | undefined;
+  /** Whether the transport's stream has taken over the encryption. */
+  sealsItself: boolean;
   finished: boolean;
   ended: boolean;
+}
+
+/** Returns whether the stream encrypts from now on, with one record for many small writes. */
+function delegateSealing({ stream, wrapped: { records } }: Connection): boolean {
+  if (records === undefined || stream.sealWith === undefined) return false;
+  stream.sealWith(records);
+  return true;
 }
 
 /** The transport of a node, and the envelopes of its packets and streams. */
@@ -139,7 +148,8 @@ export class HostEffects implements NodeEffects {
     if (connection.wrapped.isHandshaking) {
       return (connection as DialedStream).whenReady(() => this.write(stream, bytes));
     }
-    const sealed = connection.wrapped.seal(bytes);
+    row.sealsItself ||= delegateSealing(connection);
+    const sealed = row.sealsItself ? bytes : connection.wrapped.seal(bytes);
     if (sealed === undefined) this.#fail(stream, "overLimit");
     else if (sealed.length > 0) connection.stream.write(sealed);
     else this.#followUps.set(stream, { type: "writable", stream });
@@ -152,7 +162,7 @@ export class HostEffects implements NodeEffects {
     if (connection.wrapped.isHandshaking) {
       return (connection as DialedStream).whenReady(() => this.finish(stream));
     }
-    const last = connection.wrapped.finish();
+    const last = row.sealsItself ? NO_BYTES : connection.wrapped.finish();
     if (last.length > 0) connection.stream.write(last);
     connection.stream.finish();
     row.finished = true;
@@ -180,7 +190,13 @@ export class HostEffects implements NodeEffects {
   }
 
   #add(id: StreamId, connection: Connection): void {
-    this.#streams.set(id, { connection, pacing: undefined, finished: false, ended: false });
+    this.#streams.set(id, {
+      connection,
+      pacing: undefined,
+      sealsItself: false,
+      finished: false,
+      ended: false,
+    });
   }
 
   #fail(stream: StreamId, reason: StreamFailure): void {

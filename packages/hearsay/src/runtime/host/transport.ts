@@ -83,6 +83,18 @@ export interface TransportStream {
    * not `ended`.
    */
   abort(): void;
+  /**
+   * Makes the stream encrypt all further writes, and its end. A stream that combines small writes
+   * offers this method, because a record costs far more than its bytes.
+   * @internal
+   */
+  sealWith?(records: RecordSealer): void;
+}
+
+/** Encrypts one direction of a stream. @internal */
+export interface RecordSealer {
+  /** The records for `plain`; without bytes, the record that ends the stream. */
+  seal(plain: Uint8Array): Uint8Array;
 }
 
 /** A stream whose methods do nothing. */

@@ -105,6 +105,7 @@ class AesGcm implements NoiseCipher {
       // `final` throws only for a wrong tag.
       return undefined;
     }
-    return plain;
+    // Parts of a plain array cost less than those of a `Buffer`.
+    return new Uint8Array(plain.buffer, plain.byteOffset, plain.length);
   }
 }

@@ -12,7 +12,7 @@
 import type { Socket } from "node:net";
 import { DEAF_LISTENER } from "../host/transport.ts";
 import type { StreamFailure } from "../../core/kernel/index.ts";
-import type { StreamListener, TransportStream } from "../host/transport.ts";
+import type { RecordSealer, StreamListener, TransportStream } from "../host/transport.ts";
 import { systemCode } from "./socket-error.ts";
 import { realTime } from "./real-time.ts";
 
@@ -33,17 +33,20 @@ const NOTHING = new Uint8Array(0);
  * One page of memory.
  */
 const SMALL_BYTES = 4096;
+/** Small writes in one turn that make a stream busy. A request or a reply needs fewer. */
+const BUSY_WRITES = 4;
 /** What libuv asks a socket for in one read. A shorter chunk has emptied the socket. */
 export const READ_BYTES = 65_536;
 
 export class TcpStream implements TransportStream {
   /** The streams that have written since the last flush. They share one tick. */
-  static #written: TcpStream[] = [];
+  static readonly #written: TcpStream[] = [];
+  /** Like `#written`, but flushed when this event-loop iteration has read all sockets. */
+  static readonly #busy: TcpStream[] = [];
 
   /** Sends the data of all streams first, because listeners may take long. */
-  static #flushAll(): void {
-    const streams = TcpStream.#written;
-    TcpStream.#written = [];
+  static #flushAll(waiting: TcpStream[]): void {
+    const streams = waiting.splice(0);
     for (const stream of streams) stream.#flush();
     for (const stream of streams) stream.#confirm();
   }
@@ -63,9 +66,12 @@ export class TcpStream implements TransportStream {
   #writesInTurn = 0;
   /** After a turn with a single write, the next one goes at once: the peer wakes while this process ends its turn. */
   #wasLone = false;
+  /** After a turn with many small writes, the next turn collects what a relay forwards from all its links. */
+  #isBusy = false;
   /** Small writes of this turn. */
   #small: Uint8Array[] = [];
   #smallBytes = 0;
+  #records: RecordSealer | undefined;
   #finishing = false;
   #hasPeerEnded = false;
   /** The listener gets no more calls. */
@@ -101,6 +107,11 @@ export class TcpStream implements TransportStream {
     if (!this.#silent) this.#listener.chunk(chunk, chunk.length < READ_BYTES);
   }
 
+  sealWith(records: RecordSealer): void {
+    if (!this.#silent) this.#writeSmall();
+    this.#records = records;
+  }
+
   write(bytes: Uint8Array): void {
     if (this.#silent || this.#finishing) return;
     const socket = this.#socket;
@@ -111,9 +122,7 @@ export class TcpStream implements TransportStream {
       realTime.nextTick(() => this.#fail("overLimit"));
       return;
     }
-    if (this.#writesInTurn++ === 0 && TcpStream.#written.push(this) === 1) {
-      realTime.nextTick(TcpStream.#flushAll);
-    }
+    if (this.#writesInTurn++ === 0) this.#scheduleFlush();
     if (bytes.length <= SMALL_BYTES) {
       this.#small.push(bytes);
       this.#smallBytes += bytes.length;
@@ -124,11 +133,19 @@ export class TcpStream implements TransportStream {
     if (socket.writableCorked === 0) socket.cork();
     this.#writeSmall();
     this.#pendingWrites++;
-    socket.write(bytes, this.#onWritten);
+    socket.write(this.#sealed(bytes), this.#onWritten);
     if (this.#hasSentEarly) return;
     this.#hasSentEarly = true;
     socket.uncork();
     socket.cork();
+  }
+
+  #scheduleFlush(): void {
+    const waiting = this.#isBusy ? TcpStream.#busy : TcpStream.#written;
+    if (waiting.push(this) > 1) return;
+    const flush = (): void => TcpStream.#flushAll(waiting);
+    if (this.#isBusy) realTime.setImmediate(flush);
+    else realTime.nextTick(flush);
   }
 
   /** Hands the small writes of this turn to the socket as one. */
@@ -140,11 +157,25 @@ export class TcpStream implements TransportStream {
     this.#smallBytes = 0;
     if (!this.#isUnconfirmed) this.#pendingWrites++;
     this.#isUnconfirmed = true;
-    this.#socket.write(all);
+    this.#socket.write(this.#sealed(all));
+  }
+
+  #sealed(bytes: Uint8Array): Uint8Array {
+    return this.#records === undefined || bytes.length === 0 ? bytes : this.#records.seal(bytes);
+  }
+
+  #writeLastRecord(records: RecordSealer): void {
+    // The waiting data is sealed first, but shares a packet with the last record.
+    const waiting = this.#sealed(Buffer.concat(this.#small));
+    this.#small = [waiting];
+    this.#smallBytes = waiting.length;
+    this.#records = undefined;
+    this.write(records.seal(NOTHING));
   }
 
   finish(): void {
     if (this.#silent || this.#finishing) return;
+    if (this.#records !== undefined) this.#writeLastRecord(this.#records);
     this.#writeSmall();
     this.#finishing = true;
     // Ending the socket only now would make a later `reset` impossible while writes wait.
@@ -173,6 +204,7 @@ export class TcpStream implements TransportStream {
 
   #flush(): void {
     this.#wasLone = this.#writesInTurn === 1;
+    this.#isBusy = this.#small.length >= BUSY_WRITES;
     this.#writesInTurn = 0;
     this.#hasSentEarly = false;
     if (!this.#silent) this.#writeSmall();

@@ -255,3 +255,47 @@ describe("bind says what is wrong and what to do", () => {
     await closing;
   });
 });
+
+describe("a stream that encrypts", () => {
+  /** A record is its plaintext and one more byte. */
+  async function sealing() {
+    const { transport, door, address } = await bound();
+    const dialed = dial(transport, address);
+    await vi.waitFor(() => expect([dialed.events, door.accepted.length]).toEqual([["opened"], 1]));
+    const stream = dialed.stream as TransportStream;
+    const records: number[] = [];
+    const write = (...sizes: number[]): void => {
+      for (const size of sizes) stream.write(new Uint8Array(size));
+    };
+    write(7);
+    stream.sealWith?.({
+      seal({ length }) {
+        records.push(length);
+        return new Uint8Array(length + 1);
+      },
+    });
+    return { stream, records, write, other: door.accepted[0] as Heard };
+  }
+
+  test("combines small writes, keeps their order, and has an empty record only at its end", async () => {
+    const { stream, records, write, other } = await sealing();
+    write(1, 2, 5000, 0, 6000, 3, 4);
+    stream.finish();
+    expect(records).toEqual([3, 5000, 6000, 7, 0]);
+    await vi.waitFor(() => expect(other.events).toContain("ended"));
+    expect(other.received).toBe(7 + 11_010 + 5);
+  });
+
+  test("collects the writes of a whole event-loop iteration only while it is busy", async () => {
+    const { records, write } = await sealing();
+    write(1, 1, 1, 1);
+    await turn();
+    for (let i = 0; i < 2; i++) {
+      write(10);
+      await new Promise((resolve) => process.nextTick(resolve));
+      write(20);
+      await turn();
+    }
+    expect(records).toEqual([4, 30, 10, 20]);
+  });
+});

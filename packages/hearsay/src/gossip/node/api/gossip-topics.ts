@@ -63,7 +63,7 @@ export class GossipTopics {
   deliver(message: Delivered): void {
     if (this.#endReason !== undefined) return;
     this.delivered++;
-    this.#open.get(message.topic)?.deliver({ ...message, origin: nameOfOrigin(message.origin) });
+    this.#open.get(message.topic)?.deliver(message, nameOfOrigin(message.origin));
   }
 
   /** The topic of a lost message is unknown, so every topic gets the report. */

@@ -299,7 +299,8 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** @internal @deprecated Internal. */
-  deliver({ origin, number, hops, payload, ageMs = 0, trace }: Delivered): void {
+  deliver(message: Delivered, origin: string = message.origin): void {
+    const { number, hops, payload, ageMs = 0, trace } = message;
     if (!this.#isBefore(this.#since, ageMs))
       this.#emit(payload, origin, number, hops, ageMs, trace);
   }
