@@ -36,12 +36,6 @@ export interface PlumtreeConfig {
    */
   readonly announceEveryMs: number;
   /**
-   * Whether batched announcements spend most of `graftAfterMs` at their sender instead of their
-   * receiver, which saves packets.
-   * @default false
-   */
-  readonly delayAnnouncements?: boolean;
-  /**
    * How many hops shorter an announcement's path must be for its sender to replace the parent; 0
    * means never.
    * @default 7
@@ -79,7 +73,6 @@ export const PLUMTREE_OPTIONS: OptionTable<PlumtreeConfig> = optionTable<Plumtre
     graftAfterMs: option.integer(1, 600_000, RESPONSE_MS),
     graftAgainMs: option.integer(1, 600_000, ROUND_TRIP_MS),
     announceEveryMs: option.integer(0, 60_000, 0),
-    delayAnnouncements: option.boolean(false),
     // The paper's threshold for several senders (Leitão et al. 2007, section 4).
     optimizeHops: option.integer(0, 1000, 7),
     replaceParent: option.boolean(false),
@@ -112,8 +105,7 @@ export const GOSSIP_PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   graftAfterMs: 500,
   announceEveryMs: 100,
-  delayAnnouncements: true,
-  // Each tree follows the fastest paths from its root. A path of fewer hops may cross more zones.
+  // The optimization needs prompt announcements, and a path of fewer hops may cross more zones.
   optimizeHops: 0,
   replaceParent: true,
 };

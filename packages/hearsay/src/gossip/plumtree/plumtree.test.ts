@@ -347,7 +347,7 @@ describe("an announcement", () => {
 describe("delayed announcements", () => {
   /** The lazy neighbour b is owed announcements of o1 since 0 ms, and of o2 since 100 ms. */
   function owing(): Bench {
-    const config = { graftAfterMs: 500, announceEveryMs: 100, delayAnnouncements: true };
+    const config = { graftAfterMs: 500, announceEveryMs: 100, optimizeHops: 0 };
     const bench = new Bench("ab", config, "ab");
     bench.hears("b", PRUNE);
     for (const number of [1, 2]) expect(bench.hears("a", gossip(number))).toHaveLength(1);

@@ -173,7 +173,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
         else effects.sendLinked(peer, { type: "announce", announcements });
       },
     );
-    const delays = config.delayAnnouncements === true && config.announceEveryMs > 0;
+    // Only the optimization needs an announcement before the payload is overdue.
+    const delays = config.optimizeHops === 0 && config.announceEveryMs > 0;
     this.delayed = delays ? new DelayedAnnouncements(config.graftAfterMs) : undefined;
   }
 
