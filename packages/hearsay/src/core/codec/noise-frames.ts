@@ -7,7 +7,7 @@
  * decrypted. An empty message ends its direction, which distinguishes an end from a truncation.
  * @module
  */
-import { BURST_SLAB_BYTES, DecodeError, Slab } from "../kernel/index.ts";
+import { DecodeError, Slab } from "../kernel/index.ts";
 import { TAG_BYTES } from "./aead.ts";
 import { joined, NO_BYTES } from "./field.ts";
 import type { NoiseCiphers } from "./noise-handshake.ts";
@@ -15,7 +15,7 @@ import type { NoiseCiphers } from "./noise-handshake.ts";
 const LENGTH_BYTES = 2;
 /** Noise limits a message to 65,535 bytes. */
 const MAX_PLAIN_BYTES = 65_535 - TAG_BYTES;
-const SEALED = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
+const SEALED = /* @__PURE__ */ new Slab();
 
 export class NoiseFrames {
   readonly #ciphers: NoiseCiphers;
