@@ -68,17 +68,19 @@ export class DelayedAnnouncements {
   }
 
   sendTo(peer: PeerId, now: Instant, effects: Effects): void {
-    const announcements = this.byPeer.get(peer)?.map(({ announcement, since }) => {
-      if (hasOwnTimeout(announcement)) return announcement;
-      const leftMs = Math.floor(this.#graftAfterMs - (now - since));
-      return { ...announcement, askAfterMs: Math.max(leftMs, this.#quarterMs) };
-    });
+    const announcements = this.byPeer.get(peer)?.map((one) => this.#withTimeLeft(one, now));
     this.forget(peer);
     if (announcements !== undefined) effects.sendLinked(peer, { type: "announce", announcements });
   }
 
   forget(peer: PeerId): void {
     this.byPeer.delete(peer);
+  }
+
+  #withTimeLeft({ announcement, since }: Delayed, now: Instant): Announcement {
+    if (hasOwnTimeout(announcement)) return announcement;
+    const leftMs = Math.floor(this.#graftAfterMs - (now - since));
+    return { ...announcement, askAfterMs: Math.max(leftMs, this.#quarterMs) };
   }
 }
 
