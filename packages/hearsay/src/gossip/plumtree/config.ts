@@ -105,5 +105,7 @@ export const GOSSIP_PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   graftAfterMs: 500,
   announceEveryMs: 100,
+  // The optimization needs prompt announcements, and a path of fewer hops may cross more zones.
+  optimizeHops: 0,
   replaceParent: true,
 };
