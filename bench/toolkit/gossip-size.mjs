@@ -15,11 +15,18 @@ const SECONDS = 6;
 const COUNT = 10;
 
 async function measure(cluster, size) {
-  const nodes = Array.from({ length: size }, (_, i) => cluster.createGossip({ name: `n${i}`, seeds: ["n0"] }));
-  const mean = (counter) => sum(nodes.map((node) => node.stats()), counter) / size;
+  const nodes = Array.from({ length: size }, (_, i) =>
+    cluster.createGossip({ name: `n${i}`, seeds: ["n0"] }),
+  );
+  const mean = (counter) =>
+    sum(
+      nodes.map((node) => node.stats()),
+      counter,
+    ) / size;
   const bytesOf = async (act) => {
     const before = mean("totalBytesSent");
-    for (let i = 0; i < COUNT; i++) await Promise.all([act?.(i), cluster.sleep((1000 * SECONDS) / COUNT)]);
+    for (let i = 0; i < COUNT; i++)
+      await Promise.all([act?.(i), cluster.sleep((1000 * SECONDS) / COUNT)]);
     return mean("totalBytesSent") - before;
   };
   await Promise.all(nodes.flatMap((node) => [node.start(), node.ready()]));
@@ -55,5 +62,7 @@ for (const size of sizes) {
 }
 table(
   ["for each node", ...sizes.map((size) => `${size} nodes`)],
-  Object.keys(results[0]).map((what) => [what].concat(results.map((result) => digits(result[what])))),
+  Object.keys(results[0]).map((what) =>
+    [what].concat(results.map((result) => digits(result[what]))),
+  ),
 );

@@ -31,6 +31,7 @@ const accusation = { incarnation: 1_700_000_000, node: "eve", from: "bob" };
 const FIELDS: Readonly<Record<string, object>> = {
   indirectPing: { seq: 7, ...target, nack: true, ...source },
   nack: { seq: 7 },
+  bridges: { bridges: [{ zone: 7, rank: 9, hops: 1 }] },
   suspect: accusation,
   dead: accusation,
   introduction: { process, incarnation: 1_700_000_000 },

@@ -605,7 +605,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (passive.isFull) {
       let evicted = evictFirst.pop();
       while (evicted !== undefined && !passive.has(evicted)) evicted = evictFirst.pop();
-      passive.delete(this.#bias?.evictedSpare(rng) ?? evicted ?? passive.pick(NO_PEER, rng));
+      passive.delete(this.#bias?.evictedPassivePeer(rng) ?? evicted ?? passive.pick(NO_PEER, rng));
     } else this.shuffler.skips = 0;
     passive.add(peer);
   }

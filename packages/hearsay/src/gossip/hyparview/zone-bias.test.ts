@@ -21,7 +21,7 @@ function hearing(zones: number[]) {
 test("the passive view keeps the only peer of a zone", () => {
   const { bias, passive } = hearing([1, 2, 2]);
   const rng = new Sfc32(1);
-  const evicted = Array.from({ length: 20 }, () => bias.evictedSpare(rng));
+  const evicted = Array.from({ length: 20 }, () => bias.evictedPassivePeer(rng));
   expect(new Set(evicted)).toEqual(new Set(passive.members.slice(1)));
 });
 

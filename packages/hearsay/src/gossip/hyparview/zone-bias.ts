@@ -4,7 +4,7 @@
  *
  * 1. Free places of the active view go to local peers, and to zones that lack bridges (`candidates`).
  * 2. A new local neighbour evicts a surplus bridge (`evictedNeighbour`).
- * 3. The passive view keeps peers of all zones, from which new bridges are made (`evictedSpare`).
+ * 3. The passive view keeps peers of all zones, from which new bridges are made (`evictedPassivePeer`).
  * 4. In each round, a node closes its redundant bridges. It insists on a new link if it has too few
  *    local neighbours, or if its zone has too few bridges (`onDeadline`).
  *
@@ -144,7 +144,7 @@ export class ZoneBias {
   }
 
   /** A passive peer of the zone that has the most. Shuffles alone would leave only local peers. */
-  evictedSpare(rng: Rng): PeerId | undefined {
+  evictedPassivePeer(rng: Rng): PeerId | undefined {
     const { members } = this.#overlay.passive;
     const zones = members.map((peer) => this.#zoneOf(peer));
     const counts = new Map<number, number>();
