@@ -64,16 +64,17 @@ function onAllCores(chosen) {
  * Real clusters and browsers have timeouts, so they must never wait for the processor. Only a few run at a time, and the steps that
  * only compute use the time that they leave.
  *
- *     ─┬─ installs, side by side ── busy tests in real time ─┬─ tests in real time
+ *     ─┬─ installs and tarballs ─── busy tests in real time ─┬─ tests in real time
  *      │                                                     └─ clusters
- *      └─ at a low priority: tarballs, slow tests
+ *      └─ at a low priority: slow tests
  * @param {Selection} select
  */
 function restOfGate(select) {
   // For `pack` of packages.mjs. The build does not change from here on.
   shareFolder("GATE_PACKS");
   const waiting = async () => {
-    const installed = await together(...steps.installs.map((step) => lane(select(step))));
+    const installs = [...steps.installs, ...steps.packs];
+    const installed = await together(...installs.map((step) => lane(select(step))));
     // With this variable, Node needs three times as long to start. No later step asks a registry.
     delete process.env["NODE_EXTRA_CA_CERTS"];
     const computed = await lane(select(steps.busy));
@@ -81,7 +82,7 @@ function restOfGate(select) {
     const waited = await together(lane(select(steps.realTime)), lane(clusters));
     return [...installed, ...computed, ...waited];
   };
-  return together(waiting(), lane([...steps.packs, steps.slow].flatMap(select).map(yielding)));
+  return together(waiting(), lane(select(steps.slow).map(yielding)));
 }
 
 /**
