@@ -12,6 +12,7 @@ import { HOUSE } from "./conversation.ts";
 import { House } from "./house.ts";
 import { once } from "./once.ts";
 
+const idBlocks = { blocks: [{ origin: "ann", epoch: 1, index: 0, bits: Uint8Array.of(6) }] };
 const publication = { origin: "bob", epoch: 1_700_000_000, number: 2 };
 const published = { ...publication, topic: "t", payload: Uint8Array.of(1, 2), hops: 1 };
 const entry = { name: "eve", address: "10.0.0.3:7946" };
@@ -88,6 +89,9 @@ const FIELDS: Readonly<Record<string, object>> = {
   delta: { more: true, publications: [published] },
   flood: published,
   rumors: { asks: true, rumors: [{ ...published, counter: 1 }] },
+  "r announce": idBlocks,
+  needless: idBlocks,
+  needed: idBlocks,
   feedback: { verdicts: [{ ...publication, verdict: 1 }] },
   "r want": { ids: [publication] },
   "r body": published,
