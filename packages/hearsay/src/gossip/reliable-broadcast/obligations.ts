@@ -20,6 +20,8 @@ export class Obligations {
   phase: "open" | "closing" | "closed" = "open";
   /** Counts the confirmations that this node has given. */
   version = 0;
+  /** The earliest stamp of the messages that this node has forgotten while it still owed them. */
+  forgottenSince: number = Infinity;
   readonly #shared: RepairState;
   readonly #losses: Losses;
   /** By publisher. */
@@ -118,7 +120,11 @@ export class Obligations {
    * spread.
    */
   expire(until: number): void {
-    for (const [key, { stamp }] of this.owed) if (stamp <= until) this.owed.delete(key);
+    const { horizon } = this.#shared.log;
+    for (const [key, { stamp }] of this.owed) {
+      if (stamp <= horizon) this.forgottenSince = Math.min(this.forgottenSince, stamp);
+      if (stamp <= until) this.owed.delete(key);
+    }
   }
 
   /** What the sender has evicted, this node reports, and so do the nodes to which it passes the rows. */

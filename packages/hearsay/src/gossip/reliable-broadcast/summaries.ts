@@ -92,7 +92,8 @@ export class SummaryExchange {
       time: clock.stampAt(now),
       cutoff,
       horizon,
-      startStamp: clock.startStamp,
+      // A node that has taken over messages from before its start may have had their only copy.
+      startStamp: Math.min(clock.startStamp, this.#obligations.forgottenSince),
       lostUntil: this.#losses.lostUntil,
       isFinal,
       ...log.summary(horizon, cutoff),
