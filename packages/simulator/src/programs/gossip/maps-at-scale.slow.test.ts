@@ -9,7 +9,7 @@ const SIZES = hasTurn(3) ? { plumtree: 1000, pushpull: 200 } : { plumtree: 40, p
 
 test.for(["plumtree", "pushpull"] as const)(
   "a write is everywhere within 1 s, and a long partition heals within 15 s: %s",
-  (protocol, { annotate }) =>
+  (protocol) =>
     simulated(async (cluster) => {
       const nodes = await form(cluster, SIZES[protocol], { protocol });
       const [a, b] = nodes;
@@ -17,9 +17,6 @@ test.for(["plumtree", "pushpull"] as const)(
         const since = cluster.now();
         while (nodes.some(({ map }) => map.size < keys) && cluster.now() - since < 20_000)
           await cluster.sleep(10);
-        await annotate(
-          `${keys} keys on ${nodes.length} nodes after ${Math.round(cluster.now() - since)} ms`,
-        );
         return cluster.now() - since;
       };
       await cluster.sleep("5s");
@@ -34,7 +31,7 @@ test.for(["plumtree", "pushpull"] as const)(
     })(),
 );
 
-test("a map works after 20,000 past writers", ({ annotate }) =>
+test("a map works after 20,000 past writers", () =>
   simulated(async (cluster) => {
     const nodes = await form(cluster, 3);
     const [a, b] = nodes;
@@ -50,7 +47,6 @@ test("a map works after 20,000 past writers", ({ annotate }) =>
     await late.map.ready({ complete: true });
     expect([late.map.size, late.map.get("k99")]).toEqual([100, 19_999]);
     await cluster.sleep("5s");
-    await annotate(`a new node receives ${late.gossip.stats().totalBytesReceived} bytes`);
     cluster.partition(["n0", "late"], ["n1", "n2"]);
     await cluster.sleep("30s");
     await Promise.all([late.map.delete("k0"), b.map.set("k1", "new")]);
