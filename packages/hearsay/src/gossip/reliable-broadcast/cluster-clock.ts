@@ -6,6 +6,7 @@
  * @see Kulkarni et al. 2014, Logical Physical Clocks
  * @module
  */
+import { NEVER, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { GREATEST_STAMP } from "../broadcast/publication.ts";
 
@@ -16,7 +17,7 @@ export class ClusterClock {
   /** The stamp of this node's start. Messages with a lower stamp are history. */
   startStamp: number;
   private offsetMs: number;
-  private isSynchronized = false;
+  private synchronizedAt: Instant = NEVER;
   readonly #startedAt: Instant;
 
   constructor(wallMs: number, startedAt: Instant) {
@@ -36,18 +37,25 @@ export class ClusterClock {
   observe(stamp: number, now: Instant, askedAt: Instant): number {
     // Half of the range stays free, so that no peer can make the clock overflow.
     if (stamp === 0 || stamp > GREATEST_STAMP / 2) return 0;
-    if (!this.isSynchronized) {
-      // The cluster's time decides what is history, unless this host's clock is consistent with it.
-      const startIfReadAt = (at: Instant): number =>
-        stamp - Math.ceil((at - this.#startedAt) / TICK_MS);
-      this.startStamp = Math.max(
-        startIfReadAt(now),
-        Math.min(this.startStamp, startIfReadAt(askedAt)),
-      );
-      this.isSynchronized = true;
-    }
+    this.#placeStart(stamp, now, askedAt);
     const jump = Math.max(0, stamp - this.stampAt(now));
     this.offsetMs += jump * TICK_MS;
     return jump;
+  }
+
+  /**
+   * The cluster's time decides what is history, unless this host's clock is consistent with it. Of the
+   * seeds that were asked together, the latest time counts, because a seed that has just restarted has
+   * only its host's clock. Later times do not count: the cluster's clock may have jumped since the start.
+   */
+  #placeStart(stamp: number, now: Instant, askedAt: Instant): void {
+    const startIfReadAt = (at: Instant): number =>
+      stamp - Math.ceil((at - this.#startedAt) / TICK_MS);
+    if (this.synchronizedAt === NEVER) {
+      this.synchronizedAt = now;
+      this.startStamp = Math.min(this.startStamp, startIfReadAt(askedAt));
+    }
+    if (askedAt <= this.synchronizedAt && now - this.synchronizedAt <= RESPONSE_MS)
+      this.startStamp = Math.max(this.startStamp, startIfReadAt(now));
   }
 }
