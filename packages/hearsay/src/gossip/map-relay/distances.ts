@@ -64,7 +64,9 @@ export class Distances {
     for (const statuses of this.ofNeighbours.values()) {
       nearest = Math.min(nearest, boundOf(statuses.get(name)));
     }
-    return Math.max(nearest + 1, boundOf(this.own.get(name)));
+    const own = this.own.get(name);
+    const counted = own?.hasSource === hasSource ? own.distance : READY;
+    return Math.min(HORIZON, Math.max(nearest + 1, counted));
   }
 
   /** Sends a neighbour the status of all replicas. */

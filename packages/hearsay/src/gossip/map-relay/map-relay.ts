@@ -238,6 +238,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   #onNeighbour(peer: PeerId, isUp: boolean): void {
     this.handOver?.forget(peer);
+    // Early writes go before the distances, which could end the neighbour's search at once.
+    if (isUp) for (const replica of this.replicas.values()) this.#share(replica, peer);
     if (isUp) this.distances.greet(peer, this.#context);
     else this.distances.forget(peer);
     this.#toInner({
@@ -295,7 +297,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const status = this.distances.of(peer, name);
     if (status?.distance === READY) {
       this.#command({ type: "reconcile", id: OWN_COMMAND, store: name, peer });
-    } else if (status && search.isOn && !hasSource && index.tree.size > 0 && !this.handOver) {
+    } else if (search.isOn && !hasSource && index.tree.size > 0 && !this.handOver) {
       this.#context.effects.sendLinked(peer, pullRequest(store, STAYING_TICKET));
     }
   }
@@ -350,7 +352,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       if (isPartial && wasWaiting && replica.store.search.isOn) {
         replica.partialSources.add(this.#options.peers.nameOf(peer));
       }
-      if (distance === READY || last === undefined) this.#share(replica, peer);
+      if (distance === READY) this.#share(replica, peer);
     } else if (isNeeded) {
       // The neighbour must not wait for a map that this node has no room for.
       const replicas = [absent(store, HORIZON)];
@@ -384,10 +386,16 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     if (this.handOver !== undefined) return;
     if (store.isReportedFull) search.gap = "full";
     else if (this.distances.next(replica, step) < HORIZON) return;
-    else if (store.transfer.isUnderWay(this.#context.now)) return;
+    else if (this.#isReceiving(store)) return;
     else if (hasSource) this.#reportPartial(store);
     search.end();
     notifyMaps(this.#context, { type: "mapSearchEnded", map });
+  }
+
+  #isReceiving({ transfer }: MapStore): boolean {
+    const isPulled = (peer: PeerId): boolean =>
+      transfer.pulls.has(this.#options.peers.nameOf(peer));
+    return transfer.isUnderWay(this.#context.now) || this.neighbours.members.some(isPulled);
   }
 
   #reportPartial({ name: map, search }: MapStore): void {
