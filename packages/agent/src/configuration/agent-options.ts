@@ -173,7 +173,7 @@ export const AGENT_OPTIONS = [
     flags: "--require-handshake",
     variable: "HEARSAY_REQUIRE_HANDSHAKE",
     description:
-      "refuse connections in the format of Serf, memberlist and hearsay 0.3, which can be replayed; needs a secret or keys",
+      "refuse connections without a handshake, such as those of Serf and memberlist, which can be replayed; needs a secret or keys",
   },
   {
     key: "cluster",

@@ -44,8 +44,7 @@ export interface AntiEntropyConfig {
   readonly maxWordsBytes: number;
   /**
    * The maximum number of rows that this node sends in one message of a comparison. A lower value
-   * blocks the event loop for less time. With a peer of 0.4.1 or earlier, each message takes a
-   * round trip.
+   * blocks the event loop for less time.
    * @default 256
    */
   readonly maxWordsRows: number;

@@ -26,7 +26,7 @@ export interface WireRow<V, W> {
 }
 
 /**
- * Absorbed sums in a row of a counter. Only versions before 0.2 wrote such sums, and never more
+ * Absorbed sums in a row of a counter. Only the oldest format has such sums, and never more
  * than this many. A row with more is invalid (`tooMany`).
  */
 const MAX_ABSORBED_SUMS = 16;

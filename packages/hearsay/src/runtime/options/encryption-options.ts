@@ -57,9 +57,9 @@ export interface WireOptions {
    */
   readonly encryption?: EncryptionOptions;
   /**
-   * Rejects connections without the handshake of hearsay 0.4, so that no connection can be
-   * replayed, or decrypted later with the cluster key. Serf, memberlist and hearsay 0.3 nodes can
-   * then no longer be members. It requires `secret` or `encryption`.
+   * Rejects connections without hearsay's handshake, so that no connection can be replayed, or
+   * decrypted later with the cluster key. Nodes that lack the handshake, such as those of Serf and
+   * memberlist, can then no longer be members. It requires `secret` or `encryption`.
    * @default false
    */
   readonly requireHandshake?: boolean;
