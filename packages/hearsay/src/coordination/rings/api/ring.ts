@@ -169,7 +169,9 @@ export class Ring {
   /**
    * Resolves with `true` for at most one of all calls with this key in the cluster, and with
    * `false` for the other calls. Use it for scheduled tasks, with a key such as
-   * `"report:2026-12-24"`. The call waits while the policy does not let this node work.
+   * `"report:2026-12-24T03:00"`. The key expires after three times `ttlMs`, 15 minutes by
+   * default, and can then give `true` again; raise `ttlMs` if calls can be further apart. The call
+   * waits while the policy does not let this node work.
    *
    * If the ring cannot tell whether the tick has run, the result is `false` and the node emits
    * `trouble` with `ERR_TICK_SKIPPED`. While a member runs a version before 0.5, every call resolves
