@@ -14,7 +14,7 @@ const ONCE_HELP = `
 Exit status: 0 for the first call with this key, and 3 for the others.
 
 Example, in the crontab of each machine:
-  hearsay ring once cron "report:$(date +\\%F)" && ./report.sh`;
+  hearsay ring once cron "report:$(date +\\%F)" --ttl-ms 86400000 && ./report.sh`;
 
 export const addRing: AddCommand = (program, context) => {
   const parent = program
@@ -40,7 +40,7 @@ export const addRing: AddCommand = (program, context) => {
     "succeed for only the first call with this key, on any machine",
   );
   addOptions(once, ringOptions("the policy of the open ring, or else majority"))
-    .option("--ttl-ms <ms>", "how long the members remember the key (default: 300000)")
+    .option("--ttl-ms <ms>", "the key expires after three times this duration (default: 300000)")
     .option("--timeout <seconds>", "how long to wait while the ring is unavailable (default: 10)")
     .option("--json", "print JSON")
     .addHelpText("after", ONCE_HELP)

@@ -178,7 +178,9 @@ function onceRoute(rings: HeldRings): Route {
     query: {
       policy: RING_QUERY.policy,
       tags: RING_QUERY.tags,
-      ttlMs: msParameter("how long the members remember the key, at least 1000 (default: 300000)"),
+      ttlMs: msParameter(
+        "the key expires after three times this duration, which is at least 1000 (default: 300000)",
+      ),
       timeoutMs: msParameter(
         `how long to wait while the ring is unavailable (default: ${ONCE_TIMEOUT_MS})`,
       ),
