@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { runCommand } from "../cli.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 
-const DOCS = readFileSync(new URL("../../../../docs/agent.md", import.meta.url), "utf8");
+const DOCS = readFileSync(new URL("../../../../docs/internals/agent.md", import.meta.url), "utf8");
 
 async function output(...args: string[]): Promise<string> {
   const terminal = new MemoryTerminal();
@@ -11,7 +11,7 @@ async function output(...args: string[]): Promise<string> {
   return terminal.stdout.text;
 }
 
-it("docs/agent.md shows what decode prints", async () => {
+it("docs/internals/agent.md shows what decode prints", async () => {
   const [, args, line] = /\$ hearsay (decode [0-9a-f]+)\n(.*)\n/u.exec(DOCS) ?? [];
   expect(await output(...(args ?? "").split(" "))).toBe(`${line}\n`);
 });
