@@ -370,6 +370,75 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     }
   });
 
+  /** The labels that a table's first row shows beside its cells. */
+  async function labelsOf(table: string): Promise<string[]> {
+    const cells = `[data-rows=${table}] tbody tr:first-child td`;
+    await page.locator(cells).first().waitFor();
+    return page.evaluate<string[]>(`[...document.querySelectorAll("${cells}")]
+      .filter((cell) => cell.checkVisibility())
+      .map((cell) => getComputedStyle(cell, "::before").content)
+      .filter((content) => content !== "none")
+      .map((content) => JSON.parse(content))`);
+  }
+
+  it("labels the cells of every table at phone width", async () => {
+    const a = await start("a", "--event-handler", "user:deploy=exit 3");
+    const streams = new AbortController();
+    // Garbage collection of a response would close its stream, and release its job or lock.
+    const responses: Response[] = [];
+    const send = async (
+      method: string,
+      path: string,
+      body: string | null = null,
+    ): Promise<void> => {
+      const headers = { "content-type": "application/json" };
+      responses.push(
+        await fetch(`http://${a.http}/v1/${path}`, {
+          method,
+          headers,
+          body,
+          signal: streams.signal,
+        }),
+      );
+    };
+    const long = "0123456789".repeat(8);
+    const parts = {
+      members: { members: ["State", "Address"] },
+      // No member waits for the job, and an empty cell has no label.
+      jobs: { jobs: ["Runner"], locks: ["Holder", "Waiting"], rings: ["Policy", "State"] },
+      traffic: { traffic: ["Now", "Total"], drops: ["Total"] },
+      serf: { events: ["Time", "Kind", "Payload"], handlers: ["Time", "Event", "Result"] },
+      data: { maps: ["Kind", "Size", "Copies"], topics: ["Messages"] },
+    };
+    const expectLabels = async (table: string, labels: string[]): Promise<void> => {
+      await until(async () => expect(await labelsOf(table)).toEqual(labels));
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+    };
+    try {
+      await send("PUT", `maps/flags/keys/${long}`, `"${long}"`);
+      await send("POST", "serf/events/deploy", long);
+      await send("POST", "topics/news", "1");
+      for (const path of ["jobs/mail", "locks/invoices", "locks/invoices"])
+        await send("POST", path);
+      expect(responses.filter(({ ok }) => !ok)).toEqual([]);
+      const stats = (await (await fetch(`http://${a.http}/v1/stats`)).json()) as object;
+      await page.route("**/v1/stats", (route) =>
+        route.fulfill({ json: { ...stats, drops: { lateReply: 3 } } }),
+      );
+      for (const [part, tables] of Object.entries(parts)) {
+        await open(`http://${a.http}/#${part}`, 360);
+        for (const [table, labels] of Object.entries(tables)) await expectLabels(table, labels);
+      }
+      await page.getByRole("button", { name: "flags" }).click();
+      await expectLabels("keys", ["Value"]);
+      await page.setViewportSize({ width: 1280, height: 800 });
+      expect(await labelsOf("keys")).toEqual([]);
+    } finally {
+      streams.abort();
+      await page.unrouteAll({ behavior: "wait" });
+    }
+  });
+
   it("lets no name turn a sentence around", async () => {
     const names = ["a", "b\u202Eevil", "שרת", "خادم"];
     const agent = await SmallAgent.start(

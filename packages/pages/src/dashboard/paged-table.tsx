@@ -3,7 +3,7 @@
  * @module
  */
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { figure } from "../parts/amounts.ts";
 import type { Answer } from "./use-answer.ts";
 
@@ -25,6 +25,13 @@ export function PagedTable<Row>({ what, heads, rows, row }: PagedTableProps<Row>
   const page = Math.min(wanted, last);
   const from = page * PAGE_ROWS;
   const shown = rows.slice(from, from + PAGE_ROWS);
+  const body = useRef<HTMLTableSectionElement>(null);
+  // A phone has no room for columns, so the style sheet shows each cell's head beside the cell.
+  useLayoutEffect(() => {
+    for (const cell of body.current?.querySelectorAll("td") ?? []) {
+      cell.dataset["label"] = heads[cell.cellIndex];
+    }
+  });
   if (rows.length === 0) return null;
   return (
     <>
@@ -38,7 +45,7 @@ export function PagedTable<Row>({ what, heads, rows, row }: PagedTableProps<Row>
             ))}
           </tr>
         </thead>
-        <tbody>{shown.map(row)}</tbody>
+        <tbody ref={body}>{shown.map(row)}</tbody>
       </table>
       {last > 0 && (
         <Pager

@@ -54,7 +54,7 @@ export function Traffic() {
         {stats && <RatePlot samples={samples} />}
         <PagedTable
           what="traffic"
-          heads={["Counter", "Now", "Since the start"]}
+          heads={["Counter", "Now", "Total"]}
           rows={stats ? COUNTERS : []}
           row={([label, counter, text]) => (
             <tr key={counter}>
@@ -62,7 +62,7 @@ export function Traffic() {
               <td>
                 {first && last && first !== last ? `${text(rate(first, last, counter))}/s` : "…"}
               </td>
-              <td>{text(stats?.[counter] ?? 0)} in all</td>
+              <td>{text(stats?.[counter] ?? 0)}</td>
             </tr>
           )}
         />
@@ -71,7 +71,7 @@ export function Traffic() {
         <Section title="Dropped" answer={{ value: stats }} none={drops.length === 0 && "Nothing."}>
           <PagedTable
             what="drops"
-            heads={["Reason", "Since the start"]}
+            heads={["Reason", "Total"]}
             rows={drops.toSorted(([, a], [, b]) => b - a)}
             row={([reason, count]) => (
               <tr key={reason}>
