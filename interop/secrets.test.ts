@@ -120,7 +120,7 @@ describe("a mistake is refused without showing the secret", () => {
     path: readonly string[] = [],
   ): Promise<{ path: readonly string[]; help: string }[]> {
     const { output: help } = await run([...path, "--help"]);
-    const listed = /^Commands:\n(.*?)(?:\n\n|$(?!\n))/msu.exec(help)?.[1] ?? "";
+    const listed = help.match(/^(?:Commands|\w[\w ]* commands):\n(?: .*\n?)*/gmu)?.join("") ?? "";
     const names = Array.from(listed.matchAll(/^ {2}(?!help)([a-z-]+)/gmu), ([, name = ""]) => name);
     const inner = await Promise.all(names.map((name) => commands([...path, name])));
     return [{ path, help }, ...inner.flat()];

@@ -102,9 +102,16 @@ export function signatureOf(help) {
   };
 }
 
-/** @param {string} help */
-function subcommandsOf(help) {
-  const names = section(help, "Commands").map((line) => /^[\w-]+/u.exec(line)?.[0] ?? "");
+/**
+ * The commands that a help lists, under "Commands" or under headings such as "Everyday commands".
+ * @param {string} help
+ * @returns {string[]}
+ */
+export function subcommandsOf(help) {
+  const titles = help.match(/^(?:Commands|\w[\w ]* commands)(?=:$)/gmu) ?? [];
+  const names = titles
+    .flatMap((title) => section(help, title))
+    .map((line) => /^[\w-]+/u.exec(line)?.[0] ?? "");
   return names.filter((name) => name !== "" && name !== "help");
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { brokenPromises, signatureOf } from "./commands.mjs";
+import { brokenPromises, signatureOf, subcommandsOf } from "./commands.mjs";
 
 const help = `Usage: hearsay kv set [options] <map> <key> [value...]
 
@@ -37,4 +37,11 @@ test.each([
 ])("a command that lost or changed %s breaks a promise", (_, from, to, broken) => {
   const today = help.replace(from, to);
   expect(brokenPromises(signatureOf(today), signatureOf(help))).toEqual(broken);
+});
+
+test.each([
+  "Commands:\n  agent [options]  run a\n      member\n  lock <name>  wait\n  help [command]  help\n",
+  "Everyday commands:\n  agent  run\n  help  help\n\nJob and lock commands:\n  lock  wait\n",
+])("finds the commands of a help, with or without groups: %#", (lists) => {
+  expect(subcommandsOf(`${lists}\nExit status:\n  0  success\n`)).toEqual(["agent", "lock"]);
 });

@@ -1,10 +1,13 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
+import { Command } from "@hearsay/terminal/program";
 import { Keyring } from "hearsay/codec";
 import { nodeAead } from "hearsay/node";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { runCommand } from "./cli.ts";
+import { CommandContext } from "./commands/command.ts";
+import { loadCommands } from "./commands/index.ts";
 import { createApi } from "./http/api.ts";
 import { explanationSchema } from "./http/routes/explain-json.ts";
 import { AgentKeys } from "./http/routes/agent-keys.ts";
@@ -26,6 +29,28 @@ describe("the command line", () => {
     const { status, stdout, stderr } = await run("");
     expect({ status, stdout }).toEqual({ status: 2, stdout: "" });
     expect(stderr).toContain("Usage: hearsay");
+  });
+
+  it("lists each command once, in short groups, with the everyday commands first", async () => {
+    const { stdout } = await run("--help");
+    const groups = Array.from(
+      stdout.matchAll(/^(.+) commands:\n((?: .*\n)+)/gmu),
+      ([, heading, list = ""]) => ({
+        heading,
+        names: list.match(/(?<=^ {2})[a-z-]+/gmu) ?? [],
+      }),
+    );
+    expect(groups[0]).toEqual({
+      heading: "Everyday",
+      names: expect.arrayContaining(["demo", "agent", "members", "doctor"]),
+    });
+    expect(groups.filter(({ names }) => names.length > 10)).toEqual([]);
+
+    const program = new Command().enablePositionalOptions();
+    const context = new CommandContext(new MemoryTerminal(), () => {});
+    for (const add of await loadCommands([])) add(program, context);
+    const all = [...program.commands.map((command) => command.name()), "help"];
+    expect(groups.flatMap(({ names }) => names).toSorted()).toEqual(all.toSorted());
   });
 
   it("documents exit statuses and variables", async () => {
