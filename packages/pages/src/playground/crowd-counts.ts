@@ -8,6 +8,11 @@ export function countOf({ states }: CrowdMoment, ...wanted: readonly NodeState[]
   return states.filter((state) => wanted.includes(state)).length;
 }
 
+/** Number of nodes that have the update. */
+export function reached(moment: CrowdMoment): number {
+  return countOf(moment, "infective", "removed");
+}
+
 /** The estimates of the average at all live nodes. */
 function valuesOf({ values = [], states }: CrowdMoment): readonly number[] {
   return values.filter((_, node) => states[node] !== "dead");

@@ -1,10 +1,10 @@
 /**
- * The chapters on crowds: a rumor, comparisons, a tree for messages, an average.
+ * The chapters on crowds: fanout, cluster size, a rumor, comparisons, a tree for messages, an average.
  * @module
  */
 import type { CrowdMoment } from "@hearsay/lab/crowds";
 import type { Chapter, Choice, Frame } from "./chapter.ts";
-import { countOf, meanOf, rangeOf } from "./crowd-counts.ts";
+import { countOf, meanOf, rangeOf, reached } from "./crowd-counts.ts";
 import type { CrowdRun } from "./run-crowd.ts";
 
 interface CrowdChapter {
@@ -13,11 +13,6 @@ interface CrowdChapter {
   readonly choices: readonly Choice[];
   frames(run: CrowdRun): readonly Frame[];
   outcome(run: CrowdRun): string;
-}
-
-/** Number of nodes that have the update. */
-function reached(moment: CrowdMoment): number {
-  return countOf(moment, "infective", "removed");
 }
 
 /** `280 of 400` */
@@ -51,6 +46,73 @@ function load(run: CrowdRun): string {
   return (sent / states.length).toFixed(1);
 }
 
+/** The first round after which this share of the nodes has the update. */
+function roundsToReach(run: CrowdRun, share: number): number {
+  return firstRound(run, (moment) => reached(moment) >= share * moment.states.length);
+}
+
+/** The simplest gossip: nodes push a message, and never lose interest. */
+export function pushScenario(nodes: number, fanout: number, rounds: number): string {
+  return `crowd ${nodes} rumor fanout=${fanout} k=Infinity seed=7\npublish n1\nrun ${rounds} rounds`;
+}
+
+const fanout: CrowdChapter = {
+  id: "fanout",
+  name: "Fanout",
+  choices: [1, 2, 4].map((peers) => ({
+    name: `fanout ${peers}`,
+    scenario: pushScenario(100, peers, 20),
+  })),
+  frames: (run) => [
+    {
+      at: 0,
+      title: `${last(run).states.length} nodes. One of them has a message.`,
+      text: "Each square is a node. In every round, each node that has the message sends it to random peers. The number of these peers is the fanout.",
+    },
+    {
+      at: 3,
+      title: `After 3 rounds, ${reachedAt(run, 3)} nodes have it.`,
+      text: "Every receiver becomes a sender. At first, a round doubles their number with a fanout of 1, and triples it with a fanout of 2.",
+    },
+    {
+      at: roundsToReach(run, 1),
+      title: `All nodes have it after ${roundsToReach(run, 1)} rounds.`,
+      text: "A larger fanout needs fewer rounds, but each round costs more packets. Near the end, most packets go to nodes that already have the message.",
+    },
+  ],
+  outcome: (run) => `${roundsToReach(run, 1)} rounds until all have it`,
+};
+
+const growth: CrowdChapter = {
+  id: "growth",
+  name: "Cluster size",
+  choices: [1000, 100, 10].map((nodes) => ({
+    name: `${nodes} nodes`,
+    scenario: pushScenario(nodes, 2, 15),
+  })),
+  frames: (run) => {
+    const [half, all] = [roundsToReach(run, 0.5), roundsToReach(run, 1)];
+    return [
+      {
+        at: 0,
+        title: `How long does a message take to reach ${last(run).states.length} nodes?`,
+        text: "In every round, each node that has the message sends it to two random peers, regardless of the size of the cluster.",
+      },
+      {
+        at: half,
+        title: `After ${half} rounds, ${reachedAt(run, half)} nodes have it.`,
+        text: "While few nodes have the message, their number nearly triples in every round.",
+      },
+      {
+        at: all,
+        title: `All nodes have it after ${all} rounds.`,
+        text: "Ten times as many nodes need only a few more rounds: the time grows with the logarithm of the cluster's size.",
+      },
+    ];
+  },
+  outcome: fanout.outcome,
+};
+
 const rumor: CrowdChapter = {
   id: "rumor",
   name: "A rumor",
@@ -59,7 +121,7 @@ const rumor: CrowdChapter = {
     scenario: `crowd 400 rumor k=${k} seed=7\npublish n1\nrun until over max 100 rounds`,
   })),
   frames: (run) => {
-    const half = firstRound(run, (moment) => reached(moment) >= moment.states.length / 2);
+    const half = roundsToReach(run, 0.5);
     const end = last(run);
     const missed = countOf(end, "susceptible");
     return [
@@ -97,9 +159,8 @@ const compare: CrowdChapter = {
     scenario: `crowd 400 anti-entropy direction=${direction} seed=7\npublish n1\nrun until over max 100 rounds`,
   })),
   frames: (run) => {
-    const size = last(run).states.length;
-    const half = firstRound(run, (moment) => reached(moment) >= size / 2);
-    const nearly = firstRound(run, (moment) => reached(moment) >= 0.9 * size);
+    const half = roundsToReach(run, 0.5);
+    const nearly = roundsToReach(run, 0.9);
     return [
       {
         at: 0,
@@ -192,7 +253,7 @@ const tree: CrowdChapter = {
 };
 
 /** Number of payload copies that were sent in these rounds. */
-function payloadsBetween({ moments }: CrowdRun, from: number, to: number): number {
+export function payloadsBetween({ moments }: CrowdRun, from: number, to: number): number {
   return moments
     .slice(from, to + 1)
     .flatMap(({ messages = [] }) => messages.filter(({ type }) => type === "gossip")).length;
@@ -232,12 +293,17 @@ const average: CrowdChapter = {
   outcome: (run) => `${meanOf(last(run)).toFixed(2)} after ${run.endsAt} rounds`,
 };
 
-export const CROWD_CHAPTERS: readonly Chapter[] = [rumor, compare, tree, average].map(
-  ({ id, name, choices, frames, outcome }) => ({
-    id,
-    name,
-    choices,
-    frames: (run) => (run.type === "crowd" ? frames(run) : []),
-    outcome: (run) => (run.type === "crowd" ? outcome(run) : ""),
-  }),
-);
+export const CROWD_CHAPTERS: readonly Chapter[] = [
+  fanout,
+  growth,
+  rumor,
+  compare,
+  tree,
+  average,
+].map(({ id, name, choices, frames, outcome }) => ({
+  id,
+  name,
+  choices,
+  frames: (run) => (run.type === "crowd" ? frames(run) : []),
+  outcome: (run) => (run.type === "crowd" ? outcome(run) : ""),
+}));
