@@ -22,6 +22,7 @@ const TYPES = {
   ".html": "text/html",
   ".js": "text/javascript",
   ".css": "text/css",
+  ".svg": "image/svg+xml",
   ".json": "application/json",
 };
 
@@ -101,6 +102,29 @@ async function checkTables(page, assertions) {
 }
 
 /**
+ * Starts and ends on the front page.
+ * @param {import("playwright-core").Page} page
+ * @param {Assertions} assertions
+ */
+async function checkPictures(page, assertions) {
+  const front = page.url();
+  const decodeImages = "Promise.all(Array.from(document.images, (image) => image.decode()))";
+  await page.evaluate(decodeImages);
+  const isInView = await page.evaluate(
+    'document.querySelector(".VPHero img").getBoundingClientRect().bottom <= innerHeight',
+  );
+  assertions.that(isInView === true, "the first screen shows a message that spreads");
+
+  await page.getByRole("link", { name: "How gossip works" }).first().click();
+  await page.getByRole("heading", { name: "How gossip works", level: 1 }).waitFor();
+  await page.evaluate(decodeImages);
+  await page.getByRole("link", { name: "scene #fanout" }).click();
+  await page.getByRole("heading", { name: "One of them has a message" }).waitFor();
+  assertions.that(true, "the pictures of gossip load, and a link opens its scene");
+  await page.goto(front);
+}
+
+/**
  * @param {string} executablePath
  * @param {Assertions} assertions
  */
@@ -132,6 +156,7 @@ async function read(executablePath, assertions) {
     await page.getByRole("link", { name: "Home" }).click();
     await page.getByRole("heading", { name: "Gossip for TypeScript" }).waitFor();
     assertions.that(true, "the playground leads to the front page");
+    await checkPictures(page, assertions);
 
     await page.getByRole("link", { name: "Get started" }).first().click();
     await page.getByRole("heading", { name: "Get started", level: 1 }).waitFor();

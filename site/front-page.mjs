@@ -1,7 +1,19 @@
 /**
- * The front page. Its two ways in, its program and its figures come from the README.
+ * The front page. Its picture, its two ways in, its program and its figures come from the README.
  * @module
  */
+import { posix } from "node:path";
+
+/** VitePress does not bundle the hero's image, so the file must be copied to the root of the site. */
+export const HERO_PICTURE = "docs/pictures/gossip/spread.svg";
+
+/** @param {string} readme */
+function heroImage(readme) {
+  const end = `](${HERO_PICTURE})`;
+  const line = readme.split("\n").find((text) => text.startsWith("![") && text.endsWith(end));
+  if (line === undefined) throw new Error(`the front page needs ${HERO_PICTURE} in README.md`);
+  return { src: `/${posix.basename(HERO_PICTURE)}`, alt: line.slice(2, -end.length) };
+}
 
 /**
  * @param {string} readme
@@ -33,11 +45,13 @@ export function frontPage(readme) {
       text: "Gossip for TypeScript",
       tagline:
         "Each process talks to a few peers, and soon the whole cluster knows who is alive and what has changed.",
+      image: heroImage(readme),
       actions: [
         { theme: "brand", text: "Get started", link: "/docs/guides/get-started" },
+        { theme: "alt", text: "How gossip works", link: "/docs/how-gossip-works" },
         {
           theme: "alt",
-          text: "Try the playground",
+          text: "Playground",
           link: "/playground/index.html",
           target: "_self",
         },
@@ -50,6 +64,8 @@ export function frontPage(readme) {
   return `---
 ${JSON.stringify(head)}
 ---
+
+${sectionOf(readme, "Install, run, test")}
 
 ${sectionOf(readme, "A first program")}
 

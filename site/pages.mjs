@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
-import { frontPage } from "./front-page.mjs";
+import { frontPage, HERO_PICTURE } from "./front-page.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -63,12 +63,13 @@ export function writePages(pages) {
       seen.add(target);
       return `${relative(path, pageOf(target))}${hash}`;
     });
-    write(path, linked);
+    write(path, withScenes(linked));
     if (path === "README.md") write("index.md", frontPage(linked));
   }
   for (const path of sources) write(`source/${path}.md`, sourcePage(path));
   mkdirSync(join(pages, "public"), { recursive: true });
   copyFileSync(join(root, "docs", "openapi.json"), join(pages, "public", "openapi.json"));
+  copyFileSync(join(root, HERO_PICTURE), join(pages, "public", posix.basename(HERO_PICTURE)));
 }
 
 /** @param {string} path */
@@ -123,6 +124,19 @@ function eachLink(markdown, targetOf) {
 function withTitles(markdown) {
   const titled = /^```(?<language>\w+) title="(?<title>[^"]+)"\n(?<text>[^]*?)^```$/gmu;
   return markdown.replaceAll(titled, "::: code-group\n```$<language> [$<title>]\n$<text>```\n:::");
+}
+
+/**
+ * In the repository, a link whose text ends with a scene, such as `#crash`, leads to the instructions for the playground. On the site,
+ * it opens the scene. The target keeps VitePress's router from treating the playground as one of its pages.
+ * @param {string} markdown
+ */
+function withScenes(markdown) {
+  const link = /\[(?<text>[^[\]`]*)`(?<scene>#\w+)`\]\(#follow-along\)/gu;
+  return markdown.replaceAll(
+    link,
+    '<a href="/playground/index.html$<scene>" target="_self">$<text>`$<scene>`</a>',
+  );
 }
 
 /** @param {string} path */

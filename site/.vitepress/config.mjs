@@ -54,8 +54,15 @@ function rankOf({ name, tier }) {
 }
 
 const STYLE = `${TABLE_STYLE}
-  .VPHero .main { max-width: 760px !important; }
-  .VPHero .text, .VPHero .tagline { max-width: none !important; }
+  /* Pictures take their theme from this property, which VitePress sets only for the dark theme. */
+  html:not(.dark) { color-scheme: light; }
+  /* The theme expects a small, square logo above the title. */
+  #app .VPHero .container { align-items: center; gap: 32px; }
+  #app .VPHero .image { order: 2; margin: 0; }
+  #app .VPHero :is(.image-container, .image-src) {
+    position: static; width: auto; height: auto; max-width: 100%; max-height: none; transform: none;
+  }
+  .VPHero .image-bg { display: none; }
   .VPHome .vp-doc img { border: 1px solid var(--vp-c-divider); border-radius: 8px; }
 `;
 
