@@ -58,6 +58,7 @@ const STYLE = `${TABLE_STYLE}
   html:not(.dark) { color-scheme: light; }
   /* The theme expects a small, square logo above the title. */
   #app .VPHero .container { align-items: center; gap: 32px; }
+  #app .VPHero .main { flex-shrink: 1; }
   #app .VPHero .image { order: 2; margin: 0; }
   #app .VPHero :is(.image-container, .image-src) {
     position: static; width: auto; height: auto; max-width: 100%; max-height: none; transform: none;

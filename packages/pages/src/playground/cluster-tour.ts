@@ -174,7 +174,7 @@ run 1s`,
 
 const flap: ClusterChapter = {
   id: "flap",
-  name: "A flapping member",
+  name: "Flapping",
   scenario: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms degradation=on
 run 2s
 flap ${VICTIM} for 10s every 20s

@@ -85,7 +85,7 @@ const fanout: CrowdChapter = {
 
 const growth: CrowdChapter = {
   id: "growth",
-  name: "Cluster size",
+  name: "Growth",
   choices: [1000, 100, 10].map((nodes) => ({
     name: `${nodes} nodes`,
     scenario: pushScenario(nodes, 2, 15),
@@ -187,7 +187,7 @@ const TREE_NODES = 24;
 
 const tree: CrowdChapter = {
   id: "tree",
-  name: "A tree for messages",
+  name: "A tree",
   choices: [
     {
       name: "Plumtree",

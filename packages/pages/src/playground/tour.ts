@@ -15,7 +15,7 @@ export const CHAPTERS: readonly Chapter[] = [...CLUSTER_CHAPTERS, ...CROWD_CHAPT
 /** All chapters, as they are listed. */
 export const CONTENTS: readonly (readonly [id: string, name: string])[] = [
   ...CLUSTER_CHAPTERS.map(({ id, name }) => [id, name] as const),
-  [LOAD, "From 5 to 500 nodes"],
+  [LOAD, "5 to 500 nodes"],
   ...CROWD_CHAPTERS.map(({ id, name }) => [id, name] as const),
   [FREE, "Try it yourself"],
 ];
