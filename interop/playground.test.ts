@@ -54,7 +54,7 @@ describe.skipIf(lacksChromium)("the playground", () => {
       await page.getByRole("button", { name: /^Next/ }).click();
       await until(async () => expect(await title.innerText()).not.toBe(shown));
     }
-    expect(titles).toHaveLength(35);
+    expect(titles).toHaveLength(41);
     expect(titles[3]).toMatch(/suspects n4/);
     expect(titles[19]).toMatch(/among 5 nodes and among 500/);
     expect(titles.at(-1)).toMatch(/every node has the average: 200\.5/);
