@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, sep } from "node:path";
 import { build } from "rolldown";
 import { afterAll, expect, test } from "vitest";
+import { goToDefinition } from "./installs/editor.mjs";
 import { manifestOf, publishedFolders } from "./packages.mjs";
 import { run } from "./programs.mjs";
 import { root } from "./sources.mjs";
@@ -43,7 +44,8 @@ test.each(["dist", "dist/cjs"])(
 test.each(["hearsay", "adapters", "agent"])(
   "each declaration of packages/%s maps to a shipped source",
   (name) => {
-    const folder = join(root, "packages", name, "dist", "source", sep);
+    const folder = join(root, "packages", name, "dist", "types", sep);
+    const shipped = join(folder, "..", "source", sep);
     const files = readdirSync(folder, { recursive: true, encoding: "utf8" });
     const sources = files
       .filter((file) => file.endsWith(".d.ts"))
@@ -52,9 +54,34 @@ test.each(["hearsay", "adapters", "agent"])(
         return join(folder, dirname(file), map.sources[0]);
       });
     expect(sources).not.toEqual([]);
-    expect(sources.filter((file) => !file.startsWith(folder) || !existsSync(file))).toEqual([]);
+    expect(sources.filter((file) => !file.startsWith(shipped) || !existsSync(file))).toEqual([]);
   },
 );
+
+test.each([
+  ["method.mts", "topic", 'import { createNode } from "hearsay"; createNode().topic;'],
+  ["class.cts", "VirtualCluster", 'import sim = require("hearsay/sim"); sim.VirtualCluster;'],
+])("in %s, go-to-definition finds %s in a shipped source", async (name, word, program) => {
+  const { file, text } = await goToDefinition(write(name, program), word);
+  expect(file).toContain(join("hearsay", "dist", "source"));
+  expect(text.slice(0, word.length)).toBe(word);
+});
+
+test.each([
+  ["hearsay", "."],
+  ["adapters", "adapters/src"],
+  ["agent", "agent/src"],
+])("packages/%s ships the declarations that the type check writes", (name, rootDir) => {
+  const shipped = join(root, "packages", name, "dist", "types", rootDir);
+  const checked = join(root, "packages", name, "build");
+  const files = readdirSync(shipped, { recursive: true, encoding: "utf8" }).filter((file) =>
+    file.endsWith(".d.ts"),
+  );
+  const differs = (file: string) =>
+    !readFileSync(join(shipped, file)).equals(readFileSync(join(checked, file)));
+  expect(files).not.toEqual([]);
+  expect(files.filter((file) => differs(file))).toEqual([]);
+});
 
 test("the declarations of all packages compile strictly, without skipLibCheck", async () => {
   const names = publishedFolders().flatMap((folder) => entryPoints(manifestOf(join(root, folder))));

@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { gzipSync } from "node:zlib";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
@@ -54,8 +54,16 @@ async function checkTarballs(assertions) {
     const [library, lab, agent, adapters] = packages;
     if (library === undefined || lab === undefined) return;
     if (agent === undefined || adapters === undefined) return;
-    for (const { manifest, tarball } of packages) {
-      reportFigure(`the pack of ${manifest.name}`, inKb(statSync(tarball).size));
+    for (const { manifest, tarball, files } of packages) {
+      reportFigure(
+        `the pack of ${manifest.name}`,
+        `${inKb(statSync(tarball).size)}, ${files.length} files`,
+      );
+    }
+    for (const packed of [library, adapters]) {
+      const missing = missingSources(packed);
+      const claim = `${packed.manifest.name} ships the sources of all its maps`;
+      assertions.that(missing.length === 0, claim, missing.join("\n"));
     }
     const versions = [
       lab.manifest.version,
@@ -74,6 +82,18 @@ async function checkTarballs(assertions) {
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
+}
+
+/** @param {Packed} packed */
+function missingSources({ folder, files }) {
+  return files
+    .filter((file) => file.endsWith(".map"))
+    .flatMap((map) => {
+      /** @type {{ sources: string[] }} */
+      const { sources } = JSON.parse(readFileSync(join(root, folder, map), "utf8"));
+      return sources.map((source) => posix.join(posix.dirname(map), source));
+    })
+    .filter((source) => !files.includes(source));
 }
 
 const inKb = (/** @type {number} */ bytes) => `${Math.round(bytes / 1000)} kB`;

@@ -13,6 +13,7 @@ import { fileURLToPath } from "node:url";
 import { discardStaleBuildInfo } from "./build-info.mjs";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
+export const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
 
 const MINIMUM_NODE = [20, 19];
 
@@ -156,19 +157,20 @@ export function satisfies(installed, wanted) {
  * @param {readonly string[]} [parts]
  */
 export function build(purpose, parts = []) {
-  // `tsc -b` needs a tenth of a second if all is up to date, so it always runs. Only a first build
-  // takes long enough for a message.
+  // Only a first build takes long enough for a message.
   if (!existsSync(join(root, "packages", "agent", "dist"))) say("Building ...");
-  const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
-  // The output is the same without the type check, which needs the types of all frameworks.
-  const flags = purpose === "build" ? ["--noCheck"] : [];
-  for (const step of [
-    [compiler, "-b", "tsconfig.build.json", ...flags],
-    [join(root, "scripts", "bundle.mjs"), ...parts],
-  ]) {
-    const { status, output } = run(process.execPath, step);
-    if (status !== 0) fail(`The build failed:\n\n${output.trim()}`);
-  }
+  // `tsc -b` needs a tenth of a second if all is up to date.
+  if (purpose === "development") buildStep([compiler, "-b", "tsconfig.build.json"]);
+  buildStep([join(root, "scripts", "bundle.mjs"), ...parts]);
+}
+
+/**
+ * Runs Node, and exits the process if Node fails.
+ * @param {string[]} args
+ */
+export function buildStep(args) {
+  const { status, output } = run(process.execPath, args);
+  if (status !== 0) fail(`The build failed:\n\n${output.trim()}`);
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Writes the `dist/` of each package, unless it is up to date. `npm run build` runs this after the compiler. Arguments choose some of
+ * Writes the `dist/` of each package, unless it is up to date. It reads only sources. Arguments choose some of
  * the parts: `node scripts/bundle.mjs agent pages`.
  * @see docs/internals/conventions.md#packaging
  * @module
@@ -27,6 +27,7 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : PARTS.keys(
   if (part === undefined) throw new Error(`unknown part of the bundle: ${name}`);
   const inputs = [
     "../package-lock.json",
+    "../tsconfig.base.json",
     ...filesIn("../scripts/bundle"),
     ...part.from.flatMap((folder) => filesIn(`${folder}/src`)),
   ];

@@ -4,11 +4,13 @@
  */
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { bootstrap, npm, root } from "./bootstrap.mjs";
+import { bootstrap, buildStep, compiler, npm, root } from "./bootstrap.mjs";
 
 const PUBLISHED = ["hearsay", "adapters", "agent", "lab"];
 
 bootstrap("build");
+// The lab ships a declaration from its `build/`, where the agent's compiler also looks for it.
+buildStep([compiler, "-b", "packages/lab/tsconfig.src.json", "--noCheck"]);
 const folder = join(root, "dist", "packs");
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });

@@ -22,4 +22,5 @@ discardStaleBuildInfo(root);
 
 // `npx hearsay` in a clone links this package, which runs `prepare` each time.
 const isBuilt = existsSync(join(root, "packages", "agent", "dist", "hearsay.js"));
-if (command !== "exec" || !isBuilt) build("build");
+// The root package has the first three parts. In a clone, `npx hearsay sim` needs the lab.
+if (command !== "exec" || !isBuilt) build("build", ["library", "adapters", "agent", "lab"]);

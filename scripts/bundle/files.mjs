@@ -6,6 +6,9 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { root } from "../bootstrap.mjs";
 
+/** The `package.json` of a folder of CommonJS files. */
+export const COMMONJS = '{ "type": "commonjs" }\n';
+
 /** @type {(path: string) => string} */
 export const inPackages = (path) => join(root, "packages", path);
 

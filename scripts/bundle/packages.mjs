@@ -1,19 +1,20 @@
 /**
- * The published packages. Rolldown writes the code, and the compiler has written the declarations; neither is changed afterwards.
+ * The published packages. Rolldown writes the code, and the compiler writes the declarations; neither is changed afterwards.
  *
  *     dist/NAME.js, dist/cjs/NAME.js     a subpath, for `import` and for `require`
  *     dist/shared/, dist/cjs/shared/     what several subpaths use, so that each class exists once
- *     dist/source/                       sources and declarations, laid out as in `packages/`, where the maps expect them
+ *     dist/source/                       the sources, to which source maps and declaration maps lead
+ *     dist/types/                        the declarations
  * @module
  */
-import { dirname, isAbsolute, join, posix, relative } from "node:path";
+import { dirname, isAbsolute, join, relative } from "node:path";
 import { rolldown } from "rolldown";
-import { alias, entriesOf, filesIn, inPackages, read, write } from "./files.mjs";
+import { writeDeclarations } from "./declarations.mjs";
+import { alias, COMMONJS, entriesOf, filesIn, inPackages, write } from "./files.mjs";
 import { page } from "./pages.mjs";
 
 /** @import { InputOptions, OutputOptions } from "rolldown" */
 
-const COMMONJS = '{ "type": "commonjs" }\n';
 /** What the declarations use of the language, for programs with an older `target`. */
 const LIBRARIES = '/// <reference lib="es2020" />\n/// <reference lib="esnext.disposable" />\n';
 
@@ -82,7 +83,10 @@ export async function agent() {
   };
   // pg only loads its native binding on request.
   const external = ["@hearsay/lab", "pg-native"];
-  await bundle("agent", { input, external }, [{ format: "cjs", dir: "dist" }]);
+  // The maps give stack traces their files and lines. With sources, they would repeat the library and all dependencies.
+  await bundle("agent", { input, external }, [
+    { format: "cjs", dir: "dist", sourcemapExcludeSources: true },
+  ]);
   const dashboard = JSON.stringify(await page("dashboard"));
   write("agent/dist/page/files.json", dashboard);
 
@@ -94,12 +98,11 @@ export async function agent() {
     // For bundlers: a bundle that is an ES module cannot `require` the modules of Node.
     { dir: "dist", entryFileNames: "[name].mjs", chunkFileNames: "handler/[name].mjs" },
   ]);
-  copySources("agent", [
-    "agent/src/handler/handler.ts",
-    "agent/src/handler/metric-bridges.ts",
-    "agent/src/handler/observed-gossip.ts",
-  ]);
-  write("agent/dist/handler.d.ts", 'export * from "./source/agent/build/handler/handler.js";\n');
+  const declared = ["handler", "metric-bridges", "observed-gossip"].map(
+    (file) => `agent/src/handler/${file}.ts`,
+  );
+  writeDeclarations("agent", declared, declared);
+  write("agent/dist/handler.d.ts", 'export * from "./types/agent/src/handler/handler.js";\n');
 }
 
 /**
@@ -124,9 +127,9 @@ async function subpaths(name, sources, options, chunks) {
     { ...output, dir: "dist" },
     { ...output, dir: "dist/cjs", format: "cjs", exports: "named" },
   ]);
-  copySources(name, sources);
+  writeDeclarations(name, sources, filesIn(`${name}/src/entry`));
   for (const entry of Object.keys(input)) {
-    const types = `source/${compiled(name, `${name}/src/entry/${entry}.ts`)}.js`;
+    const types = `types/${name}/src/entry/${entry}.js`;
     write(`${name}/dist/${entry}.d.ts`, `${LIBRARIES}export * from "./${types}";\n`);
     write(`${name}/dist/cjs/${entry}.d.ts`, `${LIBRARIES}export * from "../${types}";\n`);
   }
@@ -149,21 +152,4 @@ async function bundle(name, options, outputs) {
     if (output.format === "cjs") write(`${name}/${output.dir}/package.json`, COMMONJS);
   }
   await build.close();
-}
-
-/** @type {(name: string, sources: string[]) => void} Copies them with their declarations and declaration maps. */
-function copySources(name, sources) {
-  for (const source of sources.filter((file) => /(?<!\.d)\.ts$/u.test(file))) {
-    const types = `${compiled(name, source)}.d.ts`;
-    for (const file of [source, types, `${types}.map`])
-      write(`${name}/dist/source/${file}`, read(file));
-  }
-  // Both kinds of modules may import CommonJS, so each class is declared once.
-  write(`${name}/dist/source/${name}/build/package.json`, COMMONJS);
-}
-
-/** @type {(name: string, source: string) => string} Where the compiler writes a source, without an extension. */
-function compiled(name, source) {
-  const rootDir = name === "hearsay" ? "." : `${name}/src`;
-  return `${name}/build/${posix.relative(rootDir, source).slice(0, -".ts".length)}`;
 }
