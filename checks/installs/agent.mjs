@@ -17,14 +17,21 @@ import { root } from "../sources.mjs";
 
 /**
  * @typedef {import("../packages.mjs").Packed} Packed
- * @typedef {{ library: Packed, lab: Packed, agent: Packed }} Packages
+ * @typedef {{ library: Packed, lab: Packed, agent: Packed, adapters: Packed }} Packages
  */
 
 const minute = 60_000;
 const LAB_COMMANDS = ["sim", "papers", "experiment", "replay"];
 const INSTALL = ["install", "--no-audit", "--no-fund", "--prefer-offline"];
+const PACKS = "CLONE/dist/packs/*.tgz";
 /** What only the laboratory needs. */
 const OF_THE_LAB = new Set(["bullmq", "ioredis", "piscina", "uplot"]);
+
+/** @type {(packages: Packages) => string[]} What `PACKS` stands for. */
+const tarballsOf = (packages) =>
+  Object.values(packages)
+    .map(({ tarball }) => tarball)
+    .toSorted();
 
 async function main() {
   const assertions = new Assertions();
@@ -33,8 +40,9 @@ async function main() {
     const library = await pack("packages/hearsay", work, assertions);
     const lab = await pack("packages/lab", work, assertions);
     const agent = await pack("packages/agent", work, assertions);
-    if (library === null || lab === null || agent === null) return;
-    const packages = { library, lab, agent };
+    const adapters = await pack("packages/adapters", work, assertions);
+    if (library === null || lab === null || agent === null || adapters === null) return;
+    const packages = { library, lab, agent, adapters };
     checkContents(packages, assertions);
     await checkWhole(join(work, "whole"), packages, assertions);
     await checkWithoutLab(join(work, "without-lab"), packages, assertions);
@@ -153,11 +161,14 @@ async function checkWithoutLab(folder, packages, assertions) {
   if (installed.code !== 0) return;
   const bin = join(folder, "node_modules", ".bin");
   await checkAgent(bin, packages, assertions);
-  await checkRefusals(bin, "npm install @hearsay/lab", assertions);
+  await checkRefusals(bin, `npm install ${PACKS}`, assertions);
 
   // What the refusal has said.
-  createProject(folder, packages, packages.agent, packages.lab);
-  const added = await run("npm", omitting, { cwd: folder, timeoutMs: 5 * minute });
+  await run("npm", ["pkg", "delete", "overrides"], { cwd: folder, timeoutMs: minute });
+  const added = await run("npm", [...INSTALL, ...tarballsOf(packages)], {
+    cwd: folder,
+    timeoutMs: 5 * minute,
+  });
   const help = await hearsay(bin, "sim", "--help");
   assertions.that(
     added.code === 0 && help.code === 0,
@@ -173,18 +184,20 @@ async function checkWithoutLab(folder, packages, assertions) {
  */
 async function checkGlobal(prefix, packages, assertions) {
   mkdirSync(prefix);
-  const { library, lab, agent } = packages;
-  const install = [...INSTALL, "--global", "--prefix", prefix, "--omit=optional"];
+  const install = [...INSTALL, "--global", "--prefix", prefix];
   const options = { cwd: prefix, timeoutMs: 5 * minute };
-  const installed = await run("npm", [...install, agent.tarball], options);
+  const installed = await run(
+    "npm",
+    [...install, "--omit=optional", packages.agent.tarball],
+    options,
+  );
   assertions.that(installed.code === 0, "the agent installs globally", describe(installed));
   if (installed.code !== 0) return;
   const bin = join(prefix, "bin");
   await checkAgent(bin, packages, assertions);
-  await checkRefusals(bin, "npm install --global @hearsay/lab", assertions);
+  await checkRefusals(bin, `npm install --global ${PACKS}`, assertions);
 
-  // npm gives a global package dependencies of its own, from the registry: the library must be there, too, until it is published.
-  const added = await run("npm", [...install, library.tarball, lab.tarball], options);
+  const added = await run("npm", [...install, ...tarballsOf(packages)], options);
   const help = await hearsay(bin, "sim", "--help");
   assertions.that(
     added.code === 0 && help.code === 0,

@@ -15,7 +15,7 @@ export async function checkCommand({ folder, library, agent }, assertions) {
   if (!(await project.install([library.tarball]))) return;
   const outcome = await project.run(["npx", "--yes=false", "hearsay", "members"]);
   assertions.that(
-    outcome.code === 1 && outcome.stderr.includes("npm install @hearsay/agent\n"),
+    outcome.code === 1 && outcome.stderr.includes("npm install CLONE/dist/packs/*.tgz\n"),
     "with only the library installed, npx hearsay says what to install",
     describe(outcome),
   );

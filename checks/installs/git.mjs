@@ -1,5 +1,5 @@
 /**
- * Promise: `npm install` of a git address, without a name, installs the library with all its subpaths and types.
+ * Promise: the README's command installs the library from git, with all its subpaths and types.
  * `ways.mjs` tests the commands that also install the adapters and the agent.
  * @module
  */
@@ -19,18 +19,23 @@ export async function checkGit({ folder, library }, assertions) {
   const emptyCache = `--cache=${join(folder, "cache")}`;
   const started = performance.now();
   // npm 12 refuses git addresses without the first option.
-  if (!(await project.install(["--allow-git=root", emptyCache, `git+file://${root}`]))) return;
+  if (!(await project.install(["--allow-git=root", emptyCache, `hearsay@git+file://${root}`])))
+    return;
   const seconds = Math.round((performance.now() - started) / 1000);
   process.stdout.write(`The install from git took ${seconds} s.\n`);
   assertions.that(
     manifestOf(join(folder, "node_modules", "hearsay")).version === library.manifest.version,
     "the workspace has the version of the library",
   );
+  await project.runs("from git, the command runs", ["npx", "--yes=false", "hearsay", "--version"]);
   project.write("import.mjs", IMPORTED + PRINT);
   project.write("require.cjs", REQUIRED + PRINT);
   for (const file of ["import.mjs", "require.cjs"]) {
     await project.runs(`from git, ${file} runs`, [process.execPath, file], /^hello$/mu);
   }
+
+  project.write("others.mjs", 'import "hearsay/handler";\nimport "hearsay/keyv";\n');
+  await project.runs("from git, the handler and an adapter load", [process.execPath, "others.mjs"]);
 
   const names = entryPoints(library.manifest);
   const imports = names.map((name, index) => `import * as entry${index} from "${name}";\n`);

@@ -6,6 +6,10 @@ import { root } from "../sources.mjs";
 
 const { exports, bin, files } = manifestOf(root);
 
+test("a git address without a name installs as hearsay", () => {
+  expect(manifestOf(root).name).toBe("hearsay");
+});
+
 test.each(["hearsay", "adapters", "agent"])("the root exports the files of packages/%s", (name) => {
   const folder = `packages/${name}`;
   const { "./package.json": _, ...subpaths } = manifestOf(join(root, folder)).exports;

@@ -21,6 +21,8 @@ import { Service } from "./service.mjs";
 const PNPM = isNightly ? "pnpm@latest" : "pnpm@12.31.0";
 /** The gate covers each package manager and each source once. */
 const WAYS = ["npm-git", "pnpm-packs", ...(hasTurn(6) ? ["npm-packs", "pnpm-git"] : [])];
+/** git.mjs runs this command. */
+const LIBRARY_ALONE = "npm install --allow-git=root hearsay@$REPO";
 /** One package of each workspace that the build does not need. */
 const TEST_TOOLS = /\b(?:vitest|playwright-core|express|moleculer|socket\.io-client|fast-check)\b/u;
 
@@ -32,7 +34,7 @@ const buildsAgain = isNightly || asked.length > 0;
 const packs = buildsAgain ? join(clone, "dist", "packs") : join(work, "packs");
 
 /**
- * The shell blocks of a page that install from git or from packs, by way.
+ * The shell blocks of a page that install from git or from packs, by way. The last block of a way installs all packages.
  * @param {string} page
  * @returns {Map<string, string>}
  */
@@ -148,11 +150,12 @@ async function checkWay(way, commands) {
 const chosen = asked.length > 0 ? asked : WAYS;
 try {
   const documented = commandsOf("docs/install.md");
-  const readme = [...commandsOf("README.md")];
-  assertions.that(
-    readme.length > 0 && readme.every(([way, code]) => documented.get(way) === code),
-    "the README has the commands of docs/install.md",
-  );
+  for (const page of ["README.md", "docs/install.md"]) {
+    const first = /^p?npm .*\$(?:REPO|PACKS).*$/mu.exec(
+      readFileSync(join(root, page), "utf8"),
+    )?.[0];
+    assertions.that(first === LIBRARY_ALONE, `${page} leads with ${LIBRARY_ALONE}`, first);
+  }
   const needsPacks = chosen.some((way) => way.endsWith("packs"));
   // No other way runs beside the clone, because its time is reported.
   const isReady =

@@ -43,7 +43,8 @@ function isMissing(error: unknown): boolean {
 async function notInstalled(name: string): Promise<CommandError> {
   const install = (await isGlobal()) ? "npm install --global" : "npm install";
   return new CommandError(
-    `hearsay ${name} needs the package @hearsay/lab; install it with: ${install} @hearsay/lab`,
+    `hearsay ${name} needs the package @hearsay/lab, which is not on npm yet; ` +
+      `run \`npm run packs\` in a clone of hearsay, then here: ${install} CLONE/dist/packs/*.tgz`,
   );
 }
 
