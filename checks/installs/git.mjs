@@ -27,7 +27,12 @@ export async function checkGit({ folder, library }, assertions) {
     manifestOf(join(folder, "node_modules", "hearsay")).version === library.manifest.version,
     "the workspace has the version of the library",
   );
-  await project.runs("from git, the command runs", ["npx", "--yes=false", "hearsay", "--version"]);
+  const { stderr } = await project.run(["npx", "--yes=false", "hearsay", "sim"]);
+  assertions.that(
+    stderr.includes("npm install CLONE"),
+    "from git, the command says how to add the lab to the project",
+    stderr,
+  );
   project.write("import.mjs", IMPORTED + PRINT);
   project.write("require.cjs", REQUIRED + PRINT);
   for (const file of ["import.mjs", "require.cjs"]) {

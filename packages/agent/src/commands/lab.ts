@@ -48,8 +48,9 @@ async function notInstalled(name: string): Promise<CommandError> {
   );
 }
 
-/** A project has a `package.json` beside its `node_modules`. */
+/** A project has a `package.json` beside its `node_modules`. An install from git has the agent in a deeper folder than a pack does. */
 async function isGlobal(): Promise<boolean> {
   const { PACKAGE_FOLDER } = await import("../package-folder.ts");
-  return !existsSync(new URL("../../../package.json", PACKAGE_FOLDER));
+  const [project] = PACKAGE_FOLDER.href.split("/node_modules/", 1);
+  return !existsSync(new URL(`${project}/package.json`));
 }
