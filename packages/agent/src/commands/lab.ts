@@ -43,12 +43,14 @@ function isMissing(error: unknown): boolean {
 async function notInstalled(name: string): Promise<CommandError> {
   const install = (await isGlobal()) ? "npm install --global" : "npm install";
   return new CommandError(
-    `hearsay ${name} needs the package @hearsay/lab; install it with: ${install} @hearsay/lab`,
+    `hearsay ${name} needs the package @hearsay/lab, which is not on npm yet; ` +
+      `run \`npm run packs\` in a clone of hearsay, then here: ${install} CLONE/dist/packs/*.tgz`,
   );
 }
 
-/** A project has a `package.json` beside its `node_modules`. */
+/** A project has a `package.json` beside its `node_modules`. An install from git has the agent in a deeper folder than a pack does. */
 async function isGlobal(): Promise<boolean> {
   const { PACKAGE_FOLDER } = await import("../package-folder.ts");
-  return !existsSync(new URL("../../../package.json", PACKAGE_FOLDER));
+  const [project] = PACKAGE_FOLDER.href.split("/node_modules/", 1);
+  return !existsSync(new URL(`${project}/package.json`));
 }
