@@ -31,11 +31,20 @@ async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]>
   return [...reached.keys()].filter((name) => !reached.get(name));
 }
 
+/** The fixed seeds come first, so that the first batch reaches every limit. */
+const SEEDS = seeds(56, 1000, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS]).toReversed();
+/** A test's timeout is meant for a hang, and a thousand seeds in one test would come close to it. */
+const BATCH = 200;
+
 test("gossip nodes keep their guarantees through every kind of step and beyond every limit", async () => {
-  expect(
-    await runAll("createGossip", seeds(56, 1000, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS])),
-  ).toEqual([]);
+  expect(await runAll("createGossip", SEEDS.slice(0, BATCH))).toEqual([]);
 });
+
+for (let first = BATCH; first < SEEDS.length; first += BATCH) {
+  test(`gossip nodes keep their guarantees in batch ${1 + first / BATCH}`, async () => {
+    await runAll("createGossip", SEEDS.slice(first, first + BATCH));
+  });
+}
 
 test("the topics of createNode keep their guarantees in aged clusters", async () => {
   const unreached = await runAll("createNode", seeds(6, 100));
