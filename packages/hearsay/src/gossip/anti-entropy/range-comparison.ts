@@ -327,8 +327,18 @@ export class RangeComparison<E> {
     if (answer.sumOf(asked).count > MAX_LISTED) return answer.sum(asked);
     const missing = readVersions(asked);
     const end = answer.giveWhere(asked, (version) => missing.delete(version));
-    // What has taken the place of a missing one since it was listed must not be passed over.
-    if (end <= asked.last || missing.size > 0) answer.sum(asked);
+    if (end <= asked.last) answer.sum(asked);
+    else if (missing.size > 0) this.#giveReplacement(asked, answer);
+  }
+
+  /**
+   * A requested item was replaced after it was listed. Comparing the same range again would never end
+   * while both sides keep writing, so the range shrinks until it has only the replacement.
+   */
+  #giveReplacement(range: Range, answer: RangeAnswer<E>): void {
+    const parts = this.#equalParts(range, 1);
+    if (parts.length > 0) answer.sums(parts, range);
+    else if (answer.giveWhere(range, () => true) <= range.last) answer.sum(range);
   }
 
   /** The other side has listed its versions: this one asks for those that it lacks, and gives those that are not in the list. */
@@ -402,9 +412,9 @@ export class RangeComparison<E> {
   }
 
   /** Parts of equal counts; none of a range that is listed. */
-  #equalParts(range: Range): Range[] {
+  #equalParts(range: Range, listed = this.#options.listed): Range[] {
     const { tree } = this.#store;
-    const { branching, listed } = this.#options;
+    const { branching } = this.#options;
     const { count } = tree.sum(range.from, range.last + 1);
     if (count <= listed) return [];
     const before = tree.rankOf(range.from);

@@ -295,3 +295,23 @@ describe.each(["plumtree", "pushpull"] as const)("the only replica, %s", (protoc
     }),
   );
 });
+
+test(
+  "a map becomes ready while both nodes keep rewriting their keys",
+  simulated(async (cluster) => {
+    cluster.links.setLatency([50, 50]);
+    const [first] = await form(cluster, 1);
+    const newcomer = await launch(cluster, "new");
+    let isReady = false;
+    const ready = newcomer.map.ready({ complete: true }).then(() => (isReady = true));
+    for (let round = 0; round < 80; round++) {
+      for (const [side, { map }] of [first, newcomer].entries()) {
+        for (let key = 0; key < 100; key++) await map.set(`${side} ${key}`, round);
+      }
+      await cluster.sleep(30);
+    }
+    expect(isReady).toBe(true);
+    await ready;
+    expect(newcomer.map.size).toBe(200);
+  }),
+);
