@@ -182,10 +182,13 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
       }
     }));
 
-  test("a large message arrives about once on slow links", () =>
-    GossipStage.run({ protocol }, async (stage) => {
+  // A new link is eager, so each swap of neighbours causes copies that no node has requested.
+  const fixedLinks = protocol === "plumtree" ? { hyparview: { swapMs: 0 } } : {};
+
+  test("a large message is not requested again while it arrives on a slow link", () =>
+    GossipStage.run({ protocol, ...fixedLinks }, async (stage) => {
       const { cluster } = stage;
-      const nodes = await stage.form(sized(6, 12));
+      const nodes = await stage.form(12);
       cluster.links.setLatency([20, 40]);
       cluster.links.setBandwidth(4e6);
       const received = () =>
