@@ -205,7 +205,6 @@ export class SharedMaps {
       after,
       nextTurn: after.bind(undefined, 0),
       machine: () => this.#machines.get(node),
-      directory: () => this.#directories.get(node),
       send,
       ask: (command, done) => {
         send(command(++this.#ids));

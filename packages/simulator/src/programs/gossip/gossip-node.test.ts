@@ -1,5 +1,5 @@
 /** The topics of a gossip node, and how the node reports an application's mistakes. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { Ports } from "../../../../hearsay/src/runtime/host/clock.ts";
 import type { TenantContext } from "../../../../hearsay/src/runtime/options/tenant-context.ts";
 import { bytesEncoding, defineTopic, GossipNode } from "../../../../hearsay/src/entry/gossip.ts";
@@ -132,15 +132,18 @@ test("with peer sampling, an application's protocol sees the current number of p
     expect(contexts[0]?.sampler.size).toBe(1);
   }));
 
-test("a program without a listener gets a warning if close() may have lost messages", async () => {
+/** A node that has no `trouble` listener, and the warnings that its process prints. */
+function unheard(options: GossipOptions<[]>) {
   const hosts: Ports[] = [];
   const cluster = new VirtualCluster({ seed: 1, makeNode: (_, ports) => void hosts.push(ports) });
   cluster.createNode({ name: "b" });
   const warnings: HearsayError[] = [];
-  const gossip = new GossipNode(
-    { seeds: ["a"], closeTimeoutMs: 100 },
-    { ...hosts[0]!, warn: (error) => warnings.push(error) },
-  );
+  const gossip = new GossipNode(options, { ...hosts[0]!, warn: (error) => warnings.push(error) });
+  return { cluster, gossip, warnings };
+}
+
+test("a program without a listener gets a warning if close() may have lost messages", async () => {
+  const { cluster, gossip, warnings } = unheard({ seeds: ["a"], closeTimeoutMs: 100 });
   await cluster.run(async () => {
     await gossip.start();
     await gossip.topic("news").publish(1);
@@ -148,3 +151,48 @@ test("a program without a listener gets a warning if close() may have lost messa
   });
   expect(warnings).toMatchObject([errorWith("ERR_TIMEOUT", "close() timed out after 100 ms")]);
 });
+
+test("a program without a listener gets one warning if discovery keeps failing", async () => {
+  const discovery = vi.fn<() => Promise<never>>(() => Promise.reject(new Error("no registry")));
+  const { cluster, gossip, warnings } = unheard({ discovery });
+  await cluster.run(() => gossip.start());
+  await cluster.until(() => discovery.mock.calls.length >= 3);
+  expect(warnings).toMatchObject([errorWith("ERR_DISCOVERY", "no registry")]);
+});
+
+test("a program without a listener gets a warning if a map's value does not decode", async () => {
+  const { cluster, gossip, warnings } = unheard({ seeds: ["a"] });
+  await cluster.run(async () => {
+    const writer = cluster.createGossip({ name: "a" });
+    await Promise.all([writer.start(), gossip.start()]);
+    await writer.map("m", { encoding: bytesEncoding }).set("k", Uint8Array.of(0xff));
+    const map = gossip.map("m");
+    await cluster.until(() => map.has("k"));
+    expect(map.get("k")).toBeUndefined();
+  });
+  expect(warnings).toMatchObject([errorWith("ERR_INVALID", 'key "k"')]);
+});
+
+test("a program without a listener gets a warning if it has no room for an aggregate", async () => {
+  const { cluster, gossip, warnings } = unheard({ seeds: ["a"] });
+  await cluster.run(async () => {
+    const peer = cluster.createGossip({ name: "a" });
+    await Promise.all([peer.start(), gossip.start()]);
+    for (let i = 0; i < 64; i++) gossip.aggregate(`own${i}`, () => 1);
+    peer.aggregate("extra", () => 1);
+    await cluster.until(() => warnings.length > 0);
+  });
+  expect(warnings).toMatchObject([errorWith("ERR_QUEUE_FULL", 'aggregate "extra"')]);
+});
+
+test("an aggregate's function that throws is reported, and the other nodes still count", () =>
+  simulate(async (cluster) => {
+    const [a, b] = [await launch(cluster, "a"), await launch(cluster, "b")];
+    b.gossip.aggregate("load", () => 7);
+    const { mean } = await a.gossip.aggregate("load", buggy).next();
+    expect(mean).toBeCloseTo(7);
+    expect(a.troubles[0]).toMatchObject({
+      ...errorWith("ERR_HANDLER", "the function of an aggregate threw"),
+      cause: BUG,
+    });
+  }));

@@ -96,6 +96,38 @@ test("an unreachable replica still fails the check after another replica has ret
   await expect(complete()).rejects.toMatchObject(failure("ERR_SEPARATED", "accept writes: app."));
 });
 
+/** `block` pauses the replica "app" for longer than a check waits, but too briefly to be declared dead. */
+async function blockedReplica() {
+  const cluster = newCluster();
+  const nodes = await cluster.form(["app", "agent"], () => ({ membership: { suspicionMult: 60 } }));
+  for (const node of nodes) node.on("trouble", () => {});
+  await cluster.run(() => nodes[0].map("m").set("a", 1));
+  await cluster.sleep("2s");
+  return { cluster, agent: nodes[1], block: () => cluster.pause("app", "20s") };
+}
+
+test("a check that cannot pull from a blocked replica times out, and names the replica", async () => {
+  const { cluster, agent, block } = await blockedReplica();
+  const map = agent.map("m");
+  await cluster.run(() => map.ready());
+  block();
+  await expect(cluster.run(() => map.checks.complete())).rejects.toMatchObject(
+    failure("ERR_TIMEOUT", "could not catch up with app"),
+  );
+  await cluster.run(() => map.checks.complete());
+});
+
+test("a check of a map that cannot load its first copy times out", async () => {
+  const { cluster, agent, block } = await blockedReplica();
+  block();
+  const map = agent.map("m");
+  await expect(cluster.run(() => map.checks.complete())).rejects.toMatchObject(
+    failure("ERR_TIMEOUT", "is still loading"),
+  );
+  await cluster.run(() => map.checks.complete());
+  expect(map.get("a")).toBe(1);
+});
+
 test("a replica that has shut down does not fail the check", async () => {
   const { cluster, nodes, app, agent, complete } = await scene({ app: {}, agent: {} });
   await cluster.run(async () => {

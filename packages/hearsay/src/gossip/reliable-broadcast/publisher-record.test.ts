@@ -1,0 +1,17 @@
+/** What a node knows about one publisher. */
+import { expect, test } from "vitest";
+import type { Instant } from "../../core/kernel/index.ts";
+import { PublisherRecord, RUN_EPOCH } from "./publisher-record.ts";
+import type { LogEntry } from "./publisher-record.ts";
+
+const NOW = 0 as Instant;
+
+test("postponing shifts the stamps of evicted messages as far as those of kept messages", () => {
+  const record = new PublisherRecord({ origin: "a", epoch: RUN_EPOCH }, 0, NOW);
+  for (const number of [1, 2, 3]) record.add({ number, stamp: 10 * number } as LogEntry, NOW);
+  record.shift();
+  record.shift();
+  record.postpone(100);
+  const settledAt = (cutoff: number) => record.progressAt(cutoff)?.settled;
+  expect([109, 110, 120, 130].map(settledAt)).toEqual([undefined, [1, 1], [1, 2], [1, 3]]);
+});
