@@ -8,7 +8,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { createNode } from "hearsay";
 import { crc32 } from "hearsay/codec";
-import { HybridClock, LWWMap, readSnapshot, resolveCrdtLimits, snapshotPieces } from "hearsay/crdt";
+import {
+  HybridClock,
+  LWWMap,
+  readSnapshot,
+  resolveCrdtLimits,
+  snapshotPieces,
+  stampMs,
+} from "hearsay/crdt";
 import { mapValue } from "hearsay/replication";
 import { MemoryNetwork } from "hearsay/runtime";
 import type { SnapshotStore } from "hearsay/replication";
@@ -27,10 +34,12 @@ const FORMAT_1 =
   "000000142a0d35fa01939192a3616e6e920000009195a161000101a131" +
   "0000000cda7875cf02939192a3616e6e9200000090";
 
-function mapOf(keys: number): LWWMap<Uint8Array> {
+const FUTURE_MS = Date.UTC(2099, 0);
+
+function mapOf(keys: number, wallMs = WALL_MS): LWWMap<Uint8Array> {
   const map = new LWWMap({ replica: "ann.1", clock: new HybridClock(), ...FORM });
-  for (let i = 0; i < keys; i++) map.set(`key ${i}`, Uint8Array.of(0x22, 0x22, i), WALL_MS + i);
-  if (keys > 0) map.delete("key 0", WALL_MS);
+  for (let i = 0; i < keys; i++) map.set(`key ${i}`, Uint8Array.of(0x22, 0x22, i), wallMs + i);
+  if (keys > 0) map.delete("key 0", wallMs);
   return map;
 }
 
@@ -38,7 +47,7 @@ const written = (map: LWWMap<Uint8Array>): Uint8Array =>
   new Uint8Array(Buffer.concat([...snapshotPieces(map.save(), HEAD, FORM)]));
 
 function seeds(): Uint8Array[] {
-  const all = [0, 1, 40].map((keys) => written(mapOf(keys)));
+  const all = [mapOf(0), mapOf(1), mapOf(40), mapOf(2, FUTURE_MS)].map(written);
   return [...all, new Uint8Array(Buffer.from(FORMAT_1, "hex")), new Uint8Array(0)];
 }
 
@@ -101,6 +110,12 @@ class OneFile implements SnapshotStore {
   }
 }
 
+/** A snapshot is valid although its writer's clock was ahead, and the node reports that clock. */
+function hasFutureWrite(snapshot: Uint8Array): boolean {
+  const { rows } = readSnapshot(snapshot, FORM).saved;
+  return rows.some(({ order }) => stampMs(order) > Date.now());
+}
+
 const restart: Target = {
   name: "restart",
   reads: "a node that starts with such a snapshot, takes it up, and writes its own",
@@ -108,7 +123,8 @@ const restart: Target = {
   maxMs: 1000,
   seeds,
   async run(input) {
-    const snapshots = new OneFile(withChecksums(input));
+    const found = withChecksums(input);
+    const snapshots = new OneFile(found);
     const network = new MemoryNetwork({ defer: queueMicrotask });
     const transport = network.transport("10.0.0.1:7946");
     const maps = { snapshots, limits: MAP_OPTIONS.limits };
@@ -121,10 +137,11 @@ const restart: Target = {
     const room = [...map.entries()].length < LIMITS.maxEntries / 2;
     await map.set("own", 1).catch(() => {});
     await node.stop();
-    promise(
-      troubles.every((code) => code === "ERR_SNAPSHOT" || code === "ERR_DECODE"),
-      `a snapshot makes no other trouble: ${troubles.join()}`,
-    );
+    const hasCause = (code: string): boolean =>
+      code === "ERR_CLOCK"
+        ? hasFutureWrite(found)
+        : code === "ERR_SNAPSHOT" || code === "ERR_DECODE";
+    promise(troubles.every(hasCause), `a snapshot makes no other trouble: ${troubles.join()}`);
     const { saved, damage } = readSnapshot(snapshots.bytes, FORM);
     promise(damage === undefined, `what it has written is whole: ${damage}`);
     promise(!room || saved.rows.some(({ key }) => key === "own"), "what was set is in it");
