@@ -7,6 +7,8 @@ import { gossipOf } from "./simulated.mjs";
 
 const { GossipNode: OldGossipNode } = await gossipOf("0.5");
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
+/** With this seed, datagrams kept an unused link open for over a minute. */
+const LATE_CLOSE = 646_231_324;
 
 interface Instance {
   readonly gossip: GossipNode;
@@ -48,7 +50,7 @@ function stage(seed: number, common: GossipOptions<[]>) {
 const sorted = ({ got }: Instance) => got.toSorted((a, b) => a - b);
 
 describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol) => {
-  test.each(seeds(2, 10))(
+  test.each(seeds(2, 10, [LATE_CLOSE]))(
     "an upgrade under traffic loses and repeats nothing (seed %i)",
     async (seed) => {
       const { cluster, start, publish, all, reports } = stage(seed, {

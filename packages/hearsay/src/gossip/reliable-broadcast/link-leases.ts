@@ -3,7 +3,7 @@
  *
  * A protocol holds at most one reference to a link, and the side that dialed closes it. Callers
  * therefore never release a link themselves, which could abort another transfer on either side. A
- * link closes when it is idle.
+ * link closes when it is idle, even if its peer keeps sending datagrams.
  * @module
  */
 import { later, RESPONSE_MS } from "../../core/kernel/index.ts";

@@ -211,7 +211,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (this.#options.view.size > 0) this.handOver.hasHadPeer = true;
     if (input.type === "command") return this.#onCommand(input.command, context);
     if (input.type === "message") {
-      links.renew(input.peer, now);
+      if (input.carrier === "link") links.renew(input.peer, now);
       if (input.peer !== NO_PEER) this.handOver.onSignOfLife(input.peer);
       if (this.#ownTypes.has(input.message.type)) {
         return this.#onMessage(input.message as OwnMessage, input.peer, input.carrier, context);

@@ -63,3 +63,14 @@ test.each([{ response: "blind" }, { interest: "coin", k: 2, judged: "atOnce" }, 
       },
     ),
 );
+
+test("the link of a large message closes, although rumors keep arriving in datagrams", () =>
+  GossipStage.run({ protocol: "pushpull" }, async (stage) => {
+    const nodes = await stage.form(2);
+    const links = () => nodes.map(({ gossip }) => gossip.stats().links);
+    await nodes[0]!.gossip.topic("news").publish("large".repeat(2000));
+    await stage.cluster.until(() => nodes[1]!.got.size === 1);
+    expect(links()).toEqual([1, 1]);
+    await stage.cluster.sleep("30s");
+    expect(links()).toEqual([0, 0]);
+  }));
