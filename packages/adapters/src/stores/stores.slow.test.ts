@@ -179,10 +179,12 @@ test("a deleted value does not return from a partition after its tombstone is fo
     expect(mapOf(nodes[1]).view().deleted).toBeLessThan(30);
     await a.setItem("recent", "new");
     const arrived: string[] = [];
-    mapOf(nodes[1]).watch(({ key }) => arrived.push(key));
+    // The replica that drops a late value deletes its key again, and the other replica sees that deletion.
+    for (const node of nodes.slice(1))
+      mapOf(node).watch(({ type, key }) => type === "set" && arrived.push(key));
     cluster.repair();
     await cluster.sleep("90s");
-    expect(arrived).toEqual(["krecent"]);
+    expect(arrived).toEqual(["krecent", "krecent"]);
     drivers.push(
       createDriver(await cluster.launch({ name: "d", seeds: [nodes[0].address] }), {
         maxBytes: 10_000,
