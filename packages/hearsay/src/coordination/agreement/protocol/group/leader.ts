@@ -162,7 +162,7 @@ function registerFollower(
   const replicated = ring.replicated as ReplicatedState;
   const { version } = replicated.position;
   const isLate = replicated.members.length === 0 && id !== 0;
-  if (isLate && mayBootstrapAgain(step, replicated, { name, run, settings })) return;
+  if (isLate && mayBootstrapAgain(step, replicated, { name, run, voterId, settings })) return;
   const follower: Follower = {
     name,
     voterId,

@@ -7,13 +7,13 @@
  * @see docs/protocols/recovery.md
  * @module
  */
-import { viewsOf } from "../replicated-state.ts";
-import type { ReplicatedState } from "../replicated-state.ts";
+import { isPlaceholder, viewsOf } from "../replicated-state.ts";
+import type { ReplicatedState, ViewMember } from "../replicated-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
 import type { Follower } from "../leader-state.ts";
 import type { RingSuccessors, StoredCopy } from "../wire.ts";
 
-type RunningFollower = Pick<Follower, "name" | "run" | "settings">;
+type RunningFollower = Pick<Follower, "name" | "run" | "voterId" | "settings">;
 
 /** @param announced later successors than the voters of the replicated state */
 export function storedCopyOf(
@@ -30,11 +30,22 @@ export function keepsState(ring: RingState): boolean {
 }
 
 /** Whether one of the last members has opened the ring again while its end was being committed. */
-function isReopenedTooLate({ wanted, hasLeft, replicated, isCommitted, run }: RingState): boolean {
+function isReopenedTooLate(ring: RingState): boolean {
+  const { wanted, hasLeft, replicated, isCommitted } = ring;
   const hasEnded = isCommitted && replicated?.members.length === 0;
   // The decision stands while the last write is in flight.
   const isWanted = wanted.isEligible || hasLeft;
-  return hasEnded && isWanted && replicated.prior?.some((one) => one.run === run) === true;
+  return hasEnded && isWanted && isInView(replicated.prior ?? [], ring);
+}
+
+/** A process that has restarted from its disk has the vote of its predecessor, which a commit may need. */
+function isInView(
+  view: readonly ViewMember[],
+  { run, voterId }: Pick<ViewMember, "run" | "voterId">,
+): boolean {
+  return view.some(
+    (one) => one.run === run || (one.voterId === voterId && one.isVoter && !isPlaceholder(one)),
+  );
 }
 
 /** Whether a follower would have to wait for the disks of the last members, if the ring ended now. */
@@ -55,7 +66,7 @@ export function mayBootstrapAgain(
   replicated: ReplicatedState,
   follower: RunningFollower,
 ): boolean {
-  const isMember = viewsOf(replicated).some((view) => view.some(({ run }) => run === follower.run));
+  const isMember = viewsOf(replicated).some((view) => isInView(view, follower));
   return !isMember && outlivesRing(step, follower);
 }
 
