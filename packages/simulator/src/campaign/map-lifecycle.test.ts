@@ -39,9 +39,17 @@ async function expectGuarantees(plan: LifecyclePlan): Promise<void> {
   expect(history.finalCopies).toHaveLength(plan.machines.length);
 }
 
-test.each(seeds(24, 1000))("the history of seed %i keeps all guarantees", (seed) => {
-  return expectGuarantees(planLifecycle(seed));
-});
+/** With this seed, the only snapshot is on a restarted instance whose join is still in flight. */
+const JOIN_IN_FLIGHT = 369_554_216;
+/** With this seed, the last voter restarts while the end of its ring is being committed. */
+const RESTART_AT_END = 5_000_353;
+
+test.each(seeds(24, 1000, [JOIN_IN_FLIGHT, RESTART_AT_END]))(
+  "the history of seed %i keeps all guarantees",
+  (seed) => {
+    return expectGuarantees(planLifecycle(seed));
+  },
+);
 
 test.each<[string, string, Partial<LifecyclePlan>]>([
   [

@@ -34,6 +34,7 @@ interface Handle {
 
 export class LifecycleInstance {
   readonly node: HearsayNode;
+  readonly startedMs: number;
   state: "starting" | "running" | "left" | "closing" | "exited" = "starting";
   isObserved = true;
   /** Remains after `map.close()`, because programs also call closed maps. */
@@ -46,6 +47,7 @@ export class LifecycleInstance {
 
   constructor(node: HearsayNode, cluster: VirtualCluster, history: LifecycleHistory) {
     this.node = node;
+    this.startedMs = cluster.now();
     this.#cluster = cluster;
     this.#history = history;
     node.on("trouble", ({ error }) => {

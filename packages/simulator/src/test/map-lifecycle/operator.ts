@@ -38,7 +38,9 @@ class Operator {
   #crashedMs = -Infinity;
   /** The machines on which the map has been ready. */
   readonly #formerReplicas = new Set<string>();
-  /** The manual: tokens are refused if an instance that was never a replica continues a closed map. */
+  /** When each machine closed its replica gracefully, unless it has opened the map again. */
+  readonly #closedMs = new Map<string, number>();
+  /** The manual: tokens can be refused if a closed map is continued without its last replicas. */
   #areTokensValid = true;
 
   constructor(plan: LifecyclePlan, plant: PlantedMapBug | undefined) {
@@ -100,13 +102,13 @@ class Operator {
       case "start":
         return instance.state === "left" && this.#shutDown(instance, "restart");
       case "open":
-        return this.#open(instance);
+        return this.#canFindData(instance) && this.#open(instance);
       case "close map":
         return this.#closeMap(instance);
       case "close all maps":
         return this.#all.map((one) => this.#closeMap(one)).includes(true);
       case "reopen":
-        return this.#closeMap(instance) && this.#open(instance);
+        return this.#closeMap(instance) && this.#canFindData(instance) && this.#open(instance);
       case "join":
         instance.join(machines[id % machines.length] as string);
         return true;
@@ -165,19 +167,45 @@ class Operator {
       return instance;
     });
     await Promise.all(started.map((instance) => instance.start()));
-    if (opensAtStart) for (const instance of started) this.#open(instance);
+    if (opensAtStart) for (const instance of started) this.#open(instance, idle);
   }
 
-  #open(instance: LifecycleInstance): boolean {
+  /** @param together the machines that open the map in this step */
+  #open(instance: LifecycleInstance, together: readonly string[] = []): boolean {
     if (instance.state !== "running" || instance.replica !== undefined) return false;
     // The data may be only on the disk of a machine that is down.
     if (this.#plan.isCareful && this.#ready.length === 0 && !this.#areAllRunning) return false;
-    const isNewcomer =
-      this.#formerReplicas.size > 0 && !this.#formerReplicas.has(instance.node.name);
-    if (isNewcomer && this.#ready.length === 0) this.#areTokensValid = false;
+    const { name } = instance.node;
+    if (this.#ready.length === 0 && this.#lacksLastReplica(name, together))
+      this.#areTokensValid = false;
+    this.#closedMs.delete(name);
     instance.open(this.#ready, this.#plant);
     this.#changedMs = this.#cluster.now();
     return true;
+  }
+
+  /** Replicas that close at about the same time can leave the ring in any order. */
+  #lacksLastReplica(name: string, together: readonly string[]): boolean {
+    if (this.#formerReplicas.size > 0 && !this.#formerReplicas.has(name)) return true;
+    const sinceMs = (this.#closedMs.get(name) ?? -Infinity) - FAILOVER_MS;
+    return [...this.#closedMs].some(
+      ([other, closedMs]) => other !== name && !together.includes(other) && closedMs >= sinceMs,
+    );
+  }
+
+  #noteClosing({ node, replica }: LifecycleInstance): void {
+    if (replica !== undefined) this.#closedMs.set(node.name, this.#cluster.now());
+  }
+
+  /**
+   * The manual: without a ready replica, the snapshots of running members count. An instance that has
+   * started later than this instance is a member only once its join has arrived.
+   */
+  #canFindData({ node, startedMs }: LifecycleInstance): boolean {
+    if (!this.#plan.isCareful || this.#ready.length > 0) return true;
+    const alive = node.members().filter(({ state }) => state === "alive");
+    const members = new Set(alive.map(({ name }) => name));
+    return this.#all.every((other) => other.startedMs <= startedMs || members.has(other.node.name));
   }
 
   /** Whether the data stays available to every open replica without this instance. */
@@ -195,6 +223,7 @@ class Operator {
   #closeMap(instance: LifecycleInstance): boolean {
     if (instance.replica === undefined) return false;
     if (!this.#canRemove(instance) && !(this.#hasDisks && this.#areAllRunning)) return false;
+    this.#noteClosing(instance);
     instance.closeMap();
     this.#removed(false);
     return true;
@@ -203,6 +232,7 @@ class Operator {
   #shutDown(instance: LifecycleInstance, verb: "leave" | "close" | "restart"): boolean {
     if (instance.state !== "left" && !this.#canRemove(instance)) return false;
     if (verb === "leave" && instance.state !== "running") return false;
+    this.#noteClosing(instance);
     if (verb === "leave") instance.leave();
     else
       void instance
@@ -234,6 +264,7 @@ class Operator {
     const exits = this.#all
       .filter(({ state }) => state !== "exited")
       .map(async (instance) => {
+        if (!isCrash) this.#noteClosing(instance);
         await (isCrash ? instance.kill() : instance.shutDown("close"));
         if (!isCareful) await this.#start([instance.node.name]);
       });

@@ -236,7 +236,7 @@ test("tokens stay valid if only one instance opens the map again after a restart
 
 test.each([
   ["the last replica", "b", "ann"],
-  ["an earlier replica", "a", "ann"],
+  ["a replica that has closed together with it", "a", "ann"],
   ["an instance that was never a replica", "c", undefined],
 ])("after all replicas with disks have closed the map, %s opens it", (_, name, expected) =>
   run({}, async ({ cluster }) => {
@@ -253,6 +253,28 @@ test.each([
     expect(causes).toEqual(expected === undefined ? ["takeRefused"] : []);
   }),
 );
+
+test("a replica that another replica has outlived continues a closed map, but refuses its tokens", () =>
+  run({}, async ({ cluster }) => {
+    const causes: unknown[] = [];
+    const tokens = (at: string) => cluster.node(at).map("tokens", { policy: "majority" });
+    await cluster.form(NAMES, { discovery: "auto", ...DISKS }, (node) => {
+      node.on("trouble", ({ error }) => causes.push(error.received));
+    });
+    await tokens("a").update("a", () => "ann");
+    await tokens("b").ready();
+    await cluster.sleep("2s");
+    await tokens("a").close();
+    await cluster.sleep("2s");
+    await tokens("b").update("b", () => "bob");
+    await tokens("b").close();
+    await cluster.sleep("15s");
+    expect([await tokens("a").latest("b"), await tokens("a").take("b")]).toEqual([
+      "bob",
+      undefined,
+    ]);
+    expect(causes).toEqual(["restarted", "takeRefused"]);
+  }));
 
 test("with an arbiter, a returning leader restores lost updates, but replaces no later write", () =>
   run({ hasArbiter: true }, async (all) => {
