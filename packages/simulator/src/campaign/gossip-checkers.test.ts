@@ -63,6 +63,16 @@ class Scene extends GossipHistory {
     return this;
   }
 
+  pause(run: Run, fromMs: number, toMs: number): this {
+    this.faults.push({ kind: "pause", fromMs, toMs, side: new Set([run]) });
+    return this;
+  }
+
+  exit(run: Run, exitMs: number): this {
+    Object.assign(run, { closeMs: exitMs, exitMs });
+    return this;
+  }
+
   kill(run: Run, exitMs: number): this {
     Object.assign(run, { exitMs, wasKilled: true });
     return this.fault("kill", exitMs, exitMs);
@@ -178,6 +188,17 @@ test.each<Case>([
   ],
   ["vanished", "a loss after a clean close", (s) => s.vanish()],
   ["vanished", "a loss long before a kill", (s) => s.vanish().kill(s.b, 150_000)],
+  ["vanished", "a loss with a paused peer", (s) => s.vanish().pause(s.a, 90_000, 190_000)],
+  [
+    "vanished",
+    "a loss with a peer that was paused only after the messages",
+    (s) => s.vanish().pause(s.a, 104_500, 190_000).exit(s.b, 170_000),
+  ],
+  [
+    "nothing",
+    "a loss if all peers that were not paused have exited",
+    (s) => s.vanish().pause(s.a, 90_000, 190_000).exit(s.b, 170_000),
+  ],
   ["nothing", "a loss with a killed peer", (s) => s.vanish().kill(s.b, 106_000)],
   [
     "nothing",

@@ -38,14 +38,18 @@ export function spreadMs({ faults }: GossipHistory, fromMs: number): number {
   );
 }
 
-/** The nodes that joined before a run closed, unless a partition hid them throughout the run. */
+/** The nodes that joined before a run closed, unless a partition or a pause hid them throughout the run. */
 function possiblePeers(history: GossipHistory, run: Run): Run[] {
   const splits = faultsAround(history, run.startMs).filter(
     (fault) => isSplit(fault) && run.closeMs <= recoveredMs(fault),
   );
+  const pauses = history.faults.filter(
+    ({ kind, fromMs, toMs }) => kind === "pause" && fromMs <= run.startMs && run.exitMs <= toMs,
+  );
   return history.runs.filter(
     (other) =>
       other !== run &&
+      pauses.every(({ side }) => !side.has(other)) &&
       other.readyMs <= run.exitMs &&
       // A run that has never joined knows only its seeds.
       (run.readyMs < Infinity || SEED_NODES.includes(other.name)) &&
