@@ -1,5 +1,5 @@
 import type { HearsayError, HearsayNode } from "hearsay";
-import { VirtualCluster, way } from "hearsay/sim";
+import { VirtualCluster, VirtualDatabase, way } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { programNode } from "../node/program-node.ts";
 import { inVirtualTime, withThreeNodes } from "../test/cluster.ts";
@@ -71,6 +71,32 @@ test("a logout refuses late saves for an hour", async () => {
   };
   expect(await saveAfter("59m")).toBeNull();
   expect(await saveAfter("2m")).toMatchObject({ user: "ann" });
+});
+
+test("the logout of an id without a session refuses late saves only for a minute", () =>
+  withThreeStores(async ([a, b], cluster) => {
+    await a.destroy("id");
+    const saveAfter = async (wait: string): Promise<unknown> => {
+      await cluster.sleep(wait);
+      await b.set("id", new Session(cluster, "ann"));
+      return a.get("id");
+    };
+    expect(await saveAfter("59s")).toBeNull();
+    expect(await saveAfter("2s")).toMatchObject({ user: "ann" });
+  }));
+
+test("the logout on a replica that lacks the session still holds for an hour", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const database = new VirtualDatabase(cluster);
+  const nodes = await cluster.form(["a", "b"], { database });
+  const [a, b] = [open(nodes[0]), open(nodes[1])];
+  await cluster.run(() => a.set("id", new Session(cluster, "ann")));
+  await cluster.sleep("30s");
+  expect(nodes[1].map(MAP).size).toBe(0);
+  await cluster.run(() => b.destroy("id"));
+  await cluster.sleep("59m");
+  await cluster.run(() => a.set("id", new Session(cluster, "ann")));
+  expect(await cluster.run(() => a.get("id"))).toBeNull();
 });
 
 const GONE = { code: "ENOENT" };

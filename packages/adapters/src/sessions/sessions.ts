@@ -6,7 +6,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReadyOptions, ReplicatedMap, RingPolicy } from "hearsay";
-import { abortable, DAY_MS, HOUR_MS, option, optionTable } from "hearsay/kernel";
+import { abortable, DAY_MS, HOUR_MS, MINUTE_MS, option, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { pause } from "../node/calls.ts";
 import { passedOption } from "../node/option-rows.ts";
@@ -64,6 +64,11 @@ const YEAR_MS: number = 365 * DAY_MS;
  * before.
  */
 const LOGOUT_MS: number = HOUR_MS;
+/**
+ * The lifetime of the tombstone of an id without a session. It is short because anonymous requests
+ * can destroy any number of such ids.
+ */
+const UNSAVED_LOGOUT_MS: number = MINUTE_MS;
 /** Sessions that `clear` ends at a time. Enough to hide the round trips. */
 const CLEARED_AT_ONCE = 256;
 
@@ -291,9 +296,24 @@ export class Sessions {
     await (isChanged ? this.#updateOnce(key, until, change) : this.#update(key, until, change));
   }
 
-  #end(key: string): Promise<void> {
+  async #end(key: string): Promise<void> {
+    if (!this.#map.has(key) && (await this.#endUnsaved(key))) return;
     const until = this.#nowMs + LOGOUT_MS;
-    return this.#update(key, until, (stored) => stored && { until });
+    await this.#update(key, until, () => ({ until }));
+  }
+
+  /**
+   * A first save that has failed can still commit, unless a tombstone defeats its compare-and-swap.
+   * @returns false if the key has a value, which stays unchanged
+   */
+  async #endUnsaved(key: string): Promise<boolean> {
+    const until = this.#nowMs + UNSAVED_LOGOUT_MS;
+    let isUnsaved = false;
+    await this.#update(key, until, (stored) => {
+      isUnsaved = stored === undefined;
+      return isUnsaved ? { until } : undefined;
+    });
+    return isUnsaved;
   }
 
   /** Without a database, the only page is this instance's copy, which can lack the last milliseconds. */

@@ -76,6 +76,11 @@ test.each(rounds)(
 test("presence waits for a member whose session was replaced", () =>
   expectToPass("in memory", 3894));
 
+test.each([576_280_028, 576_280_110])(
+  "a failed login that commits late undoes no logout: seed %i",
+  (seed) => expectToPass("with a database", seed),
+);
+
 test.each(DATABASE_FAULTS)(
   "episodes of %s fail or delay writes, and nothing else does",
   async (kind) => {
