@@ -15,7 +15,9 @@ const ONCE_FAILED = [
   252, 317, 532, 693, 798, 1358, 500_178, 500_310, 700_034, 710_505, 710_977, 730_030, 730_781,
   721_530, 731_295, 740_035, 880_179, 880_607, 646_231_775,
 ];
-const ONCE_FAILED_WITH_MAPS = [1, 58, 385, 413, 417, 565, 635, 881_080, 881_660, 881_831];
+const ONCE_FAILED_WITH_MAPS = [
+  1, 58, 385, 413, 417, 565, 635, 881_080, 881_660, 881_831, 7_002_202,
+];
 
 /** Runs all seeds even after a failure, and returns the steps and the limits that they never reached. */
 async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]> {

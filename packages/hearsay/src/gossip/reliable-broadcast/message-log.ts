@@ -174,6 +174,11 @@ export class MessageLog {
     return count === 0 || this.earlierHashes.includes(hash);
   }
 
+  /** Call this if the current tally may not include the earlier ones. */
+  dropEarlierTallies(): void {
+    this.earlierHashes.length = 0;
+  }
+
   #byStamp(): PublisherRecord[] {
     const others = [...this.records.values()].filter((record) => record !== this.own);
     return others.sort((a, b) => a.stamp - b.stamp);

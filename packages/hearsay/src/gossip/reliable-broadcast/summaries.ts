@@ -23,6 +23,8 @@ export class SummaryExchange {
   readonly #obligations: Obligations;
   /** Whether the peers are neighbours on links. Otherwise summaries are datagrams. */
   readonly #isLinked: boolean;
+  /** The earliest start of the peers whose messages this node has had, because it may outlive them. */
+  private inheritedStart: number = Infinity;
 
   constructor(
     shared: RepairState,
@@ -40,7 +42,8 @@ export class SummaryExchange {
 
   /** Sends a summary of the messages that were published until this time. */
   begin(peer: PeerId, until: number, context: RepairContext): void {
-    this.#send(peer, this.#periodUntil(this.#shared.clock.stampAt(until)), false, context);
+    const period = this.#periodUntil(this.#shared.clock.stampAt(until));
+    this.#send(peer, this.#summaryOf(period, context), context);
   }
 
   onSummary(theirs: SummaryMessage, peer: PeerId, context: RepairContext): void {
@@ -48,10 +51,15 @@ export class SummaryExchange {
     const { horizon, cutoff } = theirs;
     this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
     // Only the node that remembers more can compare.
-    if (horizon < log.horizon) return this.#send(peer, this.#periodUntil(cutoff), false, context);
+    if (horizon < log.horizon)
+      return this.#send(peer, this.#summaryOf(this.#periodUntil(cutoff), context), context);
     const { recent, old } = log.summary(horizon, cutoff);
     if (compareTallies(recent, theirs.recent) !== 0) {
-      if (!theirs.isFinal) this.#send(peer, theirs, true, context);
+      if (!theirs.isFinal) {
+        // The peer must not take the old tally, because this node has not checked the peer's.
+        const answer = { ...this.#summaryOf(theirs, context), isFinal: true, old: undefined };
+        this.#send(peer, answer, context);
+      }
       const isWorthwhile = theirs.recent.count > 0 && this.#obligations.phase === "open";
       if (isWorthwhile) this.#comparisons.begin(peer, theirs, context);
       return;
@@ -72,11 +80,22 @@ export class SummaryExchange {
     if (order > 0) {
       const mayKnowMore = startStamp <= horizon && !log.hadOld(theirs.old);
       if (mayKnowMore) this.#losses.suspectEverywhere(horizon, "", context);
-      this.#send(peer, theirs, true, context);
-    } else if (order < 0 && isFinal) {
+      return this.#send(peer, { ...this.#summaryOf(theirs, context), isFinal: true }, context);
+    }
+    if (order < 0) {
+      if (!isFinal) return this.#send(peer, this.#summaryOf(theirs, context), context);
       this.#losses.suspect(horizon, "", context);
       log.adopt(horizon, minus(theirs.old, old));
-    } else if (order < 0) this.#send(peer, theirs, false, context);
+      // The peer has not checked this node's tally, so the new tally may lack some of its messages.
+      if (this.#startStamp() > horizon) log.dropEarlierTallies();
+    }
+    if (theirs.recent.count > 0) this.inheritedStart = Math.min(this.inheritedStart, startStamp);
+  }
+
+  /** The beginning of the period that this node's tallies cover. A newcomer's old tally is incomplete. */
+  #startStamp(): number {
+    const { startStamp } = this.#shared.clock;
+    return Math.min(startStamp, this.inheritedStart, this.#obligations.forgottenSince);
   }
 
   #periodUntil(cutoff: number): Period {
@@ -84,20 +103,21 @@ export class SummaryExchange {
     return { horizon, cutoff: Math.max(horizon, cutoff) };
   }
 
-  #send(peer: PeerId, period: Period, isFinal: boolean, { now, effects }: RepairContext): void {
+  #summaryOf({ horizon, cutoff }: Period, { now }: RepairContext): SummaryMessage {
     const { log, clock } = this.#shared;
-    const { horizon, cutoff } = period;
-    const summary: SummaryMessage = {
+    return {
       type: "summary",
       time: clock.stampAt(now),
       cutoff,
       horizon,
-      // A node that has taken over messages from before its start may have had their only copy.
-      startStamp: Math.min(clock.startStamp, this.#obligations.forgottenSince),
+      startStamp: this.#startStamp(),
       lostUntil: this.#losses.lostUntil,
-      isFinal,
+      isFinal: false,
       ...log.summary(horizon, cutoff),
     };
+  }
+
+  #send(peer: PeerId, summary: SummaryMessage, { effects }: RepairContext): void {
     if (this.#isLinked) effects.sendLinked(peer, summary);
     else effects.send(peer, summary);
   }

@@ -63,7 +63,7 @@ export interface SummaryMessage extends LogSummary {
   /** Later messages are left out, because they may be in flight. */
   readonly cutoff: number;
   readonly horizon: number;
-  /** The stamp of the sender's start, or of earlier messages that it has taken over and forgotten. */
+  /** The stamp of the sender's start, or an earlier one if it has taken over earlier messages from peers. */
   readonly startStamp: number;
   /** Messages up to this stamp reached only a part of the cluster before they were forgotten. */
   readonly lostUntil: number;

@@ -129,6 +129,26 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
       }
     }));
 
+  test("a possible loss is reported if only a later node still has the message", () =>
+    GossipStage.run({ protocol, repair: { maxOrigins: 4 } }, async (stage) => {
+      const [a, cut] = await stage.form(2);
+      stage.cluster.links.isolate([cut!.name]);
+      await stage.cluster.sleep("10s");
+      const value = await stage.publish(cut!);
+      await stage.runJobs(10);
+      await stage.cluster.sleep("10s");
+      const next = await stage.start("next", { seeds: ["n0", "n1"] }, (cluster) => {
+        cluster.repair();
+        cluster.links.isolate([a!.name]);
+      });
+      await stage.cluster.sleep("90s");
+      await cut!.gossip.close();
+      stage.cluster.repair();
+      await stage.cluster.sleep("3m");
+      expect([next.got.has(value), a!.got.has(value)]).toEqual([true, false]);
+      expect(a!.missed).toMatchObject([{ uncertain: true }]);
+    }));
+
   test("a job on a host whose clock is an hour behind is heard in an aged cluster", () =>
     GossipStage.run({ protocol, repair: { maxOrigins: 4 } }, async (stage) => {
       const nodes = await stage.form(2);
