@@ -29,7 +29,10 @@ async function catchUp(stage: GossipStage, nodes: Listener[], publishers: Listen
   }
   const [from, before] = [cluster.now(), late.gossip.stats().totalBytesReceived];
   cluster.repair();
-  await cluster.until(() => late.gossip.peers().length > 0 && late.got.has(values.at(-1)!));
+  // Rumors that waited in a connection arrive at once, and may include the newest message.
+  await cluster.sleep(50);
+  const newest = values.findLast((value) => !late.got.has(value)) ?? values.at(-1)!;
+  await cluster.until(() => late.gossip.peers().length > 0 && late.got.has(newest));
   const newestMs = cluster.now() - from;
   await cluster.until(() => values.every((value) => late.got.has(value)));
   const bytes = late.gossip.stats().totalBytesReceived - before;
@@ -38,8 +41,8 @@ async function catchUp(stage: GossipStage, nodes: Listener[], publishers: Listen
 
 describe.each(PROTOCOLS)("%s", (protocol) => {
   test("age costs neither idle traffic nor time or bytes of a catch-up", async () => {
-    const measure = (runs: number) =>
-      GossipStage.run({ protocol }, async (stage) => {
+    const measure = (runs: number, repair = {}) =>
+      GossipStage.run({ protocol, repair }, async (stage) => {
         const nodes = await stage.form(4);
         await stage.runJobs(runs);
         await stage.cluster.sleep("3m");
@@ -52,10 +55,13 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
         expect(nodes.map(({ got }) => got.size)).toEqual(nodes.map(() => runs + 30));
         return { idle, ...caughtUp };
       });
-    const runs = hasTurn(PROTOCOLS.indexOf(protocol)) ? 5000 : 300;
-    const [young, aged] = [await measure(10), await measure(runs)];
+    // A summary is 20 bytes shorter until the first publisher is forgotten, because its horizon and
+    // its old tally are zero. The young cluster therefore forgets publishers if the aged one does.
+    const [young, aged] = hasTurn(PROTOCOLS.indexOf(protocol))
+      ? [await measure(10, { maxOrigins: 4 }), await measure(5000)]
+      : [await measure(10), await measure(300)];
     expect(aged.idle).toBeLessThan(1.2 * young.idle);
-    // The newest message arrives when a probe has found the cluster again, whatever its age.
+    // The newest missing message arrives when a probe has found the cluster again, whatever its age.
     expect(aged.ms - aged.newestMs).toBeLessThan(100);
     expect(aged.ms).toBeLessThan(2 * Math.max(young.ms, 2000));
     expect(aged.bytes).toBeLessThan(2 * young.bytes + 4000);
