@@ -43,8 +43,10 @@ async function expectGuarantees(plan: LifecyclePlan): Promise<void> {
 const JOIN_IN_FLIGHT = 369_554_216;
 /** With this seed, the last voter restarts while the end of its ring is being committed. */
 const RESTART_AT_END = 5_000_353;
+/** With this seed, a node that serves its snapshot opens the map while a restored write spreads. */
+const RESTORED_WRITE = 442_492_500;
 
-test.each(seeds(24, 1000, [JOIN_IN_FLIGHT, RESTART_AT_END]))(
+test.each(seeds(24, 1000, [JOIN_IN_FLIGHT, RESTART_AT_END, RESTORED_WRITE]))(
   "the history of seed %i keeps all guarantees",
   (seed) => {
     return expectGuarantees(planLifecycle(seed));
@@ -114,4 +116,14 @@ test.each<[string, string, PlantedMapBug]>([
   ["one taker", "take() does not delete", (map) => (map.take = (key) => map.latest(key))],
 ])('the checker "%s" finds that %s', async (checker, _, plant) => {
   expect(checkLifecycle(await runLifecycle(SAMPLE, plant))).toHaveProperty([checker]);
+});
+
+test('the checker "complete copy" also demands the keys that came from a snapshot', async () => {
+  const script = "0 a open, 1000 a set, 1000 a restart all, 2000 a open, 500 b open";
+  const plan = planOf(script, { level: "memory", diskMs: [1, 1], opensAtStart: false });
+  await expectGuarantees(plan);
+  const history = await runLifecycle(plan, (map, name) => {
+    if (name === "b") map.ready = async () => {};
+  });
+  expect(checkLifecycle(history)).toHaveProperty(["complete copy"]);
 });

@@ -77,12 +77,17 @@ export class LifecycleInstance {
     plant?.(map, this.node.name);
     const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
     this.#handle = handle;
-    map.watch(({ key, value }) => void handle.watched.set(key, value));
+    const { writes, arrivedMs } = this.#history;
+    map.watch(({ key, value }) => {
+      if (handle.isReady) arrivedMs.set(key, this.#cluster.now());
+      handle.watched.set(key, value);
+    });
     const replicas = sources.map(({ replica }) => replica as Handle);
     // A node that serves its snapshot to others is a ready replica already, with writes in flight.
+    // A write that only another snapshot had begins to spread when it is restored, not at its call.
     const beforeMs = this.#cluster.now() - (this.#history.plan.diskMs ? DELIVERY_MS : 0);
-    const keys = this.#history.writes.flatMap(({ key, call }) =>
-      call.calledMs <= beforeMs ? key : [],
+    const keys = writes.flatMap(({ key, call }) =>
+      (arrivedMs.get(key) ?? call.calledMs) <= beforeMs ? key : [],
     );
     const common = keys.filter((key) => replicas.every((replica) => replica.map.has(key)));
     // Opening a map that is still closing keeps the replica, so nothing is copied.
