@@ -1,6 +1,7 @@
 /** Sessions lose, repeat and reorder nothing, whatever happens; and each checker finds a planted fault. */
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { SEED, seeds } from "../../../../scripts/gate.mjs";
+import { ReliableChannel } from "../../../hearsay/src/cluster/channels/api/reliable-channel.ts";
 import { Inbox } from "../../../hearsay/src/core/composition/inbox.ts";
 import { Forwarder } from "../../../hearsay/src/core/composition/sessions/forwarder.ts";
 import { SendQueue } from "../../../hearsay/src/core/composition/sessions/send-queue.ts";
@@ -38,6 +39,32 @@ test(
   },
   HOUR_MS,
 );
+
+/** With this seed, a node sends values to a killed member just after `down`. */
+const SENT_AFTER_DOWN = 769_628_331;
+
+describe("values that are sent after `down`", () => {
+  const run = () => {
+    const tally = { values: 0, requests: 0, breaks: 0, endings: 0, relays: 0 };
+    const options = { seeds: 1, firstSeed: SENT_AFTER_DOWN, maxTries: 0 };
+    return runCampaign((seed) => sessionTrial(seed, "wild", tally), options);
+  };
+
+  test("are reported as lost", async () => {
+    await expect(run()).resolves.toMatchObject({ seeds: 1 });
+  });
+
+  test("fail the trial if no report comes", async () => {
+    const { deliver } = ReliableChannel.prototype;
+    vi.spyOn(ReliableChannel.prototype, "deliver").mockImplementation(function (
+      this: ReliableChannel,
+      event,
+    ) {
+      deliver.call(this, "wasUp" in event && !event.wasUp ? { ...event, lost: 0 } : event);
+    });
+    await expect(run()).rejects.toThrow("lost: value");
+  });
+});
 
 describe("a planted fault is found:", () => {
   /** Treats every hundredth value on a channel in another way. */

@@ -141,6 +141,8 @@ async function settle(cluster: VirtualCluster, history: SessionHistory): Promise
 const closed = new WeakSet<HearsayNode>();
 const clocks = new WeakMap<HearsayNode, Ports["clock"]>();
 
+const UNCONFIRMED = /^channel values: (\S+) has not confirmed the last (\d+) /u;
+
 interface Talker {
   readonly node: HearsayNode;
   readonly platform: VirtualPlatform;
@@ -157,22 +159,26 @@ async function talk(talker: Talker): Promise<void> {
   const latest = new Map<string, number>();
   let isClean = true;
   let isEnded = false;
+  const noteLoss = (member: string, lost: number): void => {
+    failed(`${node.name} has lost ${member}`);
+    for (const id of lost === 0 ? [] : (sent.get(member) ?? []).slice(-lost)) {
+      history.owed.delete(id);
+    }
+    sent.delete(member);
+  };
   const channel = node.channel<Value>("values", {
     message: (value, from) => {
       history.arrive(value, latest.get(from) ?? 0);
       latest.set(from, value.id);
     },
-    down: (member, lost) => {
-      failed(`${node.name} has lost ${member}`);
-      for (const id of lost === 0 ? [] : (sent.get(member) ?? []).slice(-lost)) {
-        history.owed.delete(id);
-      }
-      sent.delete(member);
-    },
+    down: noteLoss,
   });
   node.on("trouble", ({ error }) => {
     if ((error as RequestError).code === "ERR_LINK_BROKEN") tally.relays++;
     else isClean = false;
+    // `down` only follows `up`. The loss of values that were sent after `down` is a `trouble` event.
+    const [, member, lost] = UNCONFIRMED.exec(error.message) ?? [];
+    if (member !== undefined) noteLoss(member, Number(lost));
   });
   node.handle("work", async ({ id }: Value) => {
     history.run(id);
