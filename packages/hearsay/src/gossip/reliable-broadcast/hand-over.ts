@@ -73,6 +73,7 @@ const OFFER_TIMEOUT_MS = 5 * RESPONSE_MS;
 
 export class HandOverSearch {
   deadline: Instant = NEVER;
+  /** Whether the overlay has known a peer. Other senders do not count, because no search asks them. */
   hasHadPeer = false;
   /** Whether a seed has neither answered nor refused, so that it may be alive. */
   hasSilentSeed: boolean;
@@ -181,7 +182,6 @@ export class HandOverSearch {
   }
 
   onSignOfLife(peer: PeerId): void {
-    this.hasHadPeer = true;
     this.isAlone = false;
     if (this.exited.size > 0) this.exited.delete(this.#keyOf(peer));
   }

@@ -194,6 +194,26 @@ test(
   }),
 );
 
+test.each(["push", "pull", "pushpull"] as const)(
+  "with %s, a datagram for its earlier run does not let a node without peers close silently",
+  async (protocol) => {
+    for (let ms = 100; ms <= 2000; ms += 100) {
+      await simulated(async (cluster) => {
+        const [seed, stays, first] = await form(cluster, 3, { protocol });
+        await cluster.sleep("10s");
+        await Promise.all([seed.gossip.close(), first!.gossip.close()]);
+        const second = await launch(cluster, "n2", { protocol });
+        await cluster.sleep(ms);
+        await second.news.publish(1);
+        await second.gossip.close();
+        await cluster.sleep("5s");
+        const isReported = second.troubles.some(({ code }) => code === "ERR_TIMEOUT");
+        expect(isReported || stays.got.includes(1), `closed after ${ms} ms`).toBe(true);
+      })();
+    }
+  },
+);
+
 test(
   "messages that have left every log are reported as missed",
   simulated(async (cluster) => {
