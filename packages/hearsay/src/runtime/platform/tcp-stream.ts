@@ -84,10 +84,7 @@ export class TcpStream implements TransportStream {
     this.#owner = owner;
     this.#connected = !socket.connecting;
     this.#closed = new Promise((resolve) => socket.once("close", () => resolve()));
-    socket.on("connect", () => {
-      this.#connected = true;
-      if (!this.#silent) this.#listener.opened();
-    });
+    socket.on("connect", () => this.#onConnect());
     socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
       // Parts of a plain array cost less than those of a `Buffer`.
       this.receive(new Uint8Array(buffer, byteOffset, length));
@@ -202,6 +199,14 @@ export class TcpStream implements TransportStream {
     return this.#closed;
   }
 
+  #onConnect(): void {
+    this.#connected = true;
+    if (isConnectedToItself(this.#socket)) {
+      this.#reset();
+      this.#fail("refused");
+    } else if (!this.#silent) this.#listener.opened();
+  }
+
   #flush(): void {
     this.#wasLone = this.#writesInTurn === 1;
     this.#isBusy = this.#small.length >= BUSY_WRITES;
@@ -290,4 +295,13 @@ export class TcpStream implements TransportStream {
     if (!this.#connected || socket.writableEnded) socket.destroy();
     else socket.resetAndDestroy();
   }
+}
+
+/**
+ * The system can give a dial to a closed port of its own host that same port as its source. TCP takes
+ * this for a simultaneous open (RFC 9293, section 3.5): the socket reads what it writes, and blocks the port.
+ */
+function isConnectedToItself(socket: Socket): boolean {
+  const { localPort, localAddress, remotePort, remoteAddress } = socket;
+  return localPort !== undefined && localPort === remotePort && localAddress === remoteAddress;
 }

@@ -1,5 +1,5 @@
-import { connect, createServer, Socket } from "node:net";
-import type { AddressInfo } from "node:net";
+import net, { connect, createServer, Socket } from "node:net";
+import type { AddressInfo, TcpNetConnectOpts } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { addressPort, parseAddress } from "../../core/kernel/index.ts";
@@ -191,6 +191,26 @@ describe("what the network does is heard, never thrown", () => {
       expect(transport.openStreams).toBe(0);
     },
   );
+
+  test("a dial that the system connects to itself is refused, and frees the port", async () => {
+    const { transport } = await bound();
+    const gone = await bound();
+    await gone.transport.close();
+    // The system chooses this source port by chance, about once in some thousand dials.
+    const spy = vi.spyOn(net, "connect").mockImplementationOnce((options: unknown) => {
+      const dialed = options as TcpNetConnectOpts;
+      return net.createConnection({ ...dialed, localPort: dialed.port });
+    });
+    onTestFinished(() => spy.mockRestore());
+    const near = dial(transport, gone.address);
+    near.stream?.write(Uint8Array.of(1));
+    await vi.waitFor(() => expect(near.events).not.toEqual([]));
+    expect(spy).toHaveBeenCalledOnce();
+    expect(near.events).toEqual(["refused"]);
+    await closed(transport);
+    expect([near.events, near.received]).toEqual([["refused"], 0]);
+    expect((await bound({ bind: gone.address })).address).toBe(gone.address);
+  });
 
   test("a peer that goes away while we write fails the stream once", async () => {
     const at = await unknownPeer((socket) => {
