@@ -7,10 +7,15 @@ import { isNightly, promptly, sized } from "../scripts/gate.mjs";
 
 const old = await gossipOf("0.5");
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
+/** On 127.0.0.1, other tests send to ports that were once theirs. Only Linux has more loopback addresses. */
+const HOST = process.platform === "linux" ? "127.0.86.1" : "127.0.0.1";
+
+/** Below the source ports of dials: a node of 0.5 does not notice when it has connected to itself. */
+let nextFixedPort = 21_000;
 
 const range = (count: number) => Array.from({ length: count }, (_, i) => i);
 
-function deployment(protocol: NonNullable<GossipOptions["protocol"]>) {
+function deployment(protocol: NonNullable<GossipOptions["protocol"]>, port = () => 0) {
   const seeds: string[] = [];
   const reports: string[] = [];
   let published = 0;
@@ -18,7 +23,7 @@ function deployment(protocol: NonNullable<GossipOptions["protocol"]>) {
     const options = {
       protocol,
       secret: SECRET,
-      bind: "127.0.0.1:0",
+      bind: `${HOST}:${port()}`,
       closeTimeoutMs: promptly(8000),
     };
     const gossip = create({ ...options, seeds: () => seeds.slice(-3) });
@@ -62,7 +67,10 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
   test.runIf(protocol === "plumtree" || isNightly)(
     "a node-by-node upgrade from 0.5 loses nothing",
     async () => {
-      const { startServer, runJob, expectAllDelivered } = deployment(protocol);
+      const { startServer, runJob, expectAllDelivered } = deployment(
+        protocol,
+        () => nextFixedPort++,
+      );
       const nodes = [];
       for (const _ of range(sized(4, 12))) nodes.push(await startServer(old.createGossip));
       for (const i of nodes.keys()) {
