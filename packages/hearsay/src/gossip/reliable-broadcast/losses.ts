@@ -73,10 +73,12 @@ export class Losses {
 
   /** Records which messages a peer has settled. Returns those that this node still lacks. */
   learn(row: PublisherRow, { now }: RepairContext): Ranges {
-    const known = this.#shared.log.find(row.origin, row.epoch);
+    const { log, clock } = this.#shared;
+    const known = log.find(row.origin, row.epoch);
     // Stamps differ between nodes only if they are estimates, for messages that came from nodes of 0.5.
     if (known !== undefined && highestOf(known.settled) === highestOf(row.numbers)) {
-      known.raiseStamp(row.stamp);
+      // No estimate is in the future, and this node's next message would inherit such a stamp.
+      known.raiseStamp(Math.min(row.stamp, clock.stampAt(now)));
     }
     if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
     this.#expectLoss(row, now);

@@ -108,6 +108,14 @@ test("an evicted message is not given up while a slow link still brings older me
   expect([0, 40, Infinity].map(reportedAfter)).toEqual([11, 51, 131]);
 });
 
+test("a peer's row cannot move the stamps of this node's messages into the future", () => {
+  const { handle, receive } = node();
+  const rows = [{ origin: "self", epoch: 1, numbers: [], stamp: GREATEST_STAMP, marks: [] }];
+  receive({ type: "offer", ticket: 1, fetches: false, closing: "", unconfirmedSince: 0, rows });
+  const command = { type: "publish", topic: "t", payload: new Uint8Array(1) };
+  expect(handle({ type: "command", command })).toMatchObject([{ type: "delivered", stamp: 100 }]);
+});
+
 test("no message of a peer makes the node throw, repeat a delivery or send what cannot be read", () => {
   const number = fc.constantFrom(0, 1, 2, 3, 9, 0xffff_ffff);
   const stamp = fc.constantFrom(0, 1, 100, 101, 5000, GREATEST_STAMP / 2, GREATEST_STAMP);
