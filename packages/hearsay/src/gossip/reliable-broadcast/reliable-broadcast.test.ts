@@ -116,6 +116,16 @@ test("a peer's row cannot move the stamps of this node's messages into the futur
   expect(handle({ type: "command", command })).toMatchObject([{ type: "delivered", stamp: 100 }]);
 });
 
+test("a tally that was taken from a peer stays readable when it grows", () => {
+  const { handle, receive } = node();
+  const [recent, old] = [0, 0xffff_ffff_ffff].map((count) => ({ count, hash: 0 }));
+  const summary = { type: "summary", time: 0, cutoff: 0, startStamp: 0, lostUntil: 0, recent, old };
+  const command = { type: "publish", topic: "t", payload: new Uint8Array(1) };
+  for (let i = 0; i < 2; i++) handle({ type: "command", command });
+  receive({ ...summary, horizon: 5000, isFinal: true });
+  expect(() => receive({ ...summary, horizon: 0, isFinal: false })).not.toThrow();
+});
+
 test("no message of a peer makes the node throw, repeat a delivery or send what cannot be read", () => {
   const number = fc.constantFrom(0, 1, 2, 3, 9, 0xffff_ffff);
   const stamp = fc.constantFrom(0, 1, 100, 101, 5000, GREATEST_STAMP / 2, GREATEST_STAMP);

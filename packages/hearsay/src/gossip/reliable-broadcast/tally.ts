@@ -32,16 +32,22 @@ export function subtractHashes(a: number, b: number): number {
 }
 
 export function plus(a: Tally, b: Tally): Tally {
-  return { count: a.count + b.count, hash: addHashes(a.hash, b.hash) };
+  return { count: wrapped(a.count + b.count), hash: addHashes(a.hash, b.hash) };
 }
 
 export function minus(a: Tally, b: Tally): Tally {
-  return { count: a.count - b.count, hash: subtractHashes(a.hash, b.hash) };
+  return { count: wrapped(a.count - b.count), hash: subtractHashes(a.hash, b.hash) };
 }
 
 /** A total order in which a set is less than its supersets. 0 means equal. */
 export function compareTallies(a: Tally, b: Tally): number {
   return a.count - b.count || a.hash - b.hash;
+}
+
+/** A node can take any tally from a peer, so counts wrap around in the range that the wire allows. */
+function wrapped(count: number): number {
+  if (count > HASHES) return count - 2 * HASHES;
+  return count < -HASHES ? count + 2 * HASHES : count;
 }
 
 function hashOf({ high, low }: typeof HASHER): number {
