@@ -26,7 +26,7 @@ export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "ba
 export const BASELINES = ["0.1", "0.2", "0.3", "0.4", "0.4.1", "0.5", "0.6"];
 
 /** The oldest version from which a cluster upgrades node by node. Today's nodes fail safe beside earlier versions. */
-export const PREVIOUS = "0.5";
+export const PREVIOUS = "0.6";
 
 const FRAMEWORKS = [
   "express-session",
