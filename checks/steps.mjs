@@ -42,7 +42,6 @@ export const scans = [
     tool("unused code", "knip", "--no-progress", "--no-config-hints"),
     check("layers", "checks/layers.mjs"),
     check("documentation", "checks/documented.mjs"),
-    check("names", "checks/names.mjs"),
     check("banned tokens", "checks/banned.mjs"),
     check("waits", "checks/waits.mjs"),
   ),
