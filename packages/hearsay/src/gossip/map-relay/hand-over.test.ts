@@ -1,0 +1,235 @@
+/** When a closing node may exit, and which hand-overs of other nodes it accepts. */
+import { describe, expect, test } from "vitest";
+import { NEVER } from "../../core/kernel/index.ts";
+import type { HandOverAnswer } from "../anti-entropy/index.ts";
+import { STAYING_TICKET } from "./hand-over.ts";
+import { ScriptedRelay } from "./test/scripted-relay.ts";
+import { READY } from "./wire.ts";
+
+/** A node with a write that no other node has, at 25 ms. */
+const writer = (options?: { remembered: string }) => new ScriptedRelay(options).create().set("k");
+const closing = (names: string) => writer().join(names).clear().shutDown();
+const mayExit = (node: ScriptedRelay) => node.take("mapsHandedOver").length > 0;
+
+/** A neighbour answers the latest request that it has received. */
+function answer(
+  node: ScriptedRelay,
+  name: string,
+  state: HandOverAnswer["state"],
+  request = node.sent("handOver", name).at(-1)!,
+) {
+  return node.receive(name, { ...request, type: "handOverAnswer", state });
+}
+
+test("a node without rows exits at once", () => {
+  expect(new ScriptedRelay({ view: "a" }).shutDown().take()).toEqual(["mapsHandedOver"]);
+  expect(mayExit(new ScriptedRelay().create().join("a").shutDown())).toBe(true);
+});
+
+test("each neighbour is asked once, and again after it has reconnected", () => {
+  const node = closing("ab");
+  expect(node.run(2000).take("handOver")).toEqual(["a: handOver", "b: handOver"]);
+  expect(node.lose("a").join("ac").run(25).take("handOver")).toEqual([
+    "a: handOver",
+    "c: handOver",
+  ]);
+  expect(node.join("b").run(25).take("handOver")).toEqual(["b: handOver"]);
+});
+
+test("one confirmation is enough, and the node then releases its links", () => {
+  const node = answer(answer(closing("ab"), "a", "complete"), "b", "refused").clear();
+  expect(node.run(25).take()).toEqual([
+    "mapsHandedOver",
+    "a: leave",
+    "unlink a",
+    "b: leave",
+    "unlink b",
+  ]);
+});
+
+test("a closed node has no timer, accepts no neighbour, and advertises no map", () => {
+  const node = answer(closing("a"), "a", "complete").run(25).clear();
+  expect(node.join("b").take()).toEqual([]);
+  expect(node.machine.deadline).toBe(NEVER);
+  expect(node.machine.advertise(node.now)).toEqual([]);
+});
+
+test("a closing node does not open the maps of a seed", () => {
+  expect(closing("a").command({ type: "expect", stores: ["other"] }).maps).toEqual(["map"]);
+});
+
+test.for(["searching", "comparing", "refused", "full"] as const)(
+  "the answer %s does not let a writer exit",
+  (state) => {
+    expect(mayExit(answer(closing("a"), "a", state).run(5000))).toBe(false);
+  },
+);
+
+test("each map needs its own confirmation, and only unconfirmed maps are requested again", () => {
+  const node = writer().create("other").set("k", {}, "other").join("a").shutDown();
+  expect(mayExit(answer(node, "a", "complete").run(2000))).toBe(false);
+  const requests = node.join("b").run(25).sent("handOver", "b");
+  expect(requests).toMatchObject([{ store: "map" }]);
+  expect(mayExit(answer(node, "b", "complete", requests[0]).run(25))).toBe(true);
+});
+
+test("an answer to no request is ignored", () => {
+  const stray = {
+    type: "handOverAnswer",
+    store: "map",
+    ticket: STAYING_TICKET,
+    state: "complete",
+  } as const;
+  const node = writer().join("a").receive("a", stray).shutDown();
+  expect(
+    mayExit(
+      node
+        .receive("a", stray)
+        .receive("a", { ...stray, store: "other" })
+        .run(2000),
+    ),
+  ).toBe(false);
+});
+
+describe("rows that another replica has too", () => {
+  function reader() {
+    const node = new ScriptedRelay().create().join("a");
+    return node.receive("a", node.news("k")).shutDown();
+  }
+
+  test("delay the exit by a second if nobody confirms", () => {
+    expect(reader().run(2000).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 1025"]);
+  });
+
+  test("include this node's writes after a comparison", () => {
+    const node = writer().run(4000).join("a").status("a", READY);
+    node.serve(node.replica("a")).shutDown();
+    expect(node.run(2000).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 5025"]);
+  });
+
+  test.for(["searching", "comparing"] as const)(
+    "delay the exit as long as a neighbour is %s",
+    (state) => {
+      const node = answer(reader().join("b"), "a", state).run(3000).lose("a");
+      expect(node.run(25).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 3050"]);
+    },
+  );
+
+  test.for(["refused", "full"] as const)(
+    "do not wait for a neighbour that has answered %s",
+    (state) => {
+      expect(mayExit(answer(reader(), "a", state).run(1100))).toBe(true);
+    },
+  );
+});
+
+describe("the request of another node", () => {
+  const request = { type: "handOver", store: "map", ticket: 7, high: 1, low: 2 } as const;
+
+  test("opens the map, and is confirmed after a pull", () => {
+    const node = new ScriptedRelay().join("z").receive("z", request);
+    expect(node.take("handOverAnswer")).toEqual(["z: searching"]);
+    expect(node.serve(node.replica("z", "k")).take("handOverAnswer")).toEqual(["z: complete"]);
+    expect(node.keys).toEqual(["k"]);
+  });
+
+  test("has the fingerprint of the sender's rows", () => {
+    const node = closing("a");
+    const { high, low } = node.machine.stores[0]!.index.tree.total;
+    expect(node.sent("handOver", "a")).toMatchObject([{ store: "map", high, low }]);
+  });
+
+  test("gets no answer from a node without room for the map", () => {
+    const node = new ScriptedRelay({ maxStores: 1 })
+      .create("other")
+      .join("a")
+      .receive("a", request);
+    expect(node.run(1000).take("mapSkipped", "handOverAnswer")).toEqual(["mapSkipped map"]);
+  });
+
+  test("is answered by a closing node only if the sender has a lower name, or stays", () => {
+    const node = closing("ayz").receive("a", request).receive("y", request);
+    node.receive("z", { ...request, ticket: STAYING_TICKET });
+    expect(node.take("handOverAnswer")).toEqual(["a: comparing", "z: comparing"]);
+  });
+
+  test.for([0, 100])(
+    "voids earlier requests once it is confirmed: their answer comes after %i ms",
+    (ms) => {
+      const node = closing("az");
+      const [earlier] = node.sent("handOver", "z");
+      node.receive("a", request).serve(node.replica("a", "l")).run(ms);
+      expect(mayExit(answer(node, "z", "complete", earlier).run(2000))).toBe(false);
+      expect(mayExit(answer(node, "z", "complete").run(25))).toBe(true);
+    },
+  );
+});
+
+describe("the last node", () => {
+  test.for([
+    [{ isFirst: true, hasHadPeer: false, hasSilentSeed: false }, true],
+    [{ isFirst: false, hasHadPeer: true, hasSilentSeed: false }, true],
+    [{ isFirst: false, hasHadPeer: false, hasSilentSeed: false }, false],
+    [{ isFirst: true, hasHadPeer: true, hasSilentSeed: true }, false],
+  ] as const)("with %j, may exit: %s", ([{ isFirst, ...contact }, expected]) => {
+    const node = writer().command({ type: "seeds", isFirst });
+    Object.assign(node.contact, contact);
+    expect(mayExit(node.shutDown().run(2000))).toBe(expected);
+  });
+
+  test("waits two seconds for a node that has asked to join", () => {
+    const node = writer();
+    node.machine.advertise(node.now);
+    expect(node.shutDown().run(3000).timeline("mapsHandedOver")).toEqual([
+      "mapsHandedOver at 2025",
+    ]);
+  });
+
+  test.for([
+    ["refused", true],
+    ["malformed", true],
+    ["undecryptable", true],
+    ["reset", false],
+    ["timedOut", false],
+    ["closed", false],
+  ] as const)("after a dial that ends as %s, may exit: %s", ([reason, expected]) => {
+    expect(mayExit(writer({ remembered: "a" }).shutDown().linkDown("a", reason).run(25))).toBe(
+      expected,
+    );
+  });
+
+  test.for(["ax", "xa"])(
+    "needs a refusal from each peer inside and outside its view: %s",
+    ([first, second]) => {
+      const node = writer({ remembered: "x" });
+      node.view = "a";
+      expect(mayExit(node.shutDown().linkDown(first!, "refused").run(2000))).toBe(false);
+      expect(mayExit(node.linkDown(second!, "refused").run(25))).toBe(true);
+    },
+  );
+
+  test("does not take a broken link for an exit", () => {
+    expect(mayExit(closing("a").linkDown("a", "malformed").run(2000))).toBe(false);
+  });
+
+  test("waits for a neighbour that the overlay does not know", () => {
+    expect(mayExit(writer().receive("a", { type: "join" }).shutDown().run(2000))).toBe(false);
+  });
+
+  test("dials again a peer that had exited before the shutdown", () => {
+    const node = new ScriptedRelay({ view: "a" })
+      .create()
+      .linkDown("a", "refused")
+      .run(25)
+      .set("k");
+    expect(node.clear().shutDown().take()).toEqual(["link a"]);
+  });
+
+  test("dials peers outside its view, four at a time, once it has no neighbour", () => {
+    const node = writer({ remembered: "vwxyz" }).join("a").clear().shutDown();
+    expect(node.lose("a").run(600).timeline("link")).toEqual([
+      ...[..."vwxy"].map((name) => `link ${name} at 50`),
+      "link z at 550",
+    ]);
+  });
+});
