@@ -1,0 +1,343 @@
+/** The aggregate relay of one node. The test plays the application and the peers. */
+import { describe, expect, test } from "vitest";
+import { PeerTable } from "../../core/composition/index.ts";
+import { encode, NEVER, NO_PEER, RecordedEffects } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  Message,
+  Rng,
+  TenantEffect,
+  TenantInput,
+} from "../../core/kernel/index.ts";
+import { MAX_AGGREGATES, resolveAveragingConfig } from "../aggregation/protocol/index.ts";
+import type { AveragingCommand } from "../aggregation/protocol/index.ts";
+import type { Exchange } from "../aggregation/protocol/wire.ts";
+import { View } from "../overlay/view.ts";
+import { AggregateRelay } from "./aggregate-relay.ts";
+import type { AggregateRelayEvent } from "./aggregate-relay.ts";
+import { enveloped } from "./wire.ts";
+import type { AggregateMessage } from "./wire.ts";
+
+const CONFIG = resolveAveragingConfig({ cycles: 6 });
+const EPOCH_MS = CONFIG.cycles * CONFIG.intervalMs;
+/** A first cycle begins after 2 ms, and a referral is always preferred to the view. */
+const RNG: Rng = { below: (bound) => 1 % bound, unit: () => 0.5, fork: () => RNG };
+
+const entry = (name: string) => ({ name, address: `10.0.0.${name.charCodeAt(0)}:7946` as Address });
+
+/** Its peers are named by letters, and its usual aggregate is `load`. */
+class Relay {
+  readonly peers = new PeerTable();
+  readonly machine: AggregateRelay;
+  now = 0 as Instant;
+  #effects: TenantEffect<AggregateMessage>[] = [];
+
+  constructor(neighbours = "a", name = "me") {
+    const view = new View(20, this.peers);
+    for (const neighbour of neighbours) view.add(this.#peer(neighbour));
+    this.machine = new AggregateRelay({ name, peers: this.peers, view, config: CONFIG });
+  }
+
+  command(command: AveragingCommand): this {
+    return this.#handle({ type: "command", command });
+  }
+
+  open(aggregate = "load", onDemand = false): this {
+    return this.command({
+      type: "contribute",
+      aggregate,
+      value: 10,
+      ...(onDemand && { onDemand }),
+    });
+  }
+
+  close(aggregate = "load"): this {
+    return this.command({ type: "withdraw", aggregate });
+  }
+
+  receive(
+    name: string,
+    message: AggregateMessage,
+    carrier: "datagram" | "link" = "datagram",
+  ): this {
+    return this.#handle({
+      type: "message",
+      message,
+      from: entry(name).address,
+      peer: this.#peer(name),
+      carrier,
+    });
+  }
+
+  wake(aggregate = "load"): this {
+    return this.receive("a", { type: "wake", aggregate });
+  }
+
+  run(ms: number): this {
+    const end = (this.now + ms) as Instant;
+    for (let steps = 0; this.machine.deadline <= end; steps++) {
+      if (steps > 1000) throw new Error("the deadline does not advance");
+      this.now = this.machine.deadline;
+      this.#handle({ type: "timeout" });
+    }
+    this.now = end;
+    return this;
+  }
+
+  /** The messages of this type since `clear`. */
+  sent<T extends AggregateMessage["type"]>(type: T) {
+    return this.#effects.flatMap((effect) =>
+      effect.type === "send" && effect.message.type === type
+        ? [
+            { ...effect.message, to: this.peers.nameOf(effect.peer) } as AggregateMessage & {
+              type: T;
+              to: string;
+            },
+          ]
+        : [],
+    );
+  }
+
+  receivers(type: AggregateMessage["type"]): string {
+    return this.sent(type)
+      .map(({ to }) => to)
+      .join("");
+  }
+
+  events(type: AggregateRelayEvent["event"]["type"]) {
+    return this.#effects
+      .flatMap((effect) =>
+        effect.type === "notify" && effect.event.type === "aggregateRelay"
+          ? [(effect.event as AggregateRelayEvent).event]
+          : [],
+      )
+      .filter((event) => event.type === type);
+  }
+
+  clear(): this {
+    this.#effects = [];
+    return this;
+  }
+
+  #peer(name: string) {
+    return this.peers.intern(name, entry(name).address);
+  }
+
+  #handle(input: TenantInput<AggregateMessage, AveragingCommand>): this {
+    const effects = new RecordedEffects<AggregateMessage>();
+    this.machine.handle(input, this.now, RNG, effects);
+    this.#effects.push(...effects.take());
+    return this;
+  }
+}
+
+/** The first request of another node, whose value is 10. */
+const request = (): Exchange => new Relay().open().run(2).sent("exchange")[0]!;
+
+describe("waking", () => {
+  test("a node that has heard of no aggregate sets no timer", () => {
+    expect(new Relay().machine.deadline).toBe(NEVER);
+  });
+
+  test("an aggregate that begins to run wakes eight peers, once", () => {
+    const node = new Relay("abcdefghijk")
+      .open()
+      .open()
+      .command({ type: "want", aggregate: "load" });
+    expect(node.sent("wake").map(({ aggregate }) => aggregate)).toEqual(Array(8).fill("load"));
+    expect(new Relay().open().receivers("wake")).toBe("a");
+  });
+
+  test("an aggregate on demand sleeps until a result is wanted", () => {
+    const node = new Relay().open("load", true);
+    expect([node.receivers("wake"), node.machine.deadline]).toEqual(["", NEVER]);
+    expect(node.command({ type: "want", aggregate: "load" }).receivers("wake")).toBe("a");
+    expect(node.run(2).sent("exchange")).toMatchObject([{ mean: 10, weight: 1 }]);
+  });
+
+  test("a wake is forwarded once, and not to its sender", () => {
+    expect([...new Relay("abc").wake().wake().receivers("wake")].sort()).toEqual(["b", "c"]);
+  });
+
+  test("a woken node takes part without a value, falls asleep, and can be woken again", () => {
+    const node = new Relay("ab").wake();
+    expect(node.run(2).sent("exchange")).toMatchObject([{ aggregate: "load", weight: 0 }]);
+    expect(node.run(4 * EPOCH_MS).machine.deadline).toBe(NEVER);
+    expect(node.clear().wake().receivers("wake")).toBe("b");
+  });
+
+  test("a wake does not erase the application's value", () => {
+    expect(new Relay().open("load", true).wake().run(2).sent("exchange")).toMatchObject([
+      { mean: 10 },
+    ]);
+  });
+
+  test("a node that has missed the wake takes part from the first request", () => {
+    expect(new Relay().receive("b", request()).sent("change")).toMatchObject([
+      { to: "b", mean: -5, weight: -0.5 },
+    ]);
+  });
+});
+
+describe("the application", () => {
+  test("is asked for values, and gets results from the second epoch on", () => {
+    const node = new Relay("").open().run(EPOCH_MS + 2);
+    expect(node.events("valueWanted")).toContainEqual({ type: "valueWanted", aggregate: "load" });
+    expect(node.events("aggregated")).toEqual([]);
+    expect(node.run(5 * EPOCH_MS).events("aggregated")).toMatchObject(
+      Array.from({ length: 5 }, () => ({ result: { mean: 10 } })),
+    );
+  });
+
+  test("shares its value with a partner that answers", () => {
+    const node = new Relay().open().run(2);
+    const [change] = new Relay().receive("b", node.sent("exchange")[0]!).sent("change");
+    node.clear().receive("a", change!).run(CONFIG.intervalMs);
+    expect(node.sent("exchange")).toMatchObject([{ mean: 5, weight: 0.5 }]);
+  });
+
+  test("can close an aggregate in the middle of an epoch, which keeps its share until the end", () => {
+    const node = new Relay("").open().run(100).close();
+    node.receive("b", { ...request(), mean: 4, square: 16, least: 4, most: 4 });
+    expect(node.sent("change")).toMatchObject([{ mean: 3, weight: 0 }]);
+  });
+
+  test("adds no value to the later epochs of a closed aggregate, which then sleeps", () => {
+    const node = new Relay()
+      .open()
+      .run(100)
+      .close()
+      .run(4 * EPOCH_MS);
+    expect(node.machine.deadline).toBe(NEVER);
+    expect(node.clear().wake().run(2).sent("exchange")).toMatchObject([{ weight: 0 }]);
+  });
+});
+
+describe("referrals", () => {
+  test("each requester is referred to the previous one, and the first to itself", () => {
+    const node = new Relay();
+    for (const name of "xyz") node.receive(name, request());
+    expect(node.sent("referral")).toMatchObject([
+      { to: "x", peer: entry("x") },
+      { to: "y", peer: entry("x") },
+      { to: "z", peer: entry("y") },
+    ]);
+  });
+
+  test("an answer gets no referral, and opens no aggregate", () => {
+    const node = new Relay().receive("a", { ...request(), type: "change" });
+    expect([node.sent("referral"), node.machine.averaging.aggregates]).toEqual([[], []]);
+  });
+
+  test.for([
+    ["x", "datagram", "x"],
+    ["x", "link", "a"],
+    ["me", "datagram", "a"],
+  ] as const)("after referrals to %s in a %s, the partner is %s", ([name, carrier, partner]) => {
+    const node = new Relay();
+    for (let i = 0; i < 3; i++) node.receive("a", { type: "referral", peer: entry(name) }, carrier);
+    node.open().run(2);
+    expect([node.receivers("wake"), node.receivers("exchange")]).toEqual(["a", partner]);
+  });
+});
+
+describe("a node with 64 aggregates", () => {
+  /** The application has `own` open on demand, and the node relays the running aggregates 1 to 63. */
+  function full() {
+    const node = new Relay("ab").open("own", true);
+    for (let i = 1; i < MAX_AGGREGATES; i++) node.wake(`${i}`);
+    expect(node.events("aggregateSkipped")).toEqual([]);
+    const names = [...node.machine.averaging.aggregates, "load"];
+    const missing = () => names.filter((name) => !node.machine.averaging.aggregates.includes(name));
+    return { node: node.clear(), missing };
+  }
+
+  test("reports the wake of another aggregate, and does not forward it", () => {
+    const { node, missing } = full();
+    expect(node.wake("1").wake().events("aggregateSkipped")).toMatchObject([{ aggregate: "load" }]);
+    expect([missing(), node.sent("wake")]).toEqual([["load"], []]);
+  });
+
+  test("answers a request for another aggregate only with a referral", () => {
+    const node = full().node.receive("b", request());
+    expect([node.receivers("referral"), node.sent("absent"), node.sent("change")]).toEqual([
+      "b",
+      [],
+      [],
+    ]);
+  });
+
+  test("silently replaces an aggregate that is closed and asleep", () => {
+    const { node, missing } = full();
+    expect(node.close("own").wake().events("aggregateSkipped")).toEqual([]);
+    expect([missing(), node.receivers("wake")]).toEqual([["own"], "b"]);
+  });
+
+  test("gives up the newest aggregate of others for the application's, and reports that", () => {
+    const { node, missing } = full();
+    node.command({ type: "want", aggregate: "63" });
+    expect(node.open().events("aggregateSkipped")).toMatchObject([{ aggregate: "63" }]);
+    expect(missing()).toEqual(["63"]);
+  });
+
+  test("gives up a sleeping aggregate before a running aggregate", () => {
+    const { node, missing } = full();
+    expect(
+      node
+        .run(4 * EPOCH_MS)
+        .wake("63")
+        .open()
+        .events("aggregateSkipped"),
+    ).toEqual([]);
+    expect(missing()).toEqual(["62"]);
+  });
+});
+
+describe("on the wire", () => {
+  function wrapped(name: string, neighbours: string) {
+    const { machine, peers } = new Relay(neighbours, name);
+    const tenant = enveloped(machine, { name, peers, datagramBytes: 1200 });
+    const handle = (input: TenantInput<Message, AveragingCommand>) => {
+      const effects = new RecordedEffects();
+      tenant.handle(input, 0 as Instant, RNG, effects);
+      return effects.take().filter((effect) => effect.type === "send");
+    };
+    return { tenant, handle };
+  }
+
+  test("a datagram names its receiver and its sender", () => {
+    const [a, b] = [wrapped("a", "b"), wrapped("b", "ac")];
+    const [datagram] = a.handle({ type: "command", command: { type: "want", aggregate: "load" } });
+    expect([a, b].map(({ tenant }) => tenant.isForAnother?.(datagram!.message))).toEqual([
+      true,
+      false,
+    ]);
+    const forwarded = b.handle({
+      type: "message",
+      message: datagram!.second!,
+      from: entry("a").address,
+      peer: NO_PEER,
+      carrier: "datagram",
+    });
+    expect(forwarded).toMatchObject([{ second: { sender: "b", message: { type: "wake" } } }]);
+    expect(b.tenant.deadline).toBe(2);
+  });
+
+  test("the relay claims only its envelopes, so that a program can run Averaging too", () => {
+    expect(wrapped("a", "").tenant.wire.messages.map(({ type }) => type)).toEqual([
+      "named",
+      "addressee",
+    ]);
+  });
+
+  test.for<[AggregateMessage, number]>([
+    [{ type: "wake", aggregate: "x".repeat(64) }, 0x30],
+    [{ type: "referral", peer: entry("a") }, 0x31],
+  ])("message %# keeps the prefix of 0.6, and is decoded", ([message, kind]) => {
+    const codec = new Relay().machine.wire.messages.find(({ type }) => type === message.type)!;
+    const bytes = encode(codec, message);
+    expect([...bytes.subarray(0, 3)]).toEqual([0x08, 0x63, kind]);
+    expect(codec.decode(bytes, 3, bytes.length)).toEqual(message);
+  });
+});
