@@ -8,14 +8,11 @@ import { postgresDiscovery } from "hearsay/discovery";
 import { postgres, postgresSchema } from "hearsay/postgres";
 import type { Pool, PoolConfig } from "pg";
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
-import { postgresOf } from "../checks/promises/simulated.mjs";
 import { claim, follow, keysOf, put } from "./test/database-calls.ts";
 import { Holders } from "./test/holders.ts";
 import { violations } from "./test/overlaps.ts";
 import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
 import { PostgresServer } from "./test/postgres-server.mjs";
-
-const previous = await postgresOf("0.4");
 
 const failure = (words: string): object => ({
   code: "ERR_DATABASE",
@@ -30,6 +27,16 @@ const registration = (address: string) => {
 
 const stored = (path: string): string =>
   readFileSync(new URL(`../checks/promises/${path}`, import.meta.url), "utf8");
+
+const OLD_STATEMENTS = JSON.parse(stored("schemas/statements-of-0.4.json")) as Record<
+  string,
+  string
+>;
+
+/** Sends a statement that was captured from a node of 0.4. */
+async function asOld(pool: Pool, name: string, ...values: string[]): Promise<unknown[]> {
+  return (await pool.query({ text: OLD_STATEMENTS[name]!, values, rowMode: "array" })).rows.flat();
+}
 
 describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
   let server: PostgresServer;
@@ -142,19 +149,29 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
     });
 
     test("nodes of 0.4 work before, during and after the migration, which is no restore", async () => {
-      const old = previous.postgres(admin).connect("shop");
-      const changes = await follow(old);
-      const ifStamp = (await old.rows.write([put("a")])).items[0]?.row?.stamp;
-      const [swapped] = (await connect().rows.write([put("a", { ifStamp })])).items;
+      /** Resolves with the fields of each record. The first record starts with the server's time. */
+      const call = async (name: string, ...values: string[]): Promise<string[][]> => {
+        const [result] = await asOld(admin, name, "shop", ...values);
+        return String(result)
+          .split("\u001E")
+          .map((record) => record.split("\t"));
+      };
+      const oldPut = (key: string, ifStamp = "") => `m\t${key}\t\tw\t=AQ==\t\t${ifStamp}\t`;
+      const number = expect.stringMatching(/^\d+$/u);
+      await asOld(admin, "install");
+      const cursor = (await call("changes", "", "1"))[0]!.slice(3).join("\t");
+      const stamp = (await call("write", oldPut("a")))[1]![0];
+      const [swapped] = (await connect().rows.write([put("a", { ifStamp: Number(stamp) })])).items;
       expect(await column("SELECT version FROM hearsay.migrations ORDER BY 1")).toEqual([1, 2]);
-      const writes = [put("a", { ifStamp }), put("b")];
-      expect((await old.rows.write(writes)).items).toMatchObject([
-        { isWritten: false, row: swapped?.row },
-        { isWritten: true },
-      ]);
-      expect(await changes()).toEqual({ keys: ["a", "b"], isRestored: false });
-      const restarted = previous.postgres(admin).connect("shop");
-      expect([await claim(restarted, "old"), await claim(connect(), "new")]).toEqual([true, false]);
+      const rowOfA = ["m", "a", String(swapped?.row?.stamp), "w", "", "=AQ=="];
+      // A refused write returns the current row, and an accepted write returns its stamp.
+      const written = await call("write", `${oldPut("a", stamp)}\u001E${oldPut("b")}`);
+      expect(written).toEqual([[number], rowOfA, [number, ""]]);
+      const [head, ...rows] = await call("changes", cursor, "100");
+      expect(head?.slice(1, 3), "no further page, and no restore").toEqual(["false", "false"]);
+      expect(rows).toEqual([rowOfA, ["m", "b", number, "w", "", "=AQ=="]]);
+      expect(await call("claimTick", "cron", "noon", "old", "3600000")).toEqual([[number, "true"]]);
+      expect(await claim(connect(), "new")).toBe(false);
     });
 
     test("a newer version that does not serve this node is neither used nor changed", async () => {
@@ -196,7 +213,7 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       column(`SELECT rolname::text FROM pg_roles WHERE rolname IN ('anon', 'worker', 'chosen') AND (
         has_table_privilege(oid, 'hearsay_arbiter', 'SELECT, UPDATE') OR
         has_table_privilege(oid, 'hearsay_nodes', 'SELECT, UPDATE')) ORDER BY 1`);
-    const installOld = () => claim(previous.postgres(admin).connect("shop"), "old");
+    const installOld = () => asOld(admin, "install");
     const ways: [string, () => Promise<unknown>][] = [
       ["postgres(pool)", () => connect().arbiter.read("a")],
       ["postgresSchema()", () => admin.query(postgresSchema())],
@@ -233,9 +250,11 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       expect(await rolesWithAccess()).toEqual(["anon", "chosen", "worker"]);
       await use();
       expect(await rolesWithAccess()).toEqual(["chosen", "worker"]);
-      const old = previous.postgres(server.pool({ user: "worker" })).connect("shop");
-      expect(await old.arbiter.swap("a", undefined, "1")).toBeDefined();
-      expect(await old.discovery.find(registration("b:1"))).toContain("b:1");
+      const worker = server.pool({ user: "worker" });
+      await asOld(worker, "createRecord", "", "a", "v1", "1");
+      expect(await asOld(worker, "readRecord", "shop", "a")).toEqual(["false", "", "v1", "1"]);
+      await asOld(worker, "register", "shop", "b:1", "b:1", "3600000");
+      expect(await asOld(worker, "addresses", "shop")).toContain("b:1");
     });
 
     test("views that return after a drop stay closed", async () => {

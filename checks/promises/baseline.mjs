@@ -1,5 +1,6 @@
 /**
- * A baseline is what one version offered its users, kept as data in `baselines/<version>/`.
+ * A baseline is what one version offered its users, kept as data in `baselines/`. This module names the versions, and installs
+ * the packages of the previous release and of today.
  * @module
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
@@ -14,19 +15,24 @@ import { root } from "../sources.mjs";
  * @typedef {import("../report.mjs").Assertions} Assertions
  * @typedef {import("../packages.mjs").Manifest} Manifest
  * @typedef {{ folder: string, manifests: readonly Manifest[] }} Project A folder with packages installed in it.
- * @typedef {{ name: string, folder: string, old: Project, today: Project, work: string, later: Map<string, Project> }} Comparison
- *   `name` is the baseline's version and `folder` has its data; `old` has its packages installed, `today` those of the working
- *   tree; `work` is an empty folder in `today` for the part that runs, whose programs import today's packages; `later` has
- *   the baselines after this one, by name.
+ * @typedef {{ name: string, old: Project, today: Project, work: string }} Comparison
+ *   `name` is the previous release, and `old` has its packages installed; `today` has those of the working tree; `work` is an
+ *   empty folder in `today` for the part that runs, whose programs import today's packages.
  */
 
 export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "baselines");
 
-/** The versions that today's packages are held to, the oldest first. README.md has their commits. */
-export const BASELINES = ["0.1", "0.2", "0.3", "0.4", "0.4.1", "0.5", "0.6"];
+/** The packages of the previous release. No code of older versions is kept. */
+export const packagesFolder = join(baselinesFolder, "packages");
 
-/** The oldest version from which a cluster upgrades node by node. Today's nodes fail safe beside earlier versions. */
-export const PREVIOUS = "0.6";
+/**
+ * The versions that today's packages are held to, the oldest first. README.md has their commits.
+ * @type {readonly string[]}
+ */
+export const BASELINES = readJson(baselinesFolder, "versions.json");
+
+/** The previous release: the only version from which a cluster upgrades node by node. */
+export const PREVIOUS = /** @type {string} */ (BASELINES.at(-1));
 
 const FRAMEWORKS = [
   "express-session",
@@ -39,15 +45,15 @@ const FRAMEWORKS = [
 ];
 
 /**
- * Installs the packages that a baseline keeps.
- * @param {string} baseline Its folder.
+ * Installs the packages of the previous release.
  * @param {string} folder
+ * @param {string} [packages] Another folder of tarballs.
  * @returns {Promise<Project>}
  */
-export async function installOld(baseline, folder) {
-  const tarballs = readdirSync(baseline).filter((file) => file.endsWith(".tgz"));
+export async function installOld(folder, packages = packagesFolder) {
+  const tarballs = readdirSync(packages).filter((file) => file.endsWith(".tgz"));
   return install(
-    tarballs.map((file) => join(baseline, file)),
+    tarballs.map((file) => join(packages, file)),
     folder,
   );
 }
@@ -102,35 +108,6 @@ function addFrameworks(folder) {
   mkdirSync(limiter);
   writeFileSync(join(limiter, "package.json"), '{ "version": "5.0.5" }');
   writeFileSync(join(limiter, "index.js"), "exports.RateLimiterRedis = class extends class {} {};");
-}
-
-/**
- * Whether a baseline has a module, such as `hearsay/requests`.
- * @param {Pick<Comparison, "folder">} comparison
- * @param {string} specifier
- */
-export function offers({ folder }, specifier) {
-  return specifier in readJson(folder, "exports.json");
-}
-
-/**
- * Whether a later baseline has the same files, apart from lines of comments, so that they need not be checked twice.
- * @param {Pick<Comparison, "folder" | "later">} comparison
- * @param {readonly string[]} paths In the folder of a baseline. A file may be missing in both.
- * @param {readonly string[]} [others] More folders whose files are checked.
- * @param {(text: string) => string} [checked] The part of a file that the check depends on.
- */
-export function isRepeated({ folder, later }, paths, others = [], checked = withoutComments) {
-  const read = (/** @type {string} */ file) =>
-    existsSync(file) && checked(readFileSync(file, "utf8"));
-  return [...Array.from(later.keys(), (name) => join(baselinesFolder, name)), ...others].some(
-    (other) => paths.every((path) => read(join(folder, path)) === read(join(other, path))),
-  );
-}
-
-/** @param {string} program */
-function withoutComments(program) {
-  return program.replaceAll(/^ *\/\/.*\n/gmu, "");
 }
 
 /**

@@ -9,48 +9,68 @@ import { join } from "node:path";
 import { each } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
 import { checkAdapters } from "./adapters.mjs";
-import { BASELINES, baselinesFolder, installOld, installToday, PREVIOUS } from "./baseline.mjs";
+import { BASELINES, installOld, installToday, PREVIOUS } from "./baseline.mjs";
 import { checkCluster } from "./cluster.mjs";
 import { checkCommands } from "./commands.mjs";
 import { checkExports } from "./exports.mjs";
 import { checkHttp } from "./http.mjs";
 import { checkJobs } from "./jobs.mjs";
-import { checkMembers } from "./members.mjs";
 import { checkNodes } from "./nodes.mjs";
 import { checkPrograms } from "./programs.mjs";
-import { checkRecordings } from "./recordings.mjs";
+import { checkRecordings, checkStoredRecordings } from "./recordings.mjs";
 import { checkRolling } from "./rolling.mjs";
-import { checkNewVotes, checkStored } from "./stored.mjs";
+import { checkScenarios, checkStored } from "./stored.mjs";
 
-/** Parts that run at a time. Clusters mostly wait. */
-const WIDTH = 3;
+/**
+ * @typedef {import("./baseline.mjs").Comparison} Comparison
+ * @typedef {[title: string, check: (comparison: Comparison, assertions: Assertions) => Promise<void>]} Job
+ *   The first word of the title is the part that the job belongs to.
+ */
 
-/** The longest first. */
-const parts = {
-  rolling: checkRolling,
-  cluster: checkCluster,
-  commands: checkCommands,
-  nodes: checkNodes,
-  stored: checkStored,
-  programs: checkPrograms,
-  members: checkMembers,
-  adapters: checkAdapters,
-  jobs: checkJobs,
-  exports: checkExports,
-  http: checkHttp,
-};
+/** @type {(version: string) => Job} */
+const storedBy = (version) => [
+  `stored files of ${version}`,
+  (...args) => checkStored(version, ...args),
+];
 
-/** The parts in which old and new nodes exchange data. */
-const COOPERATION = new Set(["rolling", "cluster", "nodes", "adapters", "jobs"]);
+/**
+ * Stages run one after the other, so that a cluster in real time never waits for a job that computes. `width` jobs of a stage run
+ * at a time, the longest first.
+ * @type {{ width: number, jobs: Job[] }[]}
+ */
+const STAGES = [
+  // These compute.
+  {
+    width: 2,
+    jobs: [
+      ["stored scenarios", checkScenarios],
+      ["commands", checkCommands],
+      ["recordings", checkRecordings],
+      ["stored recordings", checkStoredRecordings],
+      ["exports", checkExports],
+    ],
+  },
+  // Some programs compute, and others run clusters.
+  { width: 1, jobs: [["programs", checkPrograms]] },
+  // These run nodes on real sockets, and mostly wait.
+  {
+    width: 3,
+    jobs: [
+      ["cluster", checkCluster],
+      ["rolling", checkRolling],
+      ["nodes", checkNodes],
+      ["jobs", checkJobs],
+      ["adapters", checkAdapters],
+      ...BASELINES.map(storedBy),
+      ["http", checkHttp],
+    ],
+  },
+];
 
-/** @type {(part: string, version: string) => boolean} */
-const applies = (part, version) => {
-  if (BASELINES.indexOf(version) < BASELINES.indexOf(PREVIOUS)) return !COOPERATION.has(part);
-  return part !== "members";
-};
+const partOf = (/** @type {string} */ title) => title.replace(/ .*/u, "");
 
 const chosen = process.argv.slice(2);
-const names = [...Object.keys(parts), "recordings"];
+const names = [...new Set(STAGES.flatMap(({ jobs }) => jobs.map(([title]) => partOf(title))))];
 const unknown = chosen.filter((part) => !names.includes(part));
 if (unknown.length > 0) {
   throw new Error(`no part ${unknown.join(", ")}; there are ${names.join(", ")}`);
@@ -58,41 +78,25 @@ if (unknown.length > 0) {
 const assertions = new Assertions();
 const work = mkdtempSync(join(tmpdir(), "hearsay-promises-"));
 try {
-  const today = await installToday(join(work, "today"), assertions);
-  const olds = await each(BASELINES, 2, async (name) => {
-    const folder = join(baselinesFolder, name);
-    return { name, folder, old: await installOld(folder, join(work, `old-${name}`)) };
-  });
-  const jobs = Object.entries(parts).flatMap(([part, check]) =>
-    olds.flatMap((baseline, index) => {
-      if (!applies(part, baseline.name)) return [];
-      const later = new Map(olds.slice(index + 1).map(({ name, old }) => [name, old]));
-      /** @param {string} own */
-      const run = (own) => check({ ...baseline, today, later, work: own }, assertions);
-      return { part, title: `${part} of ${baseline.name}`, run };
-    }),
-  );
-  jobs.push(
-    { part: "stored", title: "new votes", run: (own) => checkNewVotes(own, assertions) },
-    {
-      part: "recordings",
-      title: "recordings",
-      run: (own) => checkRecordings(today, own, assertions),
-    },
-  );
-  await each(jobs, WIDTH, async ({ part, title, run }) => {
-    if (chosen.length > 0 && !chosen.includes(part)) return;
+  const [today, old] = await Promise.all([
+    installToday(join(work, "today"), assertions),
+    installOld(join(work, "old")),
+  ]);
+  /** @param {Job} job */
+  const run = async ([title, check]) => {
+    if (chosen.length > 0 && !chosen.includes(partOf(title))) return;
     const started = performance.now();
     const own = join(today.folder, title.replaceAll(" ", "-"));
     mkdirSync(own);
     try {
-      await run(own);
+      await check({ name: PREVIOUS, old, today, work: own }, assertions);
     } catch (error) {
       assertions.that(false, `the check of ${title} runs to its end`, String(error));
     }
     const seconds = Math.round((performance.now() - started) / 1000);
     process.stdout.write(`${title}: ${seconds} s\n`);
-  });
+  };
+  for (const { width, jobs } of STAGES) await each(jobs, width, run);
 } finally {
   rmSync(work, { recursive: true, force: true });
 }

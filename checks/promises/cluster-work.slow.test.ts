@@ -1,13 +1,14 @@
-/** Nodes of 0.4.1 cannot report their work. */
+/** Nodes of the previous release and today's report their work to each other. */
 import { HearsayNode } from "hearsay";
 import { resolveNodeOptions } from "hearsay/runtime";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const makeOld = await nodesOf("0.4.1");
+const makeOld = await nodesOf(PREVIOUS);
 
-test("an old member is named as too old to answer", async () => {
+test("old and new members answer each other", async () => {
   const cluster = new VirtualCluster({
     seed: 1,
     makeNode: (options, ports) =>
@@ -15,8 +16,7 @@ test("an old member is named as too old to answer", async () => {
         ? makeOld(options, ports)
         : new HearsayNode(resolveNodeOptions(options), ports),
   });
-  const [, node] = await cluster.form(["old", "new"]);
-  expect(await cluster.run(() => node.work())).toMatchObject({
-    unanswered: [{ member: "old", reason: "too old (hearsay 0.4.1 or earlier)" }],
-  });
+  for (const node of await cluster.form(["old", "new"])) {
+    expect(await cluster.run(() => node.work())).toMatchObject({ unanswered: [] });
+  }
 });

@@ -1,12 +1,13 @@
 /**
- * Promise: every command, argument, option and environment variable of the baseline's command line works with today's.
+ * Promise: every command, argument, option and environment variable of earlier versions works with today's command line.
  *
  * Both command lines are read in the same way, from the `--help` of each command. An option that today's help does not show may
  * still be accepted, as a hidden alias is: then the command is called with it.
  * @module
  */
 import { describe, each, run } from "../programs.mjs";
-import { commandOf, readJson } from "./baseline.mjs";
+import { commandOf } from "./baseline.mjs";
+import { entriesOf, readList, withVersions } from "./lists.mjs";
 
 /**
  * @typedef {{ required: number, most: number, options: string[], variables: string[] }} Signature
@@ -16,20 +17,16 @@ import { commandOf, readJson } from "./baseline.mjs";
 /** Stands for "any number of arguments", as JSON has no infinity. */
 const ANY_NUMBER = 1000;
 
-/** Most commands are in several baselines, and are asked once. @type {Map<string, ReturnType<typeof ask>>} */
-const helps = new Map();
-
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
-export async function checkCommands({ name, folder, today }, assertions) {
-  /** @type {Record<string, Signature>} */
-  const promised = readJson(folder, "commands.json");
+export async function checkCommands({ today }, assertions) {
   const file = commandOf(today);
-  await each(Object.entries(promised), 2, async ([path, old]) => {
-    const claim = `\`${path}\` takes what it took in ${name}`;
-    const outcome = await helpOf(file, path);
+  await each(Object.entries(readList("commands")), 2, async ([path, listed]) => {
+    const old = promisedSignature(listed);
+    const claim = `\`${path}\` takes what it has taken since ${Object.keys(listed["most"] ?? {})[0]}`;
+    const outcome = await ask(file, path, ["--help"]);
     if (!isHelpOf(path, outcome.stdout)) {
       assertions.that(false, claim, `there is no such command\n${describe(outcome)}`);
       return;
@@ -37,23 +34,39 @@ export async function checkCommands({ name, folder, today }, assertions) {
     const broken = await each(brokenPromises(signatureOf(outcome.stdout), old), 1, async (part) =>
       part.startsWith("-") && (await isAccepted(file, path, part)) ? [] : [part],
     );
-    assertions.that(broken.flat().length === 0, claim, `not any more: ${broken.flat().join(", ")}`);
+    const lost = withVersions(broken.flat(), listed["options"], listed["variables"]);
+    assertions.that(lost === "", claim, `not any more:\n${lost}`);
   });
 }
 
 /**
- * The signature of every command that a command line has.
+ * The signature that accepts the calls of all versions.
+ * @param {import("./lists.mjs").List[string]} listed
+ * @returns {Signature}
+ */
+export function promisedSignature({ required, most, options, variables }) {
+  return {
+    required: Math.min(...entriesOf(required).map(Number)),
+    most: Math.max(...entriesOf(most).map(Number)),
+    options: entriesOf(options),
+    variables: entriesOf(variables),
+  };
+}
+
+/**
+ * The signature of every command that a command line has, as entries for the list.
  * @param {string} file
- * @returns {Promise<Record<string, Signature>>}
+ * @returns {Promise<import("./lists.mjs").Offer>}
  */
 export async function readCommandLine(file) {
-  /** @type {Record<string, Signature>} */
+  /** @type {import("./lists.mjs").Offer} */
   const found = {};
   /** @param {string} path */
   const read = async (path) => {
     const { stdout } = await ask(file, path, ["--help"]);
     if (!isHelpOf(path, stdout)) throw new Error(`no help of ${path}: ${stdout}`);
-    found[path] = signatureOf(stdout);
+    const { required, most, ...names } = signatureOf(stdout);
+    found[path] = { required: [`${required}`], most: [`${most}`], ...names };
     await each(subcommandsOf(stdout), 2, (command) => read(`${path} ${command}`));
   };
   await read("hearsay");
@@ -164,14 +177,4 @@ function ask(file, path, args) {
   const command = path.split(" ").slice(1);
   const cwd = process.cwd();
   return run(process.execPath, [file, ...command, ...args], { cwd, timeoutMs: 60_000 });
-}
-
-/**
- * @param {string} file
- * @param {string} path
- */
-function helpOf(file, path) {
-  const help = helps.get(`${file} ${path}`) ?? ask(file, path, ["--help"]);
-  helps.set(`${file} ${path}`, help);
-  return help;
 }

@@ -1,22 +1,20 @@
-/** Nodes of earlier versions name the same owners as a draining node, although 0.4.1 does not know that members can drain. */
+/** Nodes of the previous release and today's name the same owners while a member drains or is degraded. */
 import { HearsayNode } from "hearsay";
 import { resolveNodeOptions } from "hearsay/runtime";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
+import { afflict } from "../../packages/simulator/src/test/half-broken.ts";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const builds = { "0.4.1": await nodesOf("0.4.1"), "0.5": await nodesOf("0.5") };
+const makeOld = await nodesOf(PREVIOUS);
 const KEYS = Array.from({ length: 30 }, (_, i) => `key-${i}`);
 
-test.each([
-  ["0.4.1", "all", ["new", "old"]],
-  ["0.5", "all", ["old"]],
-  ["0.5", "majority", ["old"]],
-] as const)("a node of %s names the same owners under %s", async (version, policy, owners) => {
+test.each(["all", "majority"] as const)("both avoid a draining node under %s", async (policy) => {
   const drains: (() => void)[] = [];
   const cluster = new VirtualCluster({
     makeNode(options, ports) {
-      if (options.name === "old") return builds[version](options, ports);
+      if (options.name === "old") return makeOld(options, ports);
       return new HearsayNode(resolveNodeOptions(options), {
         ...ports,
         onSignal: (_close, _isByDefault, node) => (drains.push(node!.drain), () => {}),
@@ -29,5 +27,26 @@ test.each([
   drains[0]!();
   await cluster.sleep("3s");
   const [ours, theirs] = rings.map((ring) => KEYS.map((key) => ring.owner(key)));
-  expect([ours, new Set(ours)]).toEqual([theirs, new Set(owners)]);
+  expect([ours, new Set(ours)]).toEqual([theirs, new Set(["old"])]);
+});
+
+test.each([
+  ["old", "new"],
+  ["new", "old"],
+])("both avoid a degraded %s node", async (sick, healthy) => {
+  const cluster = new VirtualCluster({
+    seed: 1,
+    makeNode: (options, ports) => (options.name === "old" ? makeOld(options, ports) : undefined),
+  });
+  const nodes = await cluster.form(["new", "old"], {}, (node) => {
+    node.on("trouble", () => {});
+    node.ring("shards");
+  });
+  const owners = () =>
+    new Set(nodes.flatMap((node) => KEYS.map((key) => node.ring("shards").owner(key))));
+  await cluster.sleep("5s");
+  expect(owners()).toEqual(new Set([sick, healthy]));
+  afflict(cluster, "blocked", sick, []);
+  await cluster.sleep("90s");
+  expect(owners()).toEqual(new Set([healthy]));
 });

@@ -1,20 +1,16 @@
 /**
- * Lists what the modules of a built library export, for a baseline.
+ * Lists what the modules of a built library export, for `baselines/exports.json`. A module has these aspects:
+ *
+ * - `values`: their names.
+ * - `parameters TYPE`: the number of parameters that the type takes.
+ * - `words TYPE`: all strings of a type that is a choice of strings, such as `ErrorCode` or `HearsayEvent["type"]`.
+ * - `members TYPE`: the names of its methods and fields. Groups of options are listed too, as `NodeOptions.requests`. The baseline
+ *   of 0.1 recorded no members, so they start at 0.2.
  * @module
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-
-/**
- * @typedef {object} Exports What one module exports.
- * @property {string[]} values
- * @property {Record<string, number>} types With the number of parameters that each takes.
- * @property {Record<string, string[]>} words Of each type that is a choice of words, such as `ErrorCode`, or of objects with a
- *   `type`, such as `HearsayEvent["type"]`, all words that it allows.
- * @property {Record<string, string>} [members] Of each type, the names of its methods and fields, with spaces between them.
- *   Groups of options are listed too, as `NodeOptions.requests`. The baseline 0.1 has none.
- */
 
 /** A file of our packages, and not of a package below them. */
 const OURS = /\/node_modules\/@?hearsay\/(?!.*node_modules)/u;
@@ -22,7 +18,7 @@ const OURS = /\/node_modules\/@?hearsay\/(?!.*node_modules)/u;
 /**
  * @param {string} library The folder of the installed package.
  * @param {any} ts TypeScript's API.
- * @returns {Promise<Record<string, Exports>>} By the name of the module.
+ * @returns {Promise<import("./lists.mjs").Offer>} By the name of the module.
  */
 export async function exportsOf(library, ts) {
   const manifest = JSON.parse(readFileSync(join(library, "package.json"), "utf8"));
@@ -56,9 +52,16 @@ export async function exportsOf(library, ts) {
     const values = Object.keys(await import(pathToFileURL(code).href));
     const exported = {
       values: values.toSorted(),
-      types: byName(types.map(({ name: type, origin }) => [type, parametersOf(origin)])),
-      words: byName(types.flatMap(({ name: type, origin }) => wordsOf(type, origin, checker))),
-      members: byName(
+      ...byName(
+        "parameters",
+        types.map(({ name: type, origin }) => [type, [`${parametersOf(origin)}`]]),
+      ),
+      ...byName(
+        "words",
+        types.flatMap(({ name: type, origin }) => wordsOf(type, origin, checker)),
+      ),
+      ...byName(
+        "members",
         types.flatMap(({ name: type, origin }) =>
           membersOf(type, checker.getDeclaredTypeOfSymbol(origin), checker, ts),
         ),
@@ -86,7 +89,7 @@ function codeOf(conditions) {
  * @param {any} type
  * @param {any} checker
  * @param {any} ts
- * @returns {[string, string][]}
+ * @returns {[string, string[]][]}
  */
 function membersOf(path, type, checker, ts) {
   // The members of a conditional type depend on its arguments.
@@ -104,7 +107,7 @@ function membersOf(path, type, checker, ts) {
   const groups = (hasGroups ? members : []).flatMap((member) =>
     membersOf(`${path}.${member.name}`, checker.getTypeOfSymbol(member), checker, ts),
   );
-  return [[path, [...new Set(members.map(({ name }) => name))].toSorted().join(" ")], ...groups];
+  return [[path, [...new Set(members.map(({ name }) => name))].toSorted()], ...groups];
 }
 
 /**
@@ -135,9 +138,10 @@ function wordsOf(name, symbol, checker) {
 }
 
 /**
- * @template Value
- * @param {[string, Value][]} entries
+ * @param {string} kind
+ * @param {[string, string[]][]} types
  */
-function byName(entries) {
-  return Object.fromEntries(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+function byName(kind, types) {
+  const sorted = types.toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(sorted.map(([type, entries]) => [`${kind} ${type}`, entries]));
 }

@@ -1,14 +1,14 @@
 /**
- * Promise: what could be imported from the baseline can be imported today, by `import`, by `require`, and as a type.
+ * Promise: what could be imported from any earlier version can be imported today, by `import`, by `require`, and as a type.
  * @module
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, run } from "../programs.mjs";
 import { root } from "../sources.mjs";
-import { readJson } from "./baseline.mjs";
+import { entriesOf, readList, withVersions } from "./lists.mjs";
 
-/** @typedef {import("./exported.mjs").Exports} Exports */
+/** @typedef {import("./lists.mjs").List} List `exported.mjs` describes its aspects. */
 
 /** For a program that hangs. */
 const BOUND_MS = 300_000;
@@ -23,9 +23,8 @@ const OPAQUE = /^Saved[A-Z]/u;
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
-export async function checkExports({ name, folder, work }, assertions) {
-  /** @type {Record<string, Exports>} */
-  const promised = readJson(folder, "exports.json");
+export async function checkExports({ work }, assertions) {
+  const promised = readList("exports");
   for (const [how, file, load] of /** @type {const} */ ([
     ["import", "values.mjs", "(specifier) => import(specifier)"],
     ["require", "values.cjs", "require"],
@@ -34,26 +33,26 @@ export async function checkExports({ name, folder, work }, assertions) {
     const outcome = await run(process.execPath, [file], { cwd: work, timeoutMs: BOUND_MS });
     /** @type {Record<string, string[]>} */
     const missing = outcome.code === 0 ? JSON.parse(outcome.stdout) : {};
-    for (const specifier of Object.keys(promised)) {
+    for (const [specifier, { values }] of Object.entries(promised)) {
       assertions.that(
         missing[specifier]?.length === 0,
-        `\`${how}\` finds in ${specifier} every value of ${name}`,
-        missing[specifier]?.join(", ") ?? describe(outcome),
+        `\`${how}\` finds in ${specifier} every value of earlier versions`,
+        withVersions(missing[specifier] ?? [describe(outcome)], values),
       );
     }
   }
-  await checkTypes(name, promised, work, assertions);
+  await checkTypes(promised, work, assertions);
 }
 
 /**
  * A program that prints which values each module lacks; a module that cannot be loaded lacks all of them.
- * @param {Record<string, Exports>} promised
+ * @param {List} promised
  * @param {string} load
  */
 function valuesProgram(promised, load) {
   const values = Object.entries(promised).map(([specifier, exports]) => [
     specifier,
-    exports.values,
+    entriesOf(exports["values"]),
   ]);
   return `const load = ${load};
 const missing = {};
@@ -75,12 +74,11 @@ check();
 }
 
 /**
- * @param {string} name
- * @param {Record<string, Exports>} promised
+ * @param {List} promised
  * @param {string} work
  * @param {import("./baseline.mjs").Assertions} assertions
  */
-async function checkTypes(name, promised, work, assertions) {
+async function checkTypes(promised, work, assertions) {
   const files = Object.entries(promised).map(([specifier, exports], index) => {
     const file = `types${index}.ts`;
     writeFileSync(join(work, file), typesProgram(specifier, exports));
@@ -109,37 +107,42 @@ async function checkTypes(name, promised, work, assertions) {
     const own = errors.filter((line) => line.startsWith(`${file}(`) || !line.startsWith("types"));
     assertions.that(
       own.length === 0 && !isSilent,
-      `every type of ${specifier} in ${name} is there, with its parameters and members`,
+      `every type of ${specifier} is there, with its parameters and members`,
       isSilent ? describe(outcome) : own.join("\n"),
     );
   }
 }
 
 /**
- * Uses every type once, each word that a type allowed, and each member that it had.
+ * Uses every type with each number of parameters that it has had, each word that it allowed, and each member that it had.
  * @param {string} specifier
- * @param {Exports} exports
+ * @param {List[string]} aspects
  */
-function typesProgram(specifier, { types, words, members = {} }) {
-  const uses = Object.entries(types).map(([type, parameters]) => {
-    const given = Array.from({ length: parameters }, () => "any").join(", ");
-    return `export type Use${type} = entry.${type}${given && `<${given}>`};\n`;
-  });
-  const spoken = Object.entries(words).map(([type, allowed], index) => {
-    return `export const words${index}: readonly entry.${type}[] = ${JSON.stringify(allowed)};\n`;
-  });
-  const promised = Object.entries(members).filter(([path]) => !OPAQUE.test(path));
-  const named = promised.map(([path, names], index) => {
-    const [type, ...groups] = path.split(".");
-    const holder = groups.reduce((outer, group) => `At<${outer}, "${group}">`, `Use${type}`);
-    const all = names.split(" ").map((member) => `"${member}"`);
-    // The compiler's message then has the path and what is missing.
-    const missing = `\`${path}.\${Exclude<${all.join(" | ")}, Keys<${holder}>>}\``;
-    return `export type Members${index} = Missing<${missing}>;\n`;
+function typesProgram(specifier, aspects) {
+  const usesOf = (/** @type {string} */ type) =>
+    entriesOf(aspects[`parameters ${type}`]).map((count) => {
+      const given = Array.from({ length: Number(count) }, () => "any").join(", ");
+      return `entry.${type}${given && `<${given}>`}`;
+    });
+  const types = Object.entries(aspects).flatMap(([aspect, byVersion]) => {
+    const [kind, path = ""] = aspect.split(" ");
+    if (kind === "parameters") return usesOf(path);
+    if (kind === "values" || (kind === "members" && OPAQUE.test(path))) return [];
+    const [type = "", ...groups] = path.split(".");
+    const keysOf = (/** @type {string} */ use) =>
+      `Keys<${groups.reduce((outer, group) => `At<${outer}, "${group}">`, use)}>`;
+    const offered = kind === "words" ? [`entry.${path}`] : usesOf(type).map(keysOf);
+    return Object.entries(byVersion).flatMap(([version, names]) => {
+      const all = names.map((name) => JSON.stringify(name)).join(" | ");
+      // The compiler's message then has the path, what is missing, and its version.
+      return offered.map(
+        (has) => `Missing<\`${path}.\${Exclude<${all}, ${has}>} (since ${version})\`>`,
+      );
+    });
   });
   return `import type * as entry from "${specifier}";
 type Keys<T> = T extends unknown ? keyof T : never;
 type At<T, Key> = T extends unknown ? T[Key & keyof T] : never;
 type Missing<T extends never> = T;
-${[...uses, ...spoken, ...named].join("")}`;
+${types.map((type, index) => `export type Use${index} = ${type};\n`).join("")}`;
 }

@@ -1,38 +1,59 @@
 /**
- * Promise: a client of the baseline's HTTP API works with today's agent: every route, parameter, field, event, error code and metric
+ * Promise: a client of any earlier HTTP API works with today's agent: every route, parameter, field, event, error code and metric
  * is there.
  *
- * Both APIs are read as sets of facts, one a line, such as `GET /v1/members 200 .members[].name string`. A fact of the baseline
+ * Both APIs are read as sets of facts, one a line, such as `GET /v1/members 200 .members[].name string`. A fact in the list
  * that is not true today is a broken promise; new facts are welcome.
  * @module
  */
 import { once } from "node:events";
 import { createSocket } from "node:dgram";
 import { startAgent } from "./agent.mjs";
-import { readJson } from "./baseline.mjs";
+import { entriesOf, readList, withVersions } from "./lists.mjs";
 
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
-export async function checkHttp({ name, folder, today }, assertions) {
-  /** @type {Awaited<ReturnType<typeof readHttp>>} */
-  const promised = readJson(folder, "http.json");
+export async function checkHttp({ today }, assertions) {
   const found = await readHttp(today);
-  for (const [route, facts] of Object.entries(promised.routes)) {
-    const known = found.routes[route];
-    const seen =
-      known === undefined ? "there is no such route" : brokenPromises(known, facts).join("\n");
-    assertions.that(seen === "", `${route} takes and answers what it did in ${name}`, seen);
+  for (const [subject, listed] of Object.entries(readList("http"))) {
+    const known = found[subject];
+    const broken =
+      known === undefined
+        ? ["there is no such route"]
+        : brokenPromises(known, promisedFacts(listed));
+    assertions.that(
+      broken.length === 0,
+      `the HTTP API keeps its promises about ${subject}`,
+      withVersions(broken, listed["facts"]),
+    );
   }
-  assertions.that(
-    found.errorCode === promised.errorCode,
-    `an error's code is where it was in ${name}`,
-    `expected ${promised.errorCode}, got ${found.errorCode}`,
-  );
-  const metrics = new Set(found.metrics);
-  const missing = promised.metrics.filter((metric) => !metrics.has(metric));
-  assertions.that(missing.length === 0, `/metrics has every metric of ${name}`, missing.join("\n"));
+}
+
+/**
+ * The facts of a version as entries for the list. Once a version accepts a request without a field, the field must stay optional,
+ * so the list notes that requirement as `waived`.
+ * @param {Record<string, string[]>} found
+ * @param {import("./lists.mjs").List} list
+ * @returns {import("./lists.mjs").Offer}
+ */
+export function httpOffer(found, list) {
+  const subjects = Object.entries(found).map(([subject, facts]) => {
+    const needs = entriesOf(list[subject]?.["facts"]).filter(isNeed);
+    return [subject, { facts, waived: needs.filter((need) => !facts.includes(need)) }];
+  });
+  return Object.fromEntries(subjects);
+}
+
+/** @param {import("./lists.mjs").List[string]} listed */
+export function promisedFacts({ facts, waived }) {
+  return entriesOf(facts).filter((fact) => !entriesOf(waived).includes(fact));
+}
+
+/** @param {string} fact */
+function isNeed(fact) {
+  return /^(?:\?|body ).* required$/u.test(fact);
 }
 
 /**
@@ -42,7 +63,6 @@ export async function checkHttp({ name, folder, today }, assertions) {
  * @returns {string[]}
  */
 export function brokenPromises(today, old) {
-  const isNeed = (/** @type {string} */ fact) => /^(?:\?|body ).* required$/u.test(fact);
   return [
     ...old.filter((fact) => !isNeed(fact) && !today.includes(fact)),
     ...today.filter((fact) => isNeed(fact) && !old.includes(fact)),
@@ -52,6 +72,7 @@ export function brokenPromises(today, old) {
 /**
  * What the API of a project's agent offers.
  * @param {import("./baseline.mjs").Project} project
+ * @returns {Promise<Record<string, string[]>>} The facts about each route, about errors and about metrics.
  */
 export async function readHttp(project) {
   const agent = await startAgent(project, "a");
@@ -59,8 +80,8 @@ export async function readHttp(project) {
     await sendGarbage(agent.address);
     const unknown = await fetch(`http://${agent.http}/v1/members/unknown`);
     return {
-      routes: routesOf(await agent.ask("/openapi.json")),
-      errorCode: JSON.parse(await unknown.text()).error.code,
+      ...routesOf(await agent.ask("/openapi.json")),
+      errors: [`.error.code ${JSON.parse(await unknown.text()).error.code}`],
       metrics: metricsOf(await agent.ask("/metrics")),
     };
   } finally {

@@ -1,5 +1,5 @@
 /**
- * Writes what a version offers its users into a baseline, with which later versions are compared.
+ * Adds what is new in a release to the baselines, and replaces the packages of the previous release.
  * README.md in this folder explains how to run it.
  * @module
  */
@@ -11,35 +11,26 @@ import { join, resolve } from "node:path";
 import { runnableBlocks } from "../examples.mjs";
 import { publishedFolders } from "../packages.mjs";
 import { describe, run } from "../programs.mjs";
-import { baselinesFolder, commandOf, copyPrograms, installOld, runProgram } from "./baseline.mjs";
+import { BASELINES, baselinesFolder, packagesFolder } from "./baseline.mjs";
+import { commandOf, copyPrograms, installOld, runProgram } from "./baseline.mjs";
 import { readCommandLine } from "./commands.mjs";
 import { exportsOf } from "./exported.mjs";
-import { readHttp } from "./http.mjs";
+import { filesIn, freeze } from "./frozen.mjs";
+import { httpOffer, readHttp } from "./http.mjs";
+import { addToList, readList } from "./lists.mjs";
 import { writeSerfFiles } from "./serf-files.mjs";
 import { writeStored } from "./write-stored.mjs";
 
-/**
- * @typedef {{ checkout: string, folder: string, work: string }} Making
- *   `checkout` is the built version, `folder` the baseline that is made, `work` a folder for what is not kept.
- */
-
-/** What a baseline consists of; each part can be made again by its name. */
-const parts = {
-  packages,
-  examples,
-  exports: listExports,
-  commands: listCommands,
-  http: listHttp,
-  stored,
-  serf,
-  votes,
-};
+/** @typedef {import("./baseline.mjs").Project} Project */
 
 /**
  * The packages as they were published, but without source maps, which are two thirds of them.
- * @param {Making} making
+ * @param {string} checkout
+ * @param {string} folder
+ * @param {string} work
  */
-async function packages({ checkout, folder, work }) {
+async function writePackages(checkout, folder, work) {
+  mkdirSync(folder);
   const pack = ["pack", "--silent", "--ignore-scripts", "--pack-destination"];
   for (const [index, name] of publishedFolders(checkout).entries()) {
     const tarball = await must("npm", [...pack, work], join(checkout, name));
@@ -50,17 +41,16 @@ async function packages({ checkout, folder, work }) {
       if (path.endsWith(".map")) rmSync(join(unpacked, path));
     }
     const packed = await must("npm", [...pack, folder], unpacked);
-    // The folder names the version. The manifests of 0.2 and 0.3 still say 0.1.0.
     renameSync(join(folder, packed), join(folder, packed.replace(/-\d+\.\d+\..*$/u, ".tgz")));
   }
 }
 
 /**
  * The examples, and the README's programs as examples.
- * @param {Making} making
+ * @param {string} checkout
+ * @param {string} destination
  */
-async function examples({ checkout, folder }) {
-  const destination = join(folder, "examples");
+function writeExamples(checkout, destination) {
   // A folder is an application with its own dependencies, which `programs.mjs` does not run.
   for (const file of readdirSync(join(checkout, "examples"), { withFileTypes: true })) {
     if (file.isFile()) cpSync(join(checkout, "examples", file.name), join(destination, file.name));
@@ -73,46 +63,23 @@ async function examples({ checkout, folder }) {
 
 /**
  * Needs TypeScript 5: version 7 has no API that lists exports.
- * @param {Making} making
+ * @param {Project} project
+ * @param {string} work
+ * @returns {Promise<import("./lists.mjs").Offer>}
  */
-async function listExports({ folder, work }) {
+async function readExports(project, work) {
   await must("npm", ["install", "--silent", "--prefix", work, "typescript@5.9.3"], work);
   const ts = createRequire(join(work, "index.js"))("typescript");
-  const project = await installOld(folder, join(work, "exports"));
   const modules = join(project.folder, "node_modules");
   const listed = project.manifests.map(({ name }) => exportsOf(join(modules, name), ts));
-  write(folder, "exports.json", Object.assign({}, ...(await Promise.all(listed))));
+  return Object.assign({}, ...(await Promise.all(listed)));
 }
 
-/** @param {Making} making */
-async function listCommands({ folder, work }) {
-  const project = await installOld(folder, join(work, "commands"));
-  write(folder, "commands.json", await readCommandLine(commandOf(project)));
-}
-
-/** @param {Making} making */
-async function listHttp({ folder, work }) {
-  const project = await installOld(folder, join(work, "http"));
-  write(folder, "http.json", await readHttp(project));
-}
-
-/** @param {Making} making */
-async function stored({ checkout, folder, work }) {
-  const project = await installOld(folder, join(work, "stored"));
-  await writeStored(project, checkout, join(folder, "stored"));
-}
-
-/** @param {Making} making */
-async function serf({ folder, work }) {
-  const project = await installOld(folder, join(work, "serf"));
-  await writeSerfFiles(project, join(folder, "stored", "serf"));
-}
-
-/** @param {Making} making */
-async function votes({ folder, work }) {
-  const project = await installOld(folder, join(work, "votes"));
-  const directory = join(folder, "stored", "votes");
-  rmSync(directory, { recursive: true, force: true });
+/**
+ * @param {Project} project
+ * @param {string} directory
+ */
+async function writeVotes(project, directory) {
   copyPrograms(project.folder);
   write(directory, "content.json", await runProgram(project.folder, "use-votes.mjs", [directory]));
   for (const path of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
@@ -143,19 +110,46 @@ async function must(command, args, cwd) {
   return outcome.stdout.trim();
 }
 
-const [checkout, name, ...chosen] = process.argv.slice(2);
-if (checkout === undefined || name === undefined) {
-  throw new Error("usage: node make-baseline.mjs CHECKOUT VERSION [PART...]");
+/**
+ * @param {string} checkout The release, with a build.
+ * @param {string} version
+ * @param {string} work A folder for what is not kept.
+ */
+async function addBaseline(checkout, version, work) {
+  const [packages, files] = [join(work, "packages"), join(work, "files")];
+  await writePackages(checkout, packages, work);
+  const project = await installOld(join(work, "project"), packages);
+  const exported = await readExports(project, work);
+  const commands = await readCommandLine(commandOf(project));
+  const http = httpOffer(await readHttp(project), readList("http"));
+  writeExamples(checkout, join(files, "examples"));
+  await writeStored(project, checkout, join(files, "stored"));
+  await writeSerfFiles(project, join(files, "stored", "serf"));
+  await writeVotes(project, join(files, "stored", "votes"));
+
+  // The repository changes only now, so that a run that has failed can be repeated.
+  freeze(`baselines/${version}`, filesIn(files));
+  addToList("exports", version, exported);
+  addToList("commands", version, commands);
+  addToList("http", version, http);
+  rmSync(packagesFolder, { recursive: true });
+  cpSync(packages, packagesFolder, { recursive: true });
+  write(baselinesFolder, "versions.json", [...BASELINES, version]);
 }
-const work = mkdtempSync(join(tmpdir(), "hearsay-baseline-"));
-const folder = join(baselinesFolder, name);
-mkdirSync(folder, { recursive: true });
+
+const [source, release = "", ...rest] = process.argv.slice(2);
+if (source === undefined || !/^\d+(?:\.\d+){1,2}$/u.test(release) || rest.length > 0) {
+  throw new Error("usage: node make-baseline.mjs CHECKOUT VERSION, with a version such as 1.2");
+}
+if (BASELINES.some((known) => known.localeCompare(release, "en", { numeric: true }) >= 0)) {
+  throw new Error(
+    `there are baselines of ${BASELINES.join(", ")}; name a later version than these`,
+  );
+}
+const scratch = mkdtempSync(join(tmpdir(), "hearsay-baseline-"));
 try {
-  for (const [part, make] of Object.entries(parts)) {
-    if (chosen.length > 0 && !chosen.includes(part)) continue;
-    await make({ checkout: resolve(checkout), folder, work });
-    process.stdout.write(`${part}: written\n`);
-  }
+  await addBaseline(resolve(source), release, scratch);
+  process.stdout.write(`the baseline of ${release} is written\n`);
 } finally {
-  rmSync(work, { recursive: true });
+  rmSync(scratch, { recursive: true });
 }

@@ -1,17 +1,15 @@
 /**
- * Maps are copied, repaired and handed over between today's nodes and nodes of 0.4.1, which know no pipelines. Among
- * today's nodes, that takes few round trips. Nodes of 0.5 accept a large first copy in the order of its table.
+ * Maps are copied, repaired and handed over between today's nodes and nodes of the previous release, in few round
+ * trips. A large first copy arrives in the order of its table.
  */
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { expect, test } from "vitest";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const ROUND_TRIP_MS = 80;
-const makers: Record<string, MakeNode> = {
-  "0.4.1": await nodesOf("0.4.1"),
-  "0.5": await nodesOf("0.5"),
-};
+const makers: Record<string, MakeNode> = { [PREVIOUS]: await nodesOf(PREVIOUS) };
 /** Only comparisons transfer rows. */
 const maps = { antiEntropy: { newsFanout: 0, maxWordsRows: 64 } };
 
@@ -52,22 +50,20 @@ function transfer(from: string, to: string, keys: number): Promise<number[]> {
   });
 }
 
-test.each([
-  ["0.4.1", "today"],
-  ["today", "0.4.1"],
-])("rows get from %s to %s, in turns", async (from, to) => {
-  expect(Math.min(...(await transfer(from, to, 640)))).toBeGreaterThan(10);
-});
+const PAIRS = [
+  ["today", PREVIOUS],
+  [PREVIOUS, "today"],
+  ["today", "today"],
+] as const;
 
-test("today's nodes transfer 64 messages of rows within 25 round trips", async () => {
-  expect(Math.max(...(await transfer("today", "today", 64 * 64)))).toBeLessThan(25);
-});
+test.each(PAIRS)(
+  "64 messages of rows get from %s to %s within 25 round trips",
+  async (from, to) => {
+    expect(Math.max(...(await transfer(from, to, 64 * 64)))).toBeLessThan(25);
+  },
+);
 
-test.each([
-  ["today", "0.5", true],
-  ["0.5", "today", false],
-  ["today", "today", true],
-])("a large map is copied from %s to %s, in order: %s", async (from, to, isOrdered) => {
+test.each(PAIRS)("a large map is copied from %s to %s in order", async (from, to) => {
   const cluster = clusterOf(from, to);
   await cluster.run(async () => {
     const [source, copy] = await cluster.form(["source", "copy"]);
@@ -81,6 +77,6 @@ test.each([
     // The answer to a datagram brings a few rows before the pipeline begins.
     const early = new Set(copied.slice(0, 256));
     const rest = keys.filter((key) => !early.has(key));
-    expect(rest.every((key, i) => key === copied[early.size + i])).toBe(isOrdered);
+    expect(rest.every((key, i) => key === copied[early.size + i])).toBe(true);
   });
 });

@@ -1,11 +1,12 @@
-/** Proves that the mixed cluster finds faults: the new build here is 0.3 with some planted in it. */
+/** Proves that the mixed cluster finds faults: the new build here is the previous release with some planted in it. */
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { baselinesFolder, installOld } from "./baseline.mjs";
+import { installOld, PREVIOUS } from "./baseline.mjs";
 import { Story } from "./member.mjs";
 import { shareEverything } from "./nodes.mjs";
+import { passOverMembers } from "./requests.mjs";
 
 const FAULTY = `import { createNode as createSound } from "./sound.js";
 const wrap = (holder, method, change) => {
@@ -43,21 +44,40 @@ export function createNode(options) {
 
 const MEMBERS = ["old1", "new1", "old2", "new2"];
 
-test("each planted fault fails its claim, and no other claim fails", async () => {
+/** Sends each request for a key to one member that has the handler, whichever member owns the key. */
+const MISROUTING = `import { createNode as createSound } from "./sound.js";
+export function createNode(options) {
+  const node = createSound(options);
+  node.request = (name, key, value, asked) => node.requestTo("new1", name, value, asked);
+  return node;
+}
+`;
+
+async function failedClaims(entry: string, steps: typeof shareEverything): Promise<string[]> {
   const work = mkdtempSync(join(tmpdir(), "hearsay-faulty-"));
   onTestFinished(() => rmSync(work, { recursive: true, force: true }));
-  const folder = join(baselinesFolder, "0.3");
-  const old = await installOld(folder, join(work, "old"));
-  const today = await installOld(folder, join(work, "today"));
+  const old = await installOld(join(work, "old"));
+  const today = await installOld(join(work, "today"));
   const dist = join(today.folder, "node_modules", "hearsay", "dist");
   renameSync(join(dist, "index.js"), join(dist, "sound.js"));
-  writeFileSync(join(dist, "index.js"), FAULTY);
+  writeFileSync(join(dist, "index.js"), entry);
 
   const failed: string[] = [];
   const story = new Story("faulty", { that: (holds, claim) => void (holds || failed.push(claim)) });
-  const comparison = { name: "0.3", folder, old, today, work, later: new Map() };
-  await story.tell(() => shareEverything(story, comparison));
+  await story.tell(() => steps(story, { name: PREVIOUS, old, today, work }));
+  return failed;
+}
 
+test("wrong routing fails the claim about the line of owners", async () => {
+  const failed = await failedClaims(MISROUTING, async (story, { old, today }) => {
+    for (const name of MEMBERS) await story.start(name.startsWith("old") ? old : today, name);
+    await passOverMembers(story);
+  });
+  expect(failed).toEqual([expect.stringContaining("each key goes to the first member")]);
+}, 300_000);
+
+test("each planted fault fails its claim, and no other claim fails", async () => {
+  const failed = await failedClaims(FAULTY, shareEverything);
   const expected = [
     "old1 asks new1: 200 requests at once each run once, and get their own answers",
     "old1 asks new1: JSON, bytes and nothing arrive as they are, up to the largest size",

@@ -1,27 +1,29 @@
 /**
  * Promise: an upgrade loses no one-time token, and gives none twice. All nodes run in today's simulator.
  */
+import { readFileSync } from "node:fs";
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const NAMES = ["a", "b", "c"];
-const builds = { "0.4.1": await nodesOf("0.4.1"), "0.5": await nodesOf("0.5") };
+const makeOld = await nodesOf(PREVIOUS);
 
 const tokens = (node: HearsayNode) => node.map<string>("tokens", { policy: "majority" });
 
 test.each([
-  ["0.5", "node by node", {}, [["a"], ["b"], ["c"]]],
-  ["0.5", "node by node with disks", { snapshots: "data" }, [["a"], ["b"], ["c"]]],
-  ["0.4.1", "all at once with disks", { snapshots: "data" }, [NAMES]],
+  ["node by node", {}, [["a"], ["b"], ["c"]]],
+  ["node by node with disks", { snapshots: "data" }, [["a"], ["b"], ["c"]]],
+  ["all at once with disks", { snapshots: "data" }, [NAMES]],
 ] as const)(
-  "tokens survive an upgrade from %s, a rollback and a second upgrade, %s",
-  async (version, _, maps, steps) => {
+  "tokens survive an upgrade, a rollback and a second upgrade, %s",
+  async (_, maps, steps) => {
     let isOld = true;
     const cluster = new VirtualCluster({
       seed: 1,
-      makeNode: (options, ports) => (isOld ? builds[version](options, ports) : undefined),
+      makeNode: (options, ports) => (isOld ? makeOld(options, ports) : undefined),
     });
     await cluster.run(async () => {
       await cluster.form(NAMES, { seeds: NAMES, maps }, (node) => void tokens(node));
@@ -42,3 +44,27 @@ test.each([
     });
   },
 );
+
+// Three nodes of 0.4.1 stored two tokens, took one, and closed, within two seconds of the same virtual clock.
+test("tokens survive on the disks of 0.4.1", async () => {
+  const disks: Record<string, Record<string, string>> = JSON.parse(
+    readFileSync(new URL("snapshots/tokens-of-0.4.1.json", import.meta.url), "utf8"),
+  );
+  const cluster = new VirtualCluster({ seed: 2 });
+  await cluster.run(async () => {
+    await cluster.sleep("2s");
+    const start = async (name: string) => {
+      const node = cluster.createNode({ name, seeds: NAMES, maps: { snapshots: "data" } });
+      const files = Object.entries(disks[name]!);
+      cluster
+        .disk(name)
+        .replace(new Map(files.map(([file, text]) => [file, Buffer.from(text, "base64")])));
+      await node.start();
+      await tokens(node).ready();
+    };
+    await Promise.all(NAMES.map(start));
+    const map = tokens(cluster.node("a"));
+    expect(await map.take("kept")).toBe("kept");
+    expect([await map.take("kept"), await map.take("taken")]).toEqual([undefined, undefined]);
+  });
+});

@@ -1,21 +1,17 @@
-/** Topics beside nodes of earlier versions, whose real code runs in the simulator. */
+/** Topics beside nodes of the previous release, whose real code runs in the simulator. */
 import type { NodeOptions } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
 import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const builds = new Map([
-  ["0.2", await nodesOf("0.2")],
-  ["0.3", await nodesOf("0.3")],
-  ["old", await nodesOf(PREVIOUS)],
-]);
+const makeOld = await nodesOf(PREVIOUS);
 
 /** Each name begins with the version of its node. */
 async function form(names: readonly string[], options: Partial<NodeOptions> = {}) {
   const cluster = new VirtualCluster({
     network: { latencyMs: [1, 5] },
-    makeNode: (given, ports) => builds.get(given.name?.slice(0, 3) ?? "")?.(given, ports),
+    makeNode: (given, ports) => (given.name.startsWith("old") ? makeOld(given, ports) : undefined),
   });
   const nodes = await cluster.form(names, options);
   return { cluster, nodes };
@@ -56,18 +52,4 @@ describe.each(["randomLinks", "hyparview"] as const)("with %s", (overlay) => {
       },
     );
   });
-});
-
-test.each(["0.2", "0.3"])("the Plumtree of %s is dropped, and closes no link", async (version) => {
-  const { cluster, nodes } = await form([version, "new"]);
-  await cluster.run(async () => {
-    for (const node of nodes) node.topic("t").subscribe(() => {});
-    await cluster.sleep("2s");
-    await cluster.node(version).topic("t").publish(1);
-    await cluster.sleep("10s");
-  });
-  const { drops } = cluster.node("new").stats();
-  expect(drops["oldVersion"]).toBeGreaterThan(0);
-  expect(drops).not.toHaveProperty("unclaimed");
-  expect(cluster.node("new").overlay()?.neighbours).toMatchObject([{ name: version }]);
 });

@@ -1,22 +1,17 @@
 /**
- * Promise: a program that ran with the baseline runs unchanged today, and prints the same.
+ * Promise: a program that ran with an earlier version runs unchanged today, and prints the same.
  * @module
  */
-import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isNightly } from "../../scripts/gate.mjs";
 import { checkExamples } from "../examples.mjs";
 import { root } from "../sources.mjs";
-import { BASELINES, baselinesFolder, isRepeated } from "./baseline.mjs";
+import { BASELINES } from "./baseline.mjs";
+import { frozenFiles, writeFiles } from "./frozen.mjs";
 
-/**
- * In the baselines these need a quiet machine: they give up after ten seconds, take an early estimate, or
- * read a lease of 300 ms. The gate runs those of `examples/`, which make the same calls and wait.
- */
-const NEED_LUCK = new Set(["partial-views.mjs", "mean-load.mjs", "state.mjs"]);
-
-/** Outputs that a bug fix has changed. README.md names each fix. */
-const CORRECTED = join(root, "checks", "promises", "corrected");
+/** The only program that the gate runs. */
+const SAMPLE = "0.1/feature-flags.mjs";
 
 const PROGRAM = /\.(?:mjs|ts)$/u;
 
@@ -24,21 +19,49 @@ const PROGRAM = /\.(?:mjs|ts)$/u;
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
-export async function checkPrograms(comparison, assertions) {
-  const { name, folder, work } = comparison;
-  const earlier = BASELINES.slice(0, BASELINES.indexOf(name));
-  // The gate runs the oldest version of each program, and the nightly run each distinct version.
-  const later = isNightly ? comparison.later : new Map();
-  cpSync(join(folder, "examples"), join(work, "examples"), { recursive: true });
-  for (const file of readdirSync(join(work, "examples"))) {
-    const path = join("examples", file);
-    if (existsSync(join(CORRECTED, file))) cpSync(join(CORRECTED, file), join(work, path));
-    if (!PROGRAM.test(path)) continue;
-    const hasOlder = earlier.some((version) => existsSync(join(baselinesFolder, version, path)));
-    const isLeftOut = !isNightly && (hasOlder || NEED_LUCK.has(file));
-    // `../examples.mjs` runs those that the repository still has.
-    const paths = [path, path.replace(PROGRAM, ".out")];
-    if (isLeftOut || isRepeated({ folder, later }, paths, [root])) rmSync(join(work, path));
-  }
-  await checkExamples(work, assertions, undefined, 2);
+export async function checkPrograms({ work }, assertions) {
+  const chosen = distinctPrograms().filter(({ name }) => isNightly || name === SAMPLE);
+  assertions.that(chosen.length > 0, `the baselines have the program ${SAMPLE}`);
+  for (const { files } of chosen) writeFiles(files, join(work, "examples"));
+  // One at a time, because some programs compute and others run clusters in real time.
+  await checkExamples(work, assertions);
+}
+
+/**
+ * Each version of each program with its output, unless only lines of comments have changed. The names of the files start with
+ * the version, so that a failure names it.
+ */
+function distinctPrograms() {
+  // Outputs that a bug fix has changed. README.md names each fix.
+  const corrected = frozenFiles("corrected");
+  const seen = new Set();
+  return BASELINES.flatMap((version) => {
+    const examples = frozenFiles(`baselines/${version}/examples`);
+    return [...examples].flatMap(([file, program]) => {
+      if (!PROGRAM.test(file)) return [];
+      const out = file.replace(PROGRAM, ".out");
+      const output = corrected.get(out) ?? examples.get(out);
+      const key = keyOf(program, output);
+      // `../examples.mjs` runs the programs that the repository still has.
+      if (seen.has(key) || key === keyOf(todays(file), todays(out))) return [];
+      seen.add(key);
+      const files = new Map([[`${version}-${file}`, program]]);
+      if (output !== undefined) files.set(`${version}-${out}`, output);
+      return [{ name: `${version}/${file}`, files }];
+    });
+  });
+}
+
+/** @param {string} file */
+function todays(file) {
+  const path = join(root, "examples", file);
+  return existsSync(path) ? readFileSync(path) : undefined;
+}
+
+/**
+ * @param {Buffer | undefined} program
+ * @param {Buffer | undefined} output
+ */
+function keyOf(program, output) {
+  return JSON.stringify([program?.toString().replaceAll(/^ *\/\/.*\n/gmu, ""), output?.toString()]);
 }

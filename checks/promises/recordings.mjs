@@ -3,16 +3,17 @@
  * written by a commit that had that version of the format.
  * @module
  */
-import { cpSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, each, run } from "../programs.mjs";
-import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
+import { BASELINES, commandOf, copyPrograms, runProgram } from "./baseline.mjs";
+import { frozenFiles, writeFiles } from "./frozen.mjs";
 
 /** @typedef {import("./baseline.mjs").Assertions} Assertions */
-/** @typedef {import("./baseline.mjs").Project} Project */
+/** @typedef {import("./baseline.mjs").Comparison} Comparison */
 
-export const recordingsFolder = fileURLToPath(new URL("recordings", import.meta.url));
+const recordingsFolder = fileURLToPath(new URL("recordings", import.meta.url));
 export const RECORDINGS = ["node.recording", "world.recording"];
 
 /** The version that the baseline 0.1 has, whose own recordings are among its files. */
@@ -32,11 +33,10 @@ async function versionToday(folder) {
 }
 
 /**
- * @param {Project} today
- * @param {string} work An empty folder in `today`.
+ * @param {Comparison} comparison
  * @param {Assertions} assertions
  */
-export async function checkRecordings(today, work, assertions) {
+export async function checkRecordings({ today, work }, assertions) {
   const version = await versionToday(work);
   const samples = readdirSync(recordingsFolder);
   for (let old = BASELINE_VERSION + 1; old <= version; old++) {
@@ -48,11 +48,24 @@ export async function checkRecordings(today, work, assertions) {
   }
   await each(samples, 2, async (name) => {
     const folder = join(work, name);
-    mkdirSync(folder);
-    cpSync(join(recordingsFolder, name), folder, { recursive: true });
+    writeFiles(frozenFiles(`recordings/${name}`), folder);
     for (const file of RECORDINGS) {
       await checkRecording(`version ${name}`, commandOf(today), folder, file, assertions);
     }
+  });
+}
+
+/**
+ * The recordings that each release has written.
+ * @param {Comparison} comparison
+ * @param {Assertions} assertions
+ */
+export async function checkStoredRecordings({ today, work }, assertions) {
+  await each(BASELINES, 2, async (name) => {
+    const folder = join(work, name);
+    writeFiles(frozenFiles(`baselines/${name}/stored`), folder);
+    for (const file of RECORDINGS)
+      await checkRecording(name, commandOf(today), folder, file, assertions);
   });
 }
 
@@ -64,7 +77,7 @@ export async function checkRecordings(today, work, assertions) {
  * @param {string} file
  * @param {Assertions} assertions
  */
-export async function checkRecording(name, command, cwd, file, assertions) {
+async function checkRecording(name, command, cwd, file, assertions) {
   const written = readFileSync(join(cwd, file), "utf8");
   const inputs = written.split('"record":"input"').length - 1;
   const args = [command, "replay", file, "--json"];

@@ -1,10 +1,11 @@
 /**
- * Proves that the checkers of `hearsay sim trials` find the faults that shared maps, counters and
- * state had in 0.1, and that nodes of the previous version share them with today's. All run in
- * today's simulator.
+ * Proves that the checkers of `hearsay sim trials` find the symptoms of the bugs that shared maps,
+ * counters and state had in 0.1, and that nodes of the previous version share them with today's.
+ * All run in today's simulator.
  */
+import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
 import { runTrial, VirtualCluster } from "hearsay/sim";
-import type { MakeNode } from "hearsay/sim";
+import type { MakeNode, Trial } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { sharedState } from "../../packages/lab/src/sim/shared-state.ts";
 import type { SharedStateCheck } from "../../packages/lab/src/sim/shared-state.ts";
@@ -12,7 +13,6 @@ import { isNightly } from "../../scripts/gate.mjs";
 import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const makeNode = await nodesOf("0.1");
 const makePrevious = await nodesOf(PREVIOUS);
 
 interface Fault {
@@ -21,7 +21,23 @@ interface Fault {
   /** Chooses the load. */
   readonly seed: number;
   readonly faults: string;
+  /** Gives a trial the symptom of the bug. */
+  readonly plant: (trial: Trial) => Trial;
   readonly message: RegExp;
+}
+
+/** Does damage after the program's last write, and before the checkers run. */
+function afterWrites(
+  damage: (node: HearsayNode, cluster: VirtualCluster) => unknown,
+): Fault["plant"] {
+  return (trial) => ({
+    ...trial,
+    async check(cluster) {
+      await cluster.sleep("1m");
+      await damage(cluster.node("n1"), cluster);
+      await trial.check?.(cluster);
+    },
+  });
 }
 
 const REDEPLOYED = "run 3s\nrestart n1\n".repeat(8);
@@ -32,6 +48,10 @@ const FAULTS: readonly Fault[] = [
     check: "maps",
     seed: 1,
     faults: "cluster n1..n2 seed=1\nrun 5s\nclock n1 -1h\nrestart n1\nrun 10s\ncalm",
+    plant: afterWrites((node) => {
+      const map = node.map("shared");
+      return Promise.all([...map.keys()].map((key) => map.delete(key)));
+    }),
     message: /has lost write \d+ of key/u,
   },
   {
@@ -39,20 +59,32 @@ const FAULTS: readonly Fault[] = [
     check: "counters",
     seed: 3,
     faults: `cluster n1..n3 seed=3\n${REDEPLOYED}calm`,
-    message: /not met within 1m/u,
+    plant: afterWrites((node, cluster) => {
+      cluster.partition(["n1"], ["n2", "n3"]);
+      return node.counter("writes").add(1);
+    }),
+    message: /not met within 1m: all nodes have the same counter/u,
   },
   {
     fault: "keys of the state that had expired took the room of others",
     check: "state",
     seed: 3,
     faults: "cluster n1..n3 seed=3\ncalm",
-    message: /not met within 1m/u,
+    plant: afterWrites((node) => node.state.delete("writes")),
+    message: /not met within 1m: all nodes have the latest state/u,
   },
   {
     fault: "a newcomer was ready without the large values",
     check: "newcomer",
     seed: 1,
     faults: "cluster n1..n3 seed=1\ncalm",
+    plant: (trial) => ({
+      ...trial,
+      makeNode: (options, ports) =>
+        options.name.startsWith("newcomer")
+          ? new HearsayNode(resolveNodeOptions({ ...options, seeds: [] }), ports)
+          : undefined,
+    }),
     message: /a newcomer is ready with \d+ of \d+ keys/u,
   },
   {
@@ -60,18 +92,18 @@ const FAULTS: readonly Fault[] = [
     check: "powerCut",
     seed: 4,
     faults: "cluster n1..n3 seed=4\ncalm",
-    message: /not met within 1m/u,
+    // Without snapshots, nothing survives.
+    plant: (trial) => ({ ...trial, options: { preset: "local" } }),
+    message: /not met within 1m: all nodes have the map from before/u,
   },
 ];
 
 test.each(FAULTS)("$check: $fault", { timeout: 600_000 }, async (fault) => {
-  const { check, seed, faults, message } = fault;
+  const { check, seed, faults, plant, message } = fault;
   const today = await runTrial(sharedState(seed, [check]), faults);
   expect(today.error).toBeUndefined();
-  // The old version never changes, and this fault takes it long.
-  if (check === "counters" && !isNightly) return;
-  const before = await runTrial({ ...sharedState(seed, [check]), makeNode }, faults);
-  expect(String(before.error)).toMatch(message);
+  const planted = await runTrial(plant(sharedState(seed, [check])), faults);
+  expect(String(planted.error)).toMatch(message);
 });
 
 test("old and new nodes share maps and counters", { timeout: 600_000 }, async () => {

@@ -1,4 +1,4 @@
-/** Silent and slow connections, between today's nodes and with the real code of 0.5. */
+/** Silent and slow connections, between today's nodes and with the real code of the previous release. */
 import type { NodeOptions } from "hearsay";
 import { nodePorts } from "hearsay/node";
 import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
@@ -7,10 +7,11 @@ import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
 import { Firewall } from "../../packages/simulator/src/test/firewall.ts";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const today: MakeNode = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
-const VERSIONS = { today, "0.5": await nodesOf("0.5") };
+const VERSIONS = { today, "the previous release": await nodesOf(PREVIOUS) };
 const SECRET = "c2VjcmV0LW9mLXRoZS11cGdyYWRlLTAxMjM0NTY3ODk";
 
 /** The node "a" runs today's code, and the other nodes run `version`. */
@@ -49,7 +50,7 @@ async function form(
   return { cluster, firewall, ask, replaced };
 }
 
-describe.each(["today", "0.5"] as const)("with a peer of %s", (version) => {
+describe.each(["today", "the previous release"] as const)("with a peer of %s", (version) => {
   test.each([
     ["between two nodes", {}, "a b", "a b"],
     ["when the relay is silent too", {}, "a b c", "a b c"],

@@ -1,4 +1,4 @@
-/** Snapshots of format 3: the stored sample, the upgrade from 0.3 and the rollback to it, and real crashes. */
+/** Snapshots of format 3: the stored sample, the upgrade from 0.3, and real crashes. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,9 +11,7 @@ import { createNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, onTestFinished, test } from "vitest";
 import { sized } from "../../scripts/gate.mjs";
-import { nodesOf } from "./simulated.mjs";
 
-const makeOld = await nodesOf("0.3");
 const LARGE = "x".repeat(60_000);
 
 function newDirectory(): string {
@@ -45,46 +43,32 @@ test("the stored sample of format 3 opens", async () => {
   expect(await contentOf(directory)).toEqual(expected);
 });
 
-test("a snapshot of 0.3 gets a log; 0.3 reports the log, and reads a rewritten snapshot whole", async () => {
-  let isOld = true;
-  const cluster = new VirtualCluster({
-    seed: 1,
-    makeNode: (given, ports) => (isOld ? makeOld(given, ports) : undefined),
-  });
+test("a snapshot of 0.3 gets a log, and opens again with that log", async () => {
+  const sample = gunzipSync(
+    readFileSync(new URL("snapshots/large-of-0.3.map.gz", import.meta.url)),
+  );
+  const cluster = new VirtualCluster({ seed: 2 });
   const troubles: string[] = [];
-  const start = async (version: "0.3" | "today") => {
-    isOld = version === "0.3";
+  const start = async (snapshot: Uint8Array) => {
     const node = cluster.createNode({ name: "a", maps: { snapshots: "data" } });
+    cluster.disk("a").replace(new Map([["data/m", snapshot]]));
     node.on("trouble", ({ error }) => troubles.push(error.message));
     await node.start();
     const map = node.map<string>("m");
     await map.ready();
     return { node, map };
   };
+  const saved = () => Buffer.from(cluster.disk("a").copy().get("data/m")!);
   await cluster.run(async () => {
-    const old = await start("0.3");
-    const keys = Array.from({ length: 3000 }, (_, i) => `key ${i}`);
-    await Promise.all(keys.map((key) => old.map.set(key, "x".repeat(200))));
-    await old.node.stop();
-    const upgraded = await start("today");
-    expect(upgraded.map.size).toBe(3000);
+    const upgraded = await start(sample);
+    expect([...upgraded.map.values()]).toEqual(Array(3000).fill("x".repeat(200)));
     await cluster.sleep("1s");
+    const before = saved();
     await upgraded.map.set("logged", "yes");
     await upgraded.node.stop();
-    expect(troubles).toEqual([]);
-    const disk = cluster.disk("a");
-    const withLog = disk.copy();
-
-    const rolledBack = await start("0.3");
-    expect(rolledBack.map.size).toBe(3000);
-    expect(troubles.splice(0)).toEqual([expect.stringMatching(/more behind its end.*is kept at/u)]);
-    expect(disk.copy().get("damaged/data/m")?.length).toBe(withLog.get("data/m")?.length);
-    await rolledBack.node.stop();
-
-    disk.replace(withLog);
-    await (await start("today")).node.stop();
-    expect((await start("0.3")).map.get("logged")).toBe("yes");
-    expect(troubles).toEqual([]);
+    expect(saved().subarray(0, before.length).equals(before), "the write is appended").toBe(true);
+    const { map } = await start(saved());
+    expect([map.size, map.get("logged"), troubles]).toEqual([3001, "yes", []]);
   });
 });
 

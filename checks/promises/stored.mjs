@@ -1,31 +1,30 @@
 /**
- * Promise: files that the baseline has written open today, with the same content: snapshots of maps, sets and counters, keyrings,
- * files of options and of tags, Serf's snapshots, votes, recordings and scenarios.
+ * Promise: files that earlier versions wrote open today, with the same content: snapshots of maps, sets and counters, keyrings,
+ * files of options and of tags, Serf's snapshots, votes and scenarios. `recordings.mjs` checks their recordings.
  * @module
  */
-import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { startAgent } from "./agent.mjs";
-import { BASELINES, baselinesFolder, commandOf, copyPrograms } from "./baseline.mjs";
-import { isRepeated, readJson, runProgram } from "./baseline.mjs";
+import { BASELINES, copyPrograms, readJson, runProgram } from "./baseline.mjs";
+import { frozenFiles, writeFiles } from "./frozen.mjs";
 import { eventually } from "./member.mjs";
-import { checkRecording } from "./recordings.mjs";
 import { checkSerfFiles } from "./serf-files.mjs";
 
 /** @typedef {import("./baseline.mjs").Assertions} Assertions */
 
 /**
+ * @param {string} name The version that wrote the files.
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {Assertions} assertions
  */
-export async function checkStored(comparison, assertions) {
-  const { name, folder, today, work } = comparison;
-  const stored = join(folder, "stored");
-  const content = readJson(stored, "content.json");
+export async function checkStored(name, { today, work }, assertions) {
+  writeFiles(frozenFiles(`baselines/${name}/stored`), work);
+  const content = readJson(work, "content.json");
   copyPrograms(work);
   // Copies, because nodes write into the directories that they read.
-  cpSync(join(stored, "maps"), join(work, "maps-of-a-program"), { recursive: true });
+  cpSync(join(work, "maps"), join(work, "maps-of-a-program"), { recursive: true });
   const maps = await runProgram(work, "read-maps.mjs", ["maps-of-a-program"]);
   for (const [map, entries] of Object.entries(content.maps)) {
     assertions.that(
@@ -34,35 +33,12 @@ export async function checkStored(comparison, assertions) {
       `expected ${JSON.stringify(entries)}\ngot      ${JSON.stringify(maps[map])}`,
     );
   }
-  cpSync(stored, work, { recursive: true });
   await checkAgent(name, today, work, content, assertions);
-  for (const file of ["node.recording", "world.recording"]) {
-    await checkRecording(name, commandOf(today), work, file, assertions);
-  }
   // The agent of 0.1 has no such files.
   if (existsSync(join(work, "serf")))
     await checkSerfFiles(name, today, join(work, "serf"), assertions);
   // Versions before 0.3 have no agreement.
   if (existsSync(join(work, "votes"))) await checkVotes(name, work, assertions);
-  for (const file of readdirSync(join(work, "scenarios"))) {
-    if (isRepeated(comparison, [join("stored", "scenarios", file)], [], claimsOf))
-      rmSync(join(work, "scenarios", file));
-  }
-  await checkScenarios(name, work, assertions);
-}
-
-/**
- * A version that has no whole baseline yet may already have a sample of its votes.
- * @param {string} work An empty folder in today's project.
- * @param {Assertions} assertions
- */
-export async function checkNewVotes(work, assertions) {
-  for (const name of readdirSync(baselinesFolder).filter((one) => !BASELINES.includes(one))) {
-    const own = join(work, name);
-    cpSync(join(baselinesFolder, name, "stored", "votes"), join(own, "votes"), { recursive: true });
-    copyPrograms(own);
-    await checkVotes(name, own, assertions);
-  }
 }
 
 /**
@@ -129,18 +105,26 @@ async function checkAgent(name, today, cwd, content, assertions) {
 
 /**
  * Every command is understood, and what the cluster comes to is the same. When each thing happens belongs to the protocols.
- * @param {string} name
- * @param {string} work
+ * @param {import("./baseline.mjs").Comparison} comparison
  * @param {Assertions} assertions
  */
-async function checkScenarios(name, work, assertions) {
+export async function checkScenarios({ work }, assertions) {
+  /** Scenarios with the same claims run once. @type {Map<string, [string, Buffer]>} */
+  const distinct = new Map();
+  for (const name of BASELINES) {
+    for (const [file, content] of frozenFiles(`baselines/${name}/stored/scenarios`)) {
+      distinct.set(claimsOf(content.toString()), [`${name}-${file}`, content]);
+    }
+  }
+  writeFiles(distinct.values(), join(work, "scenarios"));
+  copyPrograms(work);
   const told = await runProgram(work, "run-scenarios.mjs", ["scenarios"]);
-  for (const file of readdirSync(join(work, "scenarios"))) {
-    const expected = essenceOf(readFileSync(join(work, "scenarios", file), "utf8"));
+  for (const [file, content] of distinct.values()) {
+    const expected = essenceOf(content.toString());
     const seen = essenceOf(told[file]);
     assertions.that(
       seen === expected,
-      `${file} of ${name} runs and ends as it did`,
+      `${file} runs and ends as it did`,
       `expected:\n${expected}\ngot:\n${seen}`,
     );
   }

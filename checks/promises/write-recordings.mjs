@@ -3,12 +3,13 @@
  * beside this file tells when and how.
  * @module
  */
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { describe, run } from "../programs.mjs";
 import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
-import { RECORDINGS, recordingsFolder } from "./recordings.mjs";
+import { freeze } from "./frozen.mjs";
+import { RECORDINGS } from "./recordings.mjs";
 import { record } from "./write-stored.mjs";
 
 const STORY = "cluster a b c preset=local seed=3\nrun 1s\nkill b\nrun 10s\n";
@@ -32,9 +33,8 @@ try {
   if (traced.code !== 0) throw new Error(describe(traced));
   copyPrograms(work);
   const { version } = await runProgram(work, "recording-version.mjs", []);
-  const folder = join(recordingsFolder, `${version}`);
-  mkdirSync(folder, { recursive: true });
-  for (const file of RECORDINGS) cpSync(join(work, file), join(folder, file));
+  const folder = `recordings/${version}`;
+  freeze(folder, new Map(RECORDINGS.map((file) => [file, readFileSync(join(work, file))])));
   process.stdout.write(`${folder}: written\n`);
 } finally {
   rmSync(work, { recursive: true });

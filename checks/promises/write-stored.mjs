@@ -2,7 +2,7 @@
  * Lets the packages of a baseline write every kind of file that users keep, and notes what is in them.
  * @module
  */
-import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, run } from "../programs.mjs";
 import { startAgent } from "./agent.mjs";
@@ -65,11 +65,7 @@ export async function writeStored(project, checkout, folder) {
   writeFileSync(join(folder, "agent.json"), `${JSON.stringify(configuration, null, 2)}\n`);
 
   const scenarios = join(folder, "scenarios");
-  // Up to 0.3, the simulator was a folder of the library.
-  const simulator = existsSync(join(checkout, "packages/simulator"))
-    ? "simulator/src"
-    : "hearsay/src/sim";
-  const own = join(checkout, "packages", simulator, "test", "scenarios");
+  const own = join(checkout, "packages", "simulator", "src", "test", "scenarios");
   for (const file of readdirSync(own)) {
     if (file !== tooLong) cpSync(join(own, file), join(scenarios, file));
   }

@@ -22,9 +22,6 @@ export function adapterActions(node) {
 
   /** @type {unknown[]} */
   const notices = [];
-  /** @type {string[]} */
-  const troubles = [];
-  node.on("trouble", ({ error }) => void troubles.push(error.message));
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const actions = {
     async loadAdapters() {
@@ -51,7 +48,6 @@ export function adapterActions(node) {
     },
     notify: (notice) => bus.publish("cache", notice),
     notices: () => notices,
-    troubles: () => troubles,
     hit: (key) => store.increment(key),
     hits: async (key) => (await store.get(key))?.totalHits,
     askServers: async () => (await io.serverSideEmitWithAck("who")).toSorted(),

@@ -13,11 +13,11 @@ export function dataActions(node) {
   let channel;
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const actions = {
-    async subscribe(name, options, waits = true) {
+    async subscribe(name, options) {
       const topic = node.topic(name, options);
       topics.set(name, topic);
       topic.subscribe(({ value }) => void (heard[name] ??= []).push(value));
-      if (waits) await topic.ready();
+      await topic.ready();
     },
     publish: (name, value) => topics.get(name)?.publish(value),
     heard: (name) => heard[name] ?? [],

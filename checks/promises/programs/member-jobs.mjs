@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { PATIENT } from "./shared.mjs";
 
-/** A name that is not resolved before it is needed: 0.1 has no adapters. @type {string} */
+/** Only members that run jobs load this adapter. @type {string} */
 const NODE_CRON = "@hearsay/adapters/node-cron";
 
 /** @param {import("hearsay").HearsayNode} node */
@@ -30,14 +30,6 @@ export function jobActions(node) {
     running: () => running,
     runs: () => runs,
     openRing: (name) => void node.ring(name, { policy: "majority" }),
-    hasOwner(name) {
-      try {
-        return node.ring(name, { policy: "majority" }).owner("key") !== undefined;
-      } catch (error) {
-        if (/** @type {any} */ (error).code === "ERR_NO_OWNER") return false;
-        throw error;
-      }
-    },
     /** Resolves with the token when this member holds the lock. */
     lock: () =>
       new Promise((resolve, reject) => {

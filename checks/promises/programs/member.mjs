@@ -21,8 +21,7 @@ const actions = {
     await node.stop();
   },
   ...dataActions(node),
-  // The nodes of 0.1 have no requests.
-  ...(typeof node.handle === "function" ? requestActions(node) : {}),
+  ...requestActions(node),
   ...trafficActions(node),
   ...adapterActions(node),
   ...jobActions(node),
