@@ -52,8 +52,16 @@ export class Story {
   constructor(title, assertions, options = {}) {
     this.#title = title;
     this.#assertions = assertions;
-    // The label keeps out other clusters, which may get a port that this one has had.
-    this.#options = { bind: "127.0.0.1:0", label: randomUUID(), membership: TIMING, ...options };
+    this.#options = {
+      bind: "127.0.0.1:0",
+      // The label keeps out other clusters, which may get a port that this one has had.
+      label: randomUUID(),
+      membership: TIMING,
+      // On a busy machine, a member would declare itself degraded, and its keys and its leadership would move in the middle of a
+      // claim. `drains.slow.test.ts` checks degraded members of both versions in virtual time.
+      degradation: false,
+      ...options,
+    };
   }
 
   /**

@@ -1,5 +1,8 @@
 /**
  * What members of two builds ask of each other: requests, streams, and updates by the owner of a key.
+ *
+ * The claims read the owners once. That is sound only because no member joins or leaves meanwhile, and a `Story` lets no member
+ * become degraded.
  * @module
  */
 import { eventually, same } from "./member.mjs";

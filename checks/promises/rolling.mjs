@@ -23,7 +23,10 @@ const PAUSE_MS = sized(250, 20);
  */
 export async function checkRolling(comparison, assertions) {
   const title = `nodes of ${comparison.name}, replaced by today's under traffic`;
-  await new Story(title, assertions).tell((story) => replaceAll(story, comparison));
+  // No claim here depends on which member owns a key, so members may become degraded, as they do by default.
+  await new Story(title, assertions, { degradation: true }).tell((story) =>
+    replaceAll(story, comparison),
+  );
 }
 
 /**
