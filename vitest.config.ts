@@ -1,7 +1,8 @@
 import { fileURLToPath } from "node:url";
-import { configDefaults, defineConfig } from "vitest/config";
+import { configDefaults, defineConfig, mergeConfig } from "vitest/config";
 import type { TestProjectInlineConfiguration } from "vitest/config";
 import { isNightly, PATIENCE_MS, sized } from "./scripts/gate.mjs";
+import { networkPool } from "./scripts/network-pool.mjs";
 
 const packages = fileURLToPath(new URL("./packages/", import.meta.url)).replaceAll("\\", "/");
 const library = `${packages}hearsay/src/`;
@@ -41,41 +42,25 @@ const NIGHTLY = "**/*.nightly.test.ts";
 const NOT_SOURCES = [...configDefaults.exclude, "**/dist/**"];
 const exclude = [...NOT_SOURCES, NIGHTLY];
 
-/** A bound for tests that hang, not for slow ones: a busy machine must not fail a test. */
-const bound = { testTimeout: 300_000, hookTimeout: 300_000 };
-
-const quick: TestProjectInlineConfiguration[] = [
-  {
-    extends: true,
-    resolve: { alias: sources },
-    test: {
-      ...bound,
-      ...native,
-      name: "library",
-      include: ["packages/*/src/**/*.test.ts"],
-      exclude: [...exclude, SLOW],
-    },
-  },
-  {
-    extends: true,
-    test: {
-      ...bound,
-      name: "checks",
-      include: ["checks/**/*.test.ts"],
-      exclude: [...exclude, SLOW],
-    },
-  },
-];
+/** Quick tests that use real sockets, or wait in real time for a process. */
+const SOCKETS = [
+  "packages/hearsay/src/**/platform/**/*",
+  "packages/agent/src/cli",
+  "packages/agent/src/{agent,client,commands,http,serf}/**/*",
+  "packages/adapters/src/{moleculer,node-cron,rate-limit,socket.io}/*",
+  "packages/lab/src/{replay/replay,worlds/worlds}",
+  "checks/{examples,gate,guides,leftover-processes,own-network}",
+].map((name) => `${name}.test.ts`);
 
 /** Folders of the adapters whose slow tests all run in virtual time. */
 const SIMULATED = "test|node-cron|rate-limit|sessions";
 
-/** Slow tests in `packages/` with real sockets and processes. */
-const PROCESSES = ["agent/src", `adapters/src/!(${SIMULATED})`, "hearsay/src/**/platform"].map(
-  (folder) => {
-    return `packages/${folder}/${SLOW}`;
-  },
-);
+/** Slow tests outside `interop/` with real sockets, processes or timers. */
+const PROCESSES = [
+  "packages/agent/src/**/*",
+  `packages/adapters/src/!(${SIMULATED})/**/*`,
+  "packages/hearsay/src/**/platform/**/*",
+].map((name) => `${name}.slow.test.ts`);
 
 /** They keep the processor busy, and wait in real time for a browser or another process. */
 const BUSY = [
@@ -88,82 +73,98 @@ const METERED = ["maps/map-scale", "topics/subscribers"].map((name) => {
   return `packages/simulator/src/programs/${name}.slow.test.ts`;
 });
 
-/** CI runs them at a low priority, so they must not wait for anything in real time. */
-const computing = {
-  testTimeout: sized(900_000, 1_800_000),
-  hookTimeout: 900_000,
-  sequence: { groupOrder: 1 },
-};
+const FUZZ_SEEDS = "fuzz/src/seeds.test.ts";
+const DRIVERS = "interop/postgres-drivers.test.ts";
+
+type Settings = NonNullable<TestProjectInlineConfiguration["test"]>;
+
+/** A bound for tests that hang, not for slow ones: a busy machine must not fail a test. */
+const bound = { testTimeout: 300_000, hookTimeout: 300_000 };
+const longBound = { testTimeout: sized(900_000, 1_800_000), hookTimeout: 900_000 };
 
 /**
- * They wait most of the time, each for a cluster with ports or a network of its own. With more
- * workers, they saturate two cores, and the clusters' timeouts expire.
+ * Tests that compute use all cores. Groups run one after the other, and no group has both tests
+ * that compute and tests in real time.
  */
-const waiting = { ...bound, maxWorkers: sized(3, 2), sequence: { groupOrder: 3 } };
+function computing(groupOrder: number): Settings {
+  return { ...bound, setupFiles: ["./scripts/no-sockets.mjs"], sequence: { groupOrder } };
+}
 
 /**
- * Groups run one after the other, and all after the quick tests, which are group 0. Projects
- * without an alias run the built packages that users run.
+ * Tests in real time wait most of the time, each file in a process with a network of its own. With
+ * more workers, they saturate two cores, and the clusters' timeouts expire.
  */
-const slow: TestProjectInlineConfiguration[] = [
-  {
-    extends: true,
-    resolve: { alias: sources },
-    test: {
-      ...computing,
-      ...native,
-      name: "slow",
-      include: [`packages/*/src/${SLOW}`, `checks/${SLOW}`],
-      exclude: [...exclude, ...PROCESSES, ...METERED, ...BUSY],
-    },
-  },
-  { extends: true, test: { ...computing, name: "fuzz", include: ["fuzz/**/*.test.ts"], exclude } },
-  {
-    extends: true,
-    test: { ...computing, ...native, name: "metered", include: METERED, isolate: true },
-  },
-  {
-    extends: true,
-    test: {
-      ...bound,
-      name: "interop-busy",
-      include: BUSY,
-      exclude,
-      isolate: true,
-      sequence: { groupOrder: 2 },
-    },
-  },
-  {
-    extends: true,
-    test: {
-      ...waiting,
-      name: "interop",
-      isolate: true,
-      include: ["interop/**/*.test.ts"],
-      exclude: [...exclude, ...BUSY],
-    },
-  },
-  {
-    extends: true,
-    resolve: { alias: sources },
-    test: { ...waiting, ...native, name: "processes", include: PROCESSES, exclude },
-  },
+function realTime(groupOrder: number, maxWorkers = sized(3, 2)): Settings {
+  return { ...bound, pool: networkPool, isolate: true, maxWorkers, sequence: { groupOrder } };
+}
+
+/** A project that tests the built packages that users run. */
+function onBuild(name: string, settings: Settings): TestProjectInlineConfiguration {
+  return { extends: true, test: { name, exclude, ...settings } };
+}
+
+function onSources(name: string, settings: Settings): TestProjectInlineConfiguration {
+  return mergeConfig(onBuild(name, settings), { resolve: { alias: sources }, test: native });
+}
+
+const quick = [
+  onSources("library", {
+    ...computing(0),
+    include: ["packages/*/src/**/*.test.ts"],
+    exclude: [...exclude, SLOW, ...SOCKETS],
+  }),
+  onBuild("checks", {
+    ...computing(0),
+    include: ["checks/**/*.test.ts", FUZZ_SEEDS],
+    exclude: [...exclude, SLOW, ...SOCKETS],
+  }),
+  onSources("sockets", {
+    ...realTime(1),
+    include: SOCKETS,
+    exclude: [...exclude, SLOW],
+    // A new process takes longer than most of these files, so a file gets the network of a finished one.
+    isolate: false,
+  }),
 ];
 
-const nightly: TestProjectInlineConfiguration = {
-  extends: true,
-  test: {
-    ...computing,
-    name: "nightly",
-    include: [NIGHTLY],
-    exclude: NOT_SOURCES,
-    fileParallelism: false,
-    isolate: true,
-    sequence: { groupOrder: 4 },
-  },
-};
+const slow = [
+  onSources("slow", {
+    ...computing(2),
+    ...longBound,
+    include: [`packages/*/src/${SLOW}`, `checks/${SLOW}`],
+    exclude: [...exclude, ...PROCESSES, ...METERED, ...BUSY],
+  }),
+  onBuild("fuzz", {
+    ...computing(2),
+    ...longBound,
+    include: ["fuzz/**/*.test.ts"],
+    exclude: [...exclude, FUZZ_SEEDS],
+  }),
+  onSources("metered", { ...computing(2), ...longBound, include: METERED, isolate: true }),
+  onSources("processes", { ...realTime(3), include: PROCESSES }),
+  onBuild("interop", {
+    ...realTime(3),
+    include: ["interop/**/*.test.ts"],
+    exclude: [...exclude, ...BUSY, DRIVERS],
+  }),
+  onBuild("drivers", {
+    ...realTime(3),
+    include: [DRIVERS],
+    globalSetup: "./interop/test/install-drivers.mjs",
+  }),
+  onBuild("interop-busy", { ...realTime(4, 1), include: BUSY }),
+];
 
-if (isNightly) slow.push(nightly);
+if (isNightly) {
+  slow.push(
+    onBuild("nightly", {
+      ...realTime(5, 1),
+      ...longBound,
+      include: [NIGHTLY],
+      exclude: NOT_SOURCES,
+    }),
+  );
+}
 
 export default defineConfig(({ mode }) => ({
   test: {

@@ -9,7 +9,7 @@ import { PATIENCE_MS, SEED } from "./gate.mjs";
 
 fc.configureGlobal({ seed: SEED });
 
-// For summary-reporter.mjs. Wall time says little, because the gate runs several steps at once.
+// For summary-reporter.mjs. Wall time says little on a busy machine.
 const cpuBefore = process.cpuUsage();
 // oxlint-disable-next-line no-empty-pattern -- vitest reads the fixtures from this pattern
 afterAll(({}, file) => {
