@@ -1,5 +1,5 @@
 /**
- * Asks git which files a branch and its working tree have changed.
+ * Asks git which files the working tree has, and which of them have changed.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -19,6 +19,16 @@ export function changedFiles(repository, base) {
 }
 
 /**
+ * The tracked files, and the untracked files that git does not ignore.
+ * @param {string} repository
+ * @returns {string[]}
+ */
+export function treeFiles(repository) {
+  const listed = git(repository, "ls-files", "--cached", "--others", "--exclude-standard", "-z");
+  return listed.split("\0").filter(Boolean).toSorted();
+}
+
+/**
  * `origin/main` if it exists, so that commits on `main` count until they are pushed.
  * @param {string} repository
  * @returns {string}
@@ -30,7 +40,11 @@ export function defaultBase(repository) {
 
 /** @type {(cwd: string, ...args: string[]) => string} */
 function git(cwd, ...args) {
-  const { status, stdout, stderr, error } = spawnSync("git", args, { cwd, encoding: "utf8" });
+  const { status, stdout, stderr, error } = spawnSync("git", args, {
+    cwd,
+    encoding: "utf8",
+    maxBuffer: Infinity,
+  });
   if (status === 0) return stdout;
   throw new Error(`git ${args.join(" ")} failed: ${error?.message ?? stderr.trim()}`);
 }

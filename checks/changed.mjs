@@ -1,21 +1,23 @@
 /**
- * Runs the part of the gate that a change can affect.
+ * Checks a change: types, the quick scans, the quick tests, and the slow tests of the changed features.
  *
  *     npm run check:changed              the changes since `origin/main`, or else since `main`
  *     npm run check:changed -- HEAD      only the changes that are not committed
  *     npm run check:changed -- --list    prints the selected commands, and runs nothing
  * @module
  */
-import { execFileSync } from "node:child_process";
-import { readFileSync, statSync } from "node:fs";
-import { join, relative } from "node:path";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../scripts/bootstrap.mjs";
-import { affectedBy } from "./affected.mjs";
-import { changedFiles, defaultBase } from "./changed-files.mjs";
-import { gateStages } from "./plans.mjs";
+import { changedFiles, defaultBase, treeFiles } from "./changed-files.mjs";
+import { changedFeatures, testsFor } from "./features.mjs";
+import { PassedSteps } from "./passed-steps.mjs";
+import { changeStages } from "./plans.mjs";
 import { conclude, print, runStages } from "./runner.mjs";
-import { GATE } from "./steps.mjs";
+
+/** The tests in `interop/` are left to the gate, because they need programs that npm does not install. */
+const SLOW_TEST = /(?:\.slow|^fuzz\/src\/fuzz)\.test\.ts$/u;
 
 const { values, positionals } = parseArgs({
   options: { list: { type: "boolean" } },
@@ -25,24 +27,13 @@ if (positionals.length > 1) throw new Error("name at most one base: npm run chec
 const base = positionals[0] ?? defaultBase(root);
 const changed = changedFiles(root, base);
 print(`Files changed since ${base}: ${changed.length}`);
+print(`Changed features: ${changedFeatures(changed).join(", ") || "none"}`);
 
-const select = affectedBy(changed, listTests(), read);
-if (values.list) for (const step of GATE.flatMap(select)) print(step.command.join(" "));
-else conclude(await runStages(changed.length === 0 ? [] : gateStages(select)));
-
-/** @returns {import("./affected.mjs").TestFile[]} */
-function listTests() {
-  const args = [join(root, "node_modules/vitest/vitest.mjs"), "list", "--filesOnly", "--json"];
-  /** @type {{ file: string, projectName: string }[]} */
-  const listed = JSON.parse(execFileSync(process.execPath, args, { cwd: root, encoding: "utf8" }));
-  return listed.map(({ file, projectName }) => {
-    return { file: relative(root, file).replaceAll("\\", "/"), project: projectName };
-  });
-}
-
-/** @param {string} file */
-function read(file) {
-  const path = join(root, file);
-  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
-  return isFile ? readFileSync(path, "utf8") : undefined;
+const slow = treeFiles(root).filter((file) => SLOW_TEST.test(file) && existsSync(join(root, file)));
+const stages = changeStages(testsFor(changed, slow));
+if (values.list) {
+  for (const { command } of stages.flatMap(({ steps }) => steps)) print(command.join(" "));
+} else {
+  const passed = process.env["CI"] === "true" ? undefined : new PassedSteps(root, process.env);
+  conclude(await runStages(stages, passed));
 }

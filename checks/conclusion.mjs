@@ -11,17 +11,17 @@ import { MAX_NAMED_FAILURES } from "../scripts/summary-reporter.mjs";
  *   command: readonly string[],
  *   counts: boolean,
  *   needsPassed?: boolean,
- *   projects?: readonly string[],
- *   ignores?: readonly FileKind[],
+ *   prepares?: boolean,
+ *   hasOwnNetwork?: boolean,
  * }} Step
  *   `counts` when its output ends in a line `N passed, N failed` or `N files scanned, N failed`; otherwise only its
  *   exit status is known.
  *   `needsPassed` when `0 passed` is a failure: a test run that found no tests.
- *   `projects` are the projects of vitest that the step runs.
- *   `ignores` are the kinds of files that cannot affect the step.
- * @typedef {"page" | "test" | "other"} FileKind A Markdown page, a test file, or any other file.
+ *   `prepares` when later steps need the files that it writes, so that every run repeats it.
+ *   `hasOwnNetwork` when it runs in a network namespace, from which it cannot reach a registry.
  * @typedef {{ passed: number, failed: number, scanned?: number }} Tally
- * @typedef {{ step: Step, code: number | null, output: string, seconds: number, cpuSeconds: number }} Result
+ * @typedef {{ step: Step, code: number | null, output: string, seconds: number, cpuSeconds: number, isRecalled?: boolean }} Result
+ *   `isRecalled` when the step did not run, because it has passed on the same tree before.
  */
 
 /** A step that names no failure is shown by its last lines. */
@@ -87,10 +87,10 @@ const column = (/** @type {number} */ seconds) => `${Math.round(seconds)} s`.pad
  */
 export function conclusion(results) {
   const tallies = results.map(tally);
-  const steps = results.map(({ step, seconds, cpuSeconds }, index) => {
+  const steps = results.map(({ step, seconds, cpuSeconds, isRecalled }, index) => {
     const { passed = 0, failed = 0, scanned } = tallies[index] ?? {};
     const verdict = failed === 0 ? "ok    " : "FAILED";
-    const time = `${column(seconds)}, CPU ${column(cpuSeconds)}`;
+    const time = isRecalled ? "  an earlier run" : `${column(seconds)}, CPU ${column(cpuSeconds)}`;
     const count = scanned === undefined ? `${passed} passed` : `${scanned} files scanned`;
     return `${verdict} ${time}  ${step.name}${step.counts ? `: ${count}, ${failed} failed` : ""}`;
   });

@@ -5,11 +5,17 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { root } from "../scripts/bootstrap.mjs";
+import { ownNetwork } from "../scripts/own-network.mjs";
 import { conclusion, cpuSecondsOf, sum, tally } from "./conclusion.mjs";
+import { each } from "./programs.mjs";
 
 /** @typedef {import("./conclusion.mjs").Step} Step */
 /** @typedef {import("./conclusion.mjs").Result} Result */
-/** @typedef {{ name: string, run: () => Promise<Result[]> }} Stage */
+/** @typedef {import("./passed-steps.mjs").PassedSteps} PassedSteps */
+/**
+ * @typedef {{ name: string, steps: readonly Step[], width: number, continuesOnFailure?: boolean }} Stage
+ *   `width` is the number of steps that run at the same time.
+ */
 
 /** Runs its arguments, and writes the CPU time of all that they started to descriptor 3. */
 const TIMED = '"$@" 3>&-; status=$?; times >&3; exit $status';
@@ -25,10 +31,13 @@ const MAX_TITLE = 200;
  */
 export function perform(step, show) {
   const started = performance.now();
+  const command = [...(step.hasOwnNetwork ? ownNetwork() : []), ...step.command];
   return new Promise((resolve) => {
     // No input, so that a step that asks a question fails and does not wait.
-    const child = spawn("sh", ["-c", TIMED, step.name, ...step.command], {
+    const child = spawn("sh", ["-c", TIMED, step.name, ...command], {
       cwd: root,
+      // With certificates for a registry, Node needs three times as long to start.
+      env: { ...process.env, ...(step.hasOwnNetwork && { NODE_EXTRA_CA_CERTS: "" }) },
       stdio: ["ignore", "pipe", "pipe", "pipe"],
     });
     let output = "";
@@ -59,34 +68,32 @@ export function print(line) {
 }
 
 /**
- * Runs steps one after the other. Each line of output starts with the name of its step, because
- * other lanes may print at the same time.
- * @param {Iterable<Step>} steps Lanes that share an iterator each take the next step when they are free.
- * @returns {Promise<Result[]>}
- */
-export async function lane(steps) {
-  const results = [];
-  for (const step of steps) {
-    print(`== ${step.name}: ${step.command.join(" ")}`.slice(0, MAX_TITLE));
-    results.push(await perform(step, (line) => print(`[${step.name}] ${line}`)));
-  }
-  return results;
-}
-
-/**
  * Runs stages one after the other, and stops after the first stage with a failure.
  * @param {readonly Stage[]} stages
+ * @param {PassedSteps} [passed] Without it, every step runs.
+ * @param {(line: string) => void} [show]
  * @returns {Promise<{ results: Result[], skipped: string[] }>} `skipped` names the stages that did not run.
  */
-export async function runStages(stages) {
+export async function runStages(stages, passed, show = print) {
   /** @type {Result[]} */
   const results = [];
-  const skipped = [];
-  for (const { name, run } of stages) {
-    if (hasFailure(results)) skipped.push(name);
-    else results.push(...(await run()));
+  for (const [index, { steps, width, continuesOnFailure }] of stages.entries()) {
+    const own = await each(steps, width, async (step) => {
+      const earlier = passed?.recall(step);
+      const title = earlier ? "has passed on this tree" : step.command.join(" ");
+      show(`== ${step.name}: ${title}`.slice(0, MAX_TITLE));
+      if (earlier) return earlier;
+      // Other steps may print at the same time.
+      const result = await perform(step, (line) => show(`[${step.name}] ${line}`));
+      passed?.record(result);
+      return result;
+    });
+    results.push(...own);
+    if (hasFailure(own) && !continuesOnFailure) {
+      return { results, skipped: stages.slice(index + 1).map(({ name }) => name) };
+    }
   }
-  return { results, skipped };
+  return { results, skipped: [] };
 }
 
 /**
@@ -94,7 +101,7 @@ export async function runStages(stages) {
  * @param {Awaited<ReturnType<typeof runStages>>} outcome
  */
 export function conclude({ results, skipped }) {
-  print("");
+  print(`\nThe run took ${(process.uptime() / 60).toFixed(1)} minutes.`);
   if (skipped.length > 0) print(`Not run, because an earlier stage failed: ${skipped.join(", ")}`);
   print(conclusion(results).join("\n"));
   process.exitCode = hasFailure(results) ? 1 : 0;

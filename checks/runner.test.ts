@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { Result, Step } from "./conclusion.mjs";
+import type { Step } from "./conclusion.mjs";
 import { perform, runStages } from "./runner.mjs";
 import type { Stage } from "./runner.mjs";
 
@@ -14,7 +14,8 @@ const shell = (script: string): Step => ({
 
 const stage = (name: string, ...scripts: string[]): Stage => ({
   name,
-  run: (): Promise<Result[]> => Promise.all(scripts.map((one) => perform(shell(one), () => {}))),
+  steps: scripts.map(shell),
+  width: 1,
 });
 
 function temporaryFile(): string {
@@ -28,15 +29,27 @@ const isWindows = process.platform === "win32";
 
 test.skipIf(isWindows)("a stage with a failure finishes, and no later stage starts", async () => {
   const file = temporaryFile();
-  const { results, skipped } = await runStages([
-    stage("first", "true"),
-    stage("second", "exit 3", "true"),
-    stage("third", `touch "${file}"`),
-  ]);
+  const { results, skipped } = await runStages(
+    [stage("first", "true"), stage("second", "exit 3", "true"), stage("third", `touch "${file}"`)],
+    undefined,
+    () => {},
+  );
   expect(results.map(({ code }) => code)).toEqual([0, 3, 0]);
   expect(skipped).toEqual(["third"]);
   expect(existsSync(file)).toBe(false);
 });
+
+test.skipIf(isWindows)(
+  "a stage of the nightly run lets later stages start after a failure",
+  async () => {
+    const stages = [
+      { ...stage("first", "false"), continuesOnFailure: true },
+      stage("second", "true"),
+    ];
+    const { results } = await runStages(stages, undefined, () => {});
+    expect(results.map(({ code }) => code)).toEqual([1, 0]);
+  },
+);
 
 test.skipIf(isWindows)("the output of a step is shown while the step runs", async () => {
   const file = temporaryFile();

@@ -1,5 +1,5 @@
 /**
- * The steps of the gate and of the nightly run. `plans.mjs` puts them in order.
+ * The steps of all levels of checks. `plans.mjs` puts them in order.
  * @module
  */
 import { join } from "node:path";
@@ -19,11 +19,14 @@ const check = (name, ...line) => ({ name, command: ["node", ...line], counts: tr
 /** @type {(name: string, ...projects: string[]) => Step} */
 const tests = (name, ...projects) => {
   const command = ["npm", "test", "--", ...projects.map((one) => `--project=${one}`)];
-  return { name, command, counts: true, needsPassed: true, projects };
+  return { name, command, counts: true, needsPassed: true };
 };
 
-/** @type {(kinds: import("./conclusion.mjs").FileKind[], ...steps: Step[]) => Step[]} */
-const ignoring = (ignores, ...steps) => steps.map((step) => Object.assign(step, { ignores }));
+/** @type {(step: Step) => Step} */
+const preparing = (step) => ({ ...step, prepares: true });
+
+/** @type {(step: Step) => Step} */
+const inOwnNetwork = (step) => ({ ...step, hasOwnNetwork: true });
 
 /**
  * The only build of the gate. In a fresh clone it has only the build tools, as `npm start` and an
@@ -32,83 +35,60 @@ const ignoring = (ignores, ...steps) => steps.map((step) => Object.assign(step, 
 export const build = [
   program("build", "node", "scripts/ensure.mjs", "bundles"),
   program("typecheck", "npm", "run", "typecheck"),
+].map(preparing);
+
+/** They take seconds, and need only npm. */
+export const quickScans = [
+  // A line for each problem, with its place.
+  tool("lint", "oxlint", "--deny-warnings", "--format=unix"),
+  check("layers", "checks/layers.mjs"),
+  check("api", "checks/api.mjs"),
+  check("documentation", "checks/documented.mjs"),
+  check("banned tokens", "checks/banned.mjs"),
+  check("waits", "checks/waits.mjs"),
+  tool("format", "oxfmt", "--check"),
 ];
 
-export const scans = [
-  ...ignoring(
-    ["page"],
-    // A line for each problem, with its place.
-    tool("lint", "oxlint", "--deny-warnings", "--format=unix"),
-    tool("unused code", "knip", "--no-progress", "--no-config-hints"),
-    check("layers", "checks/layers.mjs"),
-    check("documentation", "checks/documented.mjs"),
-    check("banned tokens", "checks/banned.mjs"),
-    check("waits", "checks/waits.mjs"),
-  ),
-  ...ignoring(
-    ["test"],
-    check("typed examples", "checks/typed-examples.mjs"),
-    check("api", "checks/api.mjs"),
-  ),
-  tool("format", "oxfmt", "--check"),
+export const otherScans = [
+  check("tarballs", "checks/tarballs.mjs"),
+  tool("unused code", "knip", "--no-progress", "--no-config-hints"),
+  check("typed examples", "checks/typed-examples.mjs"),
   check("local paths", "checks/local-paths.mjs"),
   program("links", "lychee", "."),
-  ...ignoring(["page", "test"], program("workflows", "actionlint", "-oneline")),
+  program("workflows", "actionlint", "-oneline"),
 ];
 
-/** The README's command. Without arguments, it runs these projects. */
-export const quick = { ...tests("tests", "library", "checks"), command: ["npm", "test"] };
-export const busy = tests("busy tests in real time", "interop-busy");
-export const realTime = tests("tests in real time", "interop", "processes");
+/** The README's command. */
+export const quick = { ...tests("tests"), command: ["npm", "test"] };
 export const slow = tests("slow tests", "slow", "fuzz", "metered");
-export const nightlyTests = tests("nightly tests", "nightly");
 
-/** They wait for the registry much of the time. */
-export const installs = [
-  ...ignoring(
-    ["page", "test"],
-    program("frameworks' versions", "node", "checks/frameworks/sets.mjs"),
-  ),
-  ...ignoring(["test"], check("ways to install", "checks/installs/ways.mjs")),
+/**
+ * @param {readonly string[]} files They may have only tests that are skipped.
+ * @returns {Step}
+ */
+export function chosenTests(files) {
+  return { name: "slow tests", command: ["npm", "test", "--", ...files], counts: true };
+}
+
+/** They run real clusters. vitest gives each test file a network of its own. */
+export const realTime = [
+  tests("tests with processes", "processes"),
+  tests("interop tests", "interop", "drivers"),
+  tests("busy tests in real time", "interop-busy"),
+  inOwnNetwork(check("promises", "checks/promises/check.mjs")),
+  inOwnNetwork(check("guides", "checks/guides.mjs")),
+  inOwnNetwork(check("examples", "checks/examples.mjs")),
+  check("frameworks", "checks/frameworks/check.mjs"),
+  check("ways to install", "checks/installs/ways.mjs"),
 ];
 
-/** They wait for real clusters most of the time. */
-export const clusters = [
-  ...ignoring(["page", "test"], check("promises", "checks/promises/check.mjs")),
-  ...ignoring(
-    ["test"],
-    check("guides", "checks/guides.mjs"),
-    check("examples", "checks/examples.mjs"),
-  ),
-  ...ignoring(["page", "test"], check("frameworks", "checks/frameworks/check.mjs")),
-];
-
-export const packs = ignoring(["test"], check("tarballs", "checks/tarballs.mjs"));
-
-/** Only in the nightly run, because they fetch tools from registries. */
-export const otherTools = [
+export const nightOnly = [
+  tests("nightly tests", "nightly"),
   check("installs", "checks/installs/check.mjs"),
   check("agent installs", "checks/installs/agent.mjs"),
   check("release", "checks/installs/release.mjs"),
   check("windows", "checks/windows.mjs"),
   check("site", "checks/site.mjs"),
+  // It reads what the tests have recorded, so it runs last.
+  program("uncalled functions", "node", "checks/uncalled.mjs"),
 ];
-
-/** It reads what the tests have recorded, so it runs last. */
-export const uncalled = check("uncalled functions", "checks/uncalled.mjs");
-
-/** @type {readonly Step[]} */
-export const GATE = [
-  ...build,
-  ...scans,
-  quick,
-  ...installs,
-  busy,
-  realTime,
-  ...clusters,
-  ...packs,
-  slow,
-];
-
-/** @type {readonly Step[]} */
-export const NIGHTLY = [...GATE, nightlyTests, ...otherTools, uncalled];

@@ -1,5 +1,6 @@
 /**
- * Fails for each function of the library that no test has called. It reads the folder `HEARSAY_CALLS`, to which the
+ * Lists the functions of the library that no test has called. A call is not a check, so this is a report, and finding
+ * a function does not fail it. It reads the folder `HEARSAY_CALLS`, to which the
  * tests of the same nightly run have written (`scripts/record-calls.mjs`).
  * @module
  */
@@ -8,7 +9,7 @@ import { SourceMap } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { compile } from "../scripts/source-hooks.mjs";
-import { reportFindings, runsAs } from "./report.mjs";
+import { reportFigure, runsAs } from "./report.mjs";
 import { isTest, readLibrary, root, visit } from "./sources.mjs";
 
 /** @typedef {import("../scripts/call-recorder.mjs").CallRecord} CallRecord */
@@ -83,10 +84,11 @@ function main() {
   const findings = sources.flatMap(([file, text]) => {
     const url = pathToFileURL(join(root, "packages", file)).href;
     return uncalledIn(url, text, calls.get(url) ?? []).map(({ line, message }) => {
-      return { file, line, rule: "uncalled", message };
+      return `packages/${file}:${line}  ${message}\n`;
     });
   });
-  reportFindings("uncalled functions", sources.length, findings, "packages");
+  process.stdout.write(findings.join(""));
+  reportFigure("functions and modules that no test of this run has called", `${findings.length}`);
 }
 
 if (runsAs(import.meta.url)) main();

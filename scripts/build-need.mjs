@@ -13,9 +13,9 @@ const REACHES_BUILD =
   /"node:(?:child_process|cluster|module|worker_threads)"|\bimport\((?!")|["/](?:build|dist)["/]|from "@hearsay\/(?:adapters|agent|lab)/u;
 const IMPORT = /(?:from |import[ (])"(\.{1,2}\/|@hearsay\/terminal\/)([^"]+)"/gu;
 /** Imports of types, and comments. */
-export const NOT_RUN = /^import type [^;]+;|^ *(?:\/\/|\/?\*).*/gmu;
+const NOT_RUN = /^import type [^;]+;|^ *(?:\/\/|\/?\*).*/gmu;
 /** The library never loads its own build, and neither do the helpers of the gate. */
-export const SELF_CONTAINED =
+const SELF_CONTAINED =
   /^packages\/(?:hearsay|simulator)\/src\/(?!.*\btest[./])|^scripts\/gate\.mjs$/u;
 
 /**

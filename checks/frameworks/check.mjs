@@ -3,13 +3,14 @@
  * release of each major version.
  *
  * Runs each `programs/*.mjs` in each set of versions; a program passes if it ends by itself with 0. Needs a build.
- * Run it: `node checks/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without arguments, it runs the gate's pairs.
+ * Run it: `node checks/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without arguments, it runs the gate's sample.
  * `--latest` ignores the lock files, and installs the latest releases. At night, all sets take turns, with and without `--latest`.
  * @module
  */
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { hasTurn } from "../../scripts/gate.mjs";
+import { hasTurn, isNightly } from "../../scripts/gate.mjs";
+import { ownNetwork } from "../../scripts/own-network.mjs";
 import { describe, each, run } from "../programs.mjs";
 import { Assertions, reportFigure } from "../report.mjs";
 import { root } from "../sources.mjs";
@@ -33,11 +34,9 @@ function chosen(names) {
   return some.length > 0 ? some : names;
 }
 
-/**
- * The gate runs each adapter with its newest framework. The set `common` also runs the test suites of Keyv and bentocache, which
- * must read values within a TTL of about one second, and so need a quiet machine.
- */
-const GATE_SET = "newest";
+/** Each night runs all programs with this set, and the gate runs one of them. */
+const MAIN_SET = "newest";
+const GATE_PROGRAM = "socket.io";
 
 /**
  * @param {string} set
@@ -46,11 +45,14 @@ const GATE_SET = "newest";
  */
 async function runPrograms(set, programs, latest) {
   const project = await makeProject(set, FOLDER, latest);
+  // With certificates for a registry, Node needs three times as long to start.
+  const env = { ...process.env, SET: set, NODE_EXTRA_CA_CERTS: "" };
   try {
     await each(programs, 2, async (program) => {
       const started = performance.now();
-      const options = { cwd: project, timeoutMs: 900_000, env: { ...process.env, SET: set } };
-      const outcome = await run(nodeFor(set), [`${program}.mjs`], options);
+      const options = { cwd: project, timeoutMs: 900_000, env };
+      const [command = "", ...args] = [...ownNetwork(), nodeFor(set), `${program}.mjs`];
+      const outcome = await run(command, args, options);
       const claim = `${program} with the ${set} versions${latest ? " at their latest releases" : ""}`;
       process.stdout.write(`${claim}: ${Math.round((performance.now() - started) / 1000)} s\n`);
       assertions.that(outcome.code === 0, claim, describe(outcome));
@@ -89,8 +91,8 @@ const isAsked = asked.length > 0;
 const isLatestOnly = asked.includes("--latest");
 const assertions = new Assertions();
 for (const [i, set] of chosen(SETS).entries()) {
-  const programs = chosen(PROGRAMS);
-  const runsLocked = isAsked ? !isLatestOnly : set === GATE_SET || hasTurn(SETS.length + i);
+  const programs = isAsked || isNightly ? chosen(PROGRAMS) : [GATE_PROGRAM];
+  const runsLocked = isAsked ? !isLatestOnly : set === MAIN_SET || hasTurn(SETS.length + i);
   if (runsLocked) await runPrograms(set, programs);
   if (!isLatestOnly && !hasTurn(i)) continue;
   const latest = await installLatest(set);

@@ -6,16 +6,14 @@
  *     newest   the newest version that each adapter claims
  *
  * Together, these three have every major version that an adapter claims. The other folders of `sets/` belong to single tests.
- * Run it to install all: `node checks/frameworks/sets.mjs`.
  * @module
  */
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
-import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { describe, run } from "../programs.mjs";
-import { runsAs } from "../report.mjs";
 import { root } from "../sources.mjs";
 
 export const SETS = ["oldest", "common", "newest"];
@@ -124,5 +122,3 @@ export function nodeFor(set) {
 export function envFor(set) {
   return { ...process.env, PATH: `${dirname(nodeFor(set))}${delimiter}${process.env["PATH"]}` };
 }
-
-if (runsAs(import.meta.url)) for (const set of readdirSync(SOURCES)) await install(set);

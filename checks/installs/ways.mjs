@@ -2,16 +2,16 @@
  * Runs the commands of docs/install.md as they are written: npm and pnpm, from git and from packs, each in an empty project that
  * then runs the example chat. It needs the registry.
  *
- * Without arguments, the gate installs packs of the existing build, and builds nothing. The nightly run, and ways that are named as in
+ * Without arguments, the gate installs the existing build with npm, and builds nothing. The nightly run, and ways that are named as in
  * `node checks/installs/ways.mjs npm-git pnpm-packs`, build the last commit: from git, and in a fresh clone that first runs `npm start`.
  * @module
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { hasTurn, isNightly } from "../../scripts/gate.mjs";
-import { manifestOf, pack, publishedFolders } from "../packages.mjs";
-import { describe, each, run } from "../programs.mjs";
+import { hasTurn, isNightly, sized } from "../../scripts/gate.mjs";
+import { manifestOf } from "../packages.mjs";
+import { describe, run } from "../programs.mjs";
 import { Assertions, reportFigure } from "../report.mjs";
 import { root } from "../sources.mjs";
 import { checkChat } from "./chat.mjs";
@@ -19,8 +19,12 @@ import { Project } from "./project.mjs";
 import { Service } from "./service.mjs";
 
 const PNPM = isNightly ? "pnpm@latest" : "pnpm@12.31.0";
-/** The gate covers each package manager and each source once. */
-const WAYS = ["npm-git", "pnpm-packs", ...(hasTurn(6) ? ["npm-packs", "pnpm-git"] : [])];
+/** The gate has one sample. Each night covers each package manager and each source. */
+const WAYS = [
+  "npm-git",
+  ...sized([], ["pnpm-packs"]),
+  ...(hasTurn(6) ? ["npm-packs", "pnpm-git"] : []),
+];
 /** git.mjs runs this command. */
 const LIBRARY_ALONE = "npm install --allow-git=root hearsay@$REPO";
 /** One package of each workspace that the build does not need. */
@@ -31,7 +35,7 @@ const assertions = new Assertions();
 const work = mkdtempSync(join(tmpdir(), "hearsay-ways-"));
 const clone = join(work, "clone");
 const buildsAgain = isNightly || asked.length > 0;
-const packs = buildsAgain ? join(clone, "dist", "packs") : join(work, "packs");
+const packs = join(clone, "dist", "packs");
 
 /**
  * The shell blocks of a page that install from git or from packs, by way. The last block of a way installs all packages.
@@ -73,16 +77,6 @@ async function checkDemo(folder) {
   if (folder === clone) reportFigure("npm start in a fresh clone", `${seconds} s`);
   const hint = await run("npx", ["hearsay", "--version"], { cwd: folder, env, timeoutMs: 600_000 });
   assertions.that(hint.code === 0, "the demo's hints work in the clone", describe(hint));
-}
-
-/** @returns {Promise<boolean>} Whether all packs were made. */
-async function checkExistingBuild() {
-  await checkDemo(root);
-  mkdirSync(packs);
-  for (const folder of publishedFolders()) {
-    if ((await pack(folder, packs, assertions)) === null) return false;
-  }
-  return true;
 }
 
 /** @returns {Promise<boolean>} Whether the clone has made its packs. */
@@ -157,15 +151,18 @@ try {
     assertions.that(first === LIBRARY_ALONE, `${page} leads with ${LIBRARY_ALONE}`, first);
   }
   const needsPacks = chosen.some((way) => way.endsWith("packs"));
+  const needsPnpm = chosen.some((way) => way.startsWith("pnpm"));
+  if (!buildsAgain) await checkDemo(root);
   // No other way runs beside the clone, because its time is reported.
   const isReady =
-    (!needsPacks || (await (buildsAgain ? checkFreshClone() : checkExistingBuild()))) &&
-    (await new Project(join(work, "tools"), assertions).install([PNPM]));
-  await each(isReady ? chosen : [], 2, async (way) => {
+    (!needsPacks || (await checkFreshClone())) &&
+    (!needsPnpm || (await new Project(join(work, "tools"), assertions).install([PNPM])));
+  // One at a time, so that no build runs beside the cluster of another way.
+  for (const way of isReady ? chosen : []) {
     const commands = documented.get(way);
     assertions.that(commands !== undefined, `docs/install.md has the commands for ${way}`);
     if (commands !== undefined) await checkWay(way, commands);
-  });
+  }
 } finally {
   rmSync(work, { recursive: true, force: true });
 }
