@@ -3,9 +3,12 @@ import { expect, test } from "vitest";
 import {
   lastBefore,
   lastPerhapsBefore,
+  latestStampOf,
+  markOf,
   MAX_MARKS,
   NO_MARKS,
   withEviction,
+  withMarksOf,
 } from "./eviction-marks.ts";
 
 test("the marks bound the stamp of each evicted message, in any order of eviction", () => {
@@ -36,4 +39,33 @@ test("a long silence stays a border after a long stream of messages", () => {
     marks = withEviction(marks, number, number <= 50 ? number : 1000 + number);
   }
   expect([lastBefore(marks, 500), lastPerhapsBefore(marks, 500)]).toEqual([50, 50]);
+});
+
+test("an eviction extends the last mark only if it has the next number and the same stamp", () => {
+  const mark = { first: 1, last: 2, firstStamp: 5, lastStamp: 10 };
+  expect(withEviction([mark], 3, 10)).toEqual([{ ...mark, last: 3 }]);
+  expect(withEviction([mark], 4, 10)).toEqual([mark, markOf(4, 4, 10)]);
+  expect(withEviction([mark], 3, 11)).toEqual([mark, markOf(3, 3, 11)]);
+  expect(withEviction([mark], 2, 10)).toEqual([mark]);
+});
+
+test("a peer's marks are taken only for the given numbers that have no mark yet", () => {
+  const marks = withMarksOf([markOf(4, 5, 10)], [markOf(1, 8, 11), markOf(9, 9, 12)], [2, 7]);
+  expect(marks).toEqual([markOf(2, 3, 11), markOf(4, 5, 10), markOf(6, 7, 11)]);
+});
+
+test("a mark is certainly older after its last stamp, and perhaps older after its first", () => {
+  const marks = [markOf(1, 2, 5), { first: 3, last: 6, firstStamp: 10, lastStamp: 20 }];
+  const stamps = [5, 10, 11, 20, 21];
+  expect(stamps.map((stamp) => lastBefore(marks, stamp))).toEqual([0, 2, 2, 2, 6]);
+  expect(stamps.map((stamp) => lastPerhapsBefore(marks, stamp))).toEqual([0, 2, 6, 6, 6]);
+  expect([2, 3, 6].map((number) => latestStampOf(marks, number))).toEqual([5, 20, 20]);
+});
+
+test("a steady stream uses all 16 marks, and the recent marks are the shortest", () => {
+  let marks = NO_MARKS;
+  for (let number = 1; number <= 200; number++) marks = withEviction(marks, number, number);
+  const lengths = marks.map(({ first, last }) => last - first + 1);
+  expect(lengths).toHaveLength(16);
+  expect(lengths.slice(-4)).toEqual([1, 1, 1, 1]);
 });

@@ -1,0 +1,193 @@
+/** When a node sends summaries, and what it concludes from a peer's summary. */
+import { describe, expect, test } from "vitest";
+import { NO_TALLY } from "./tally.ts";
+import { agedNode, HORIZON, ScriptedNode, START, summaryOf, upTo } from "./test/scripted-node.ts";
+
+describe("a node sends a summary", () => {
+  test("to one peer in each round, beginning at a random time", () => {
+    const node = new ScriptedNode({ view: ["a", "b"], intervalMs: 3000, choose: () => 99 });
+    expect(node.runUntil(7000).schedule("summary")).toEqual(["a at 100", "a at 3100", "a at 6100"]);
+  });
+
+  test.for([
+    [false, "sendLinked"],
+    [true, "send"],
+  ] as const)("without the last two seconds (in a datagram: %s)", ([hasDatagrams, type]) => {
+    const node = new ScriptedNode({ hasDatagrams });
+    node.gossip("p", 1, START);
+    node.gossip("q", 1, START + 1);
+    const message = { ...summaryOf({ time: START + 200 }), recent: { count: 1 } };
+    expect(node.runUntil(2000).all).toMatchObject([{ type, message }]);
+  });
+
+  test("with the latest messages to a new neighbour of its own overlay", () => {
+    const node = new ScriptedNode();
+    node.gossip("p");
+    expect(node.neighbourUp("b").only("summary")).toMatchObject({
+      to: "b",
+      cutoff: START,
+      recent: { count: 1 },
+    });
+    expect(node.neighbourUp("b", "another").all).toEqual([]);
+    const signal = { type: "neighbourDown", peer: node.idOf("b"), overlay: "hyparview" } as const;
+    expect(node.handle({ type: "signal", signal }).all).toEqual([]);
+  });
+
+  test("to a random seed after four quiet rounds, and holds no reference to the seed", () => {
+    const node = new ScriptedNode({
+      hasDatagrams: true,
+      view: [],
+      remembered: ["seed1", "seed2", "far"],
+    });
+    expect(node.runUntil(10_000).only("summary")).toMatchObject({
+      to: "seed2",
+      at: 10_000,
+      cutoff: START + 800,
+    });
+    node.peers.sweep();
+    expect(node.peers.size).toBe(0);
+  });
+
+  test.for([
+    [1990, 10_000],
+    [2000, 18_000],
+  ] as const)(
+    "to a seed only while no established peer is heard: a peer of %i ms, at %i",
+    ([ageMs, at]) => {
+      const node = new ScriptedNode({ hasDatagrams: true, view: [], remembered: ["seed"] });
+      node.runUntil(8000);
+      node.receive(summaryOf({ startStamp: START - ageMs / 10, recent: NO_TALLY }));
+      expect(node.runUntil(at).schedule("summary")).toEqual([`seed at ${at}`]);
+    },
+  );
+
+  test("to no seed if it knows none, or if its overlay has links", () => {
+    expect(new ScriptedNode({ view: [], hasDatagrams: true }).runUntil(12_000).all).toEqual([]);
+    expect(new ScriptedNode({ view: [], remembered: ["seed"] }).runUntil(12_000).all).toEqual([]);
+  });
+});
+
+test("a node accepts 16 summaries in datagrams in each round, and any number on links", () => {
+  const node = new ScriptedNode({ hasDatagrams: true });
+  for (const time of [0, 2000]) {
+    node.runUntil(time);
+    expect(upTo(17).flatMap(() => node.receive(summaryOf(), "a", "datagram").drops)).toEqual([
+      "tooManyDigests",
+    ]);
+    expect(node.receive(summaryOf()).drops).toEqual([]);
+  }
+});
+
+describe("a peer's summary", () => {
+  test("causes nothing if it is equal, in whichever order the messages have arrived", () => {
+    expect(agedNode([1, 2, 3]).receive(agedNode([3, 1, 2]).summary()).all).toEqual([]);
+  });
+
+  test("that differs gets a final answer for the same period, and begins a comparison", () => {
+    const period = { horizon: 5, cutoff: START - 5 };
+    const outputs = new ScriptedNode().receive(summaryOf(period));
+    expect(outputs.only("summary")).toMatchObject({ ...period, isFinal: true });
+    expect(outputs.only("summary").old).toBeUndefined();
+    expect(outputs.only("compare")).toMatchObject(period);
+  });
+
+  test("that is final gets no answer", () => {
+    expect(new ScriptedNode().receive(summaryOf({ isFinal: true })).all).toMatchObject([
+      { message: { type: "compare" } },
+    ]);
+  });
+
+  test("begins no comparison if the peer has nothing, or if the node is closing", () => {
+    const node = new ScriptedNode();
+    node.publish();
+    const answer = [{ message: { type: "summary" } }];
+    expect(node.receive(summaryOf({ recent: NO_TALLY })).all).toMatchObject(answer);
+    node.close();
+    expect(node.receive(summaryOf()).all).toMatchObject(answer);
+  });
+
+  test.for([
+    [HORIZON + 5, HORIZON + 5],
+    [HORIZON - 1, HORIZON],
+  ] as const)(
+    "with an earlier horizon is only answered with the node's horizon (cutoff %i)",
+    ([theirs, cutoff]) => {
+      expect(
+        agedNode().receive(summaryOf({ horizon: HORIZON - 1, cutoff: theirs })).all,
+      ).toMatchObject([{ message: { type: "summary", horizon: HORIZON, cutoff, isFinal: false } }]);
+    },
+  );
+
+  test("with a later horizon is equal if the node still remembers what the peer has forgotten", () => {
+    expect(agedNode([1], { maxOrigins: 2 }).receive(agedNode().summary()).all).toEqual([]);
+  });
+
+  test("passes on the peer's earlier start if both nodes have the same publishers, and at least one", () => {
+    const node = new ScriptedNode();
+    const startAfter = (startStamp: number) => {
+      node.receive({ ...node.summary(), startStamp });
+      return node.summary().startStamp;
+    };
+    expect(startAfter(5)).toBe(START);
+    node.gossip("p");
+    expect([50, 70].map(startAfter)).toEqual([50, 50]);
+  });
+});
+
+describe("if only the forgotten messages differ", () => {
+  test("the node with fewer lets the peer check its tally, and then reports and takes the peer's", () => {
+    const [node, peer] = [agedNode([]), agedNode([1, 2])];
+    const question = node.receive(peer.summary());
+    const answer = peer.receive(question.only("summary"));
+    expect([question.missed, answer.missed]).toEqual([[], []]);
+    expect([question, answer].map((one) => one.only("summary").isFinal)).toEqual([false, true]);
+    expect(node.receive(answer.only("summary")).missed).toEqual(["some of anyone"]);
+    expect(node.summary()).toEqual(peer.summary());
+  });
+
+  test("the node with fewer gives up all messages up to the peer's horizon", () => {
+    const [node, peer] = [agedNode([1], { maxOrigins: 2 }), agedNode([1, 2])];
+    node.receive({ ...peer.summary(), isFinal: true });
+    expect(node.summary()).toEqual(peer.summary());
+    expect(node.kept("old", "recent")).toBe("recent1");
+    expect(node.gossip("recent", 2, HORIZON).delivered).toEqual([]);
+  });
+
+  test.for([
+    [HORIZON, ["some of anyone"], HORIZON],
+    [HORIZON + 1, [], 0],
+  ] as const)(
+    "an unknown smaller tally is a loss for all nodes, unless it is a newcomer's (start %i)",
+    ([startStamp, missed, lostUntil]) => {
+      const outputs = agedNode([1, 2]).receive({ ...agedNode([3]).summary(), startStamp });
+      expect(outputs.missed).toEqual(missed);
+      expect(outputs.only("summary")).toMatchObject({ lostUntil, isFinal: true });
+    },
+  );
+
+  test.for([
+    [START, 0],
+    [START - 1, START - 1],
+  ] as const)(
+    "a tally that the node has had is no loss, unless the node had it as a newcomer (horizon %i)",
+    ([horizon, lostUntil]) => {
+      const node = new ScriptedNode();
+      const tell = (count: number) =>
+        node.receive(
+          summaryOf({
+            horizon,
+            recent: NO_TALLY,
+            old: { count, hash: count },
+            startStamp: 1,
+            isFinal: true,
+          }),
+        );
+      for (const count of [1, 2, 3]) tell(count);
+      expect(tell(1).only("summary").lostUntil).toBe(lostUntil);
+    },
+  );
+
+  test("nothing follows while the peer's tally is unknown", () => {
+    expect(agedNode().receive({ ...agedNode().summary(), old: undefined }).all).toEqual([]);
+  });
+});
