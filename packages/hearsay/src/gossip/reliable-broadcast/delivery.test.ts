@@ -71,6 +71,12 @@ describe("a node's own message", () => {
     expect(node.seedAnswers(START).spread).toMatchObject([{ number: 2 }]);
   });
 
+  test("keeps the host's time if the cluster's clock is behind", () => {
+    const node = new ScriptedNode({ isJoining: true });
+    node.seedAnswers(START - 500);
+    expect(node.publish().spread).toMatchObject([{ stamp: START }]);
+  });
+
   test("waits only for a first peer if the node has no seeds", () => {
     const node = new ScriptedNode({ isStandalone: true, view: [] });
     expect(node.publish().spread).toEqual([]);

@@ -55,6 +55,14 @@ describe("while the application does not wait, a node", () => {
     expect(node.runUntil(7999).all).toEqual([]);
   });
 
+  test("makes its next offer in the next round, and not when a receipt arrives", () => {
+    const node = publisher();
+    node.runUntil(10);
+    node.publish();
+    const offer = node.runUntil(3000).only("offer");
+    expect(node.answer(offer).sent("offer")).toEqual([]);
+  });
+
   test("offers a new neighbour all unconfirmed messages at once", () => {
     const node = publisher();
     const offer = node.neighbourUp("a").only("offer");
@@ -112,6 +120,15 @@ describe("while the application waits, a node", () => {
     }
     expect(offers.map(({ at }) => at)).toEqual([0, 20, 60, 140, 300, 550, 800, 1050]);
     expect(offers.filter(({ fetches }) => fetches)).toMatchObject([{ at: 1050 }]);
+  });
+
+  test("measures a second from the offer and from the publication, not from its own start", () => {
+    const node = new ScriptedNode({ view: ["a", "b", "c"] });
+    node.runUntil(70_000);
+    node.publish();
+    expect(node.confirm().sent("offer")).toMatchObject([{ fetches: false }, { fetches: false }]);
+    expect(node.runUntil(71_000).sent("offer")).toEqual([]);
+    expect(node.confirm().only("offer")).toMatchObject({ to: "c", fetches: true });
   });
 
   test("returns to the shortest pause after a new request, and after a confirmation", () => {

@@ -146,3 +146,18 @@ test("the gap that a node gives up at the limit of ranges gets a mark, so that i
   for (const i of upTo(1025)) node.gossip("p", 3 * i);
   expect(node.rows()[0]?.marks).toEqual([markOf(4, 5, START)]);
 });
+
+test("a node takes a peer's later stamp for the same last message, but no stamp in the future", () => {
+  const node = new ScriptedNode();
+  node.gossip("p", 1, 10);
+  const stampAfter = (last: number, stamp: number) => {
+    node.offer([rowOf("p", [1, last], stamp)]);
+    return node.rows()[0]?.stamp;
+  };
+  expect([
+    stampAfter(2, 30),
+    stampAfter(1, 20),
+    stampAfter(1, 15),
+    stampAfter(1, START + 1),
+  ]).toEqual([10, 20, 20, START]);
+});

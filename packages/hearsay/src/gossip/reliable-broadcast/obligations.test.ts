@@ -184,6 +184,16 @@ describe("confirmed messages", () => {
     },
   );
 
+  test("extend the period of the summaries to the earliest forgotten message", () => {
+    const node = witness({ maxOrigins: 1 });
+    for (const stamp of [10, 20]) {
+      node.gossip(`p${stamp}`, 1, stamp);
+      node.offer([rowOf(`p${stamp}`, [1, 1], stamp)]);
+    }
+    node.runUntil(60_000);
+    expect(node.summary().startStamp).toBe(10);
+  });
+
   test("are not owed once they are forgotten, but extend the period that the summaries cover", () => {
     const node = witness({ maxOrigins: 1 });
     node.gossip("old", 1, START - 50);

@@ -15,3 +15,11 @@ test("postponing shifts the stamps of evicted messages as far as those of kept m
   const settledAt = (cutoff: number) => record.progressAt(cutoff)?.settled;
   expect([109, 110, 120, 130].map(settledAt)).toEqual([undefined, [1, 1], [1, 2], [1, 3]]);
 });
+
+test("postponing shifts both stamps of a mark, and leaves a record without messages alone", () => {
+  const record = new PublisherRecord({ origin: "a", epoch: RUN_EPOCH }, 0, NOW);
+  record.postpone(50);
+  record.skip([1, 2], [{ first: 1, last: 2, firstStamp: 10, lastStamp: 20 }], NOW);
+  record.postpone(100);
+  expect(record).toMatchObject({ stamp: 120, marks: [{ firstStamp: 110, lastStamp: 120 }] });
+});

@@ -202,6 +202,12 @@ describe("publish()", () => {
     },
   );
 
+  test("with rumors waits at a quarter of a small log too", () => {
+    const publisher = new Publisher({ hasDatagrams: true });
+    publisher.publish(9);
+    expect(publisher.published).toHaveLength(4);
+  });
+
   test("with rumors widens the window after a confirmation, up to a quarter of the log's bytes", async () => {
     const publisher = new Publisher({ maxCount: 4096, maxBytes: MIB, hasDatagrams: true });
     publisher.publish(100);
@@ -264,6 +270,8 @@ describe("with a full window, a node with seeds", () => {
     expect(calls[0]?.state).toBe("waiting");
     await publisher.clock.advance(1);
     expect(calls).toEqual([{ state: "ERR_QUEUE_FULL" }, { state: "ERR_QUEUE_FULL" }]);
+    await publisher.clock.advance(100);
+    expect(publisher.timers).toBe(0);
     expect([publisher.published.length, publisher.warnings]).toEqual([4, []]);
   });
 
@@ -297,6 +305,9 @@ test("a message that waits only for a congested link is not rejected", async () 
   const call = publisher.publish();
   await publisher.clock.advance(100);
   expect(call.state).toBe("waiting");
+  publisher.isCongested = false;
+  await publisher.clock.advance(20);
+  expect(call.state).toBe("done");
 });
 
 describe("with a full window, a first node", () => {

@@ -5,7 +5,10 @@ import type { MessagesMissed } from "../losses.ts";
 import type { ReliableMessage } from "../wire.ts";
 
 /** An effect with its time, and with the name of its peer if it has one. */
-export type Output = TenantEffect & { readonly at: number; readonly to: string };
+export type Output = Exclude<TenantEffect, { type: "dial" }> & {
+  readonly at: number;
+  readonly to: string;
+};
 export type MessageOf<T> = Extract<ReliableMessage, { type: T }>;
 export type Sent<T> = MessageOf<T> & Pick<Output, "at" | "to">;
 

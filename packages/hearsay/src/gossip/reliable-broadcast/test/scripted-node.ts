@@ -271,6 +271,7 @@ export class ScriptedNode {
   }
 
   #outputOf(effect: TenantEffect): Output {
+    if (effect.type === "dial") throw new Error("reliable broadcast opens no exchanges");
     return {
       ...effect,
       ...("message" in effect && { message: this.#recoded(effect.message) }),
