@@ -28,12 +28,15 @@ interface CountRequest {
   readonly key: string;
   readonly step: Step;
   readonly run: string;
-  readonly known?: HitWindow | undefined;
-  readonly time?: WindowTime;
+}
+
+interface SentRequest extends CountRequest {
+  readonly known: HitWindow | undefined;
+  readonly time: WindowTime;
 }
 
 interface CountAnswer extends Outcome {
-  readonly time?: WindowTime;
+  readonly time: WindowTime;
   /** How far the instance's wall clock has stepped forward. Instances up to 0.5 never send it. */
   readonly stepMs?: number | undefined;
 }
@@ -74,7 +77,7 @@ export class SharedHits {
       () => this.#clock.now(),
       () => this.#report("ERR_QUEUE_FULL", full),
     );
-    const unhandle = program.node.handle<CountRequest, CountAnswer>(handlerOf(name), (request) => {
+    const unhandle = program.node.handle<SentRequest, CountAnswer>(handlerOf(name), (request) => {
       this.#table.merge(request.key, request.known, this.#clock.heard(request.time));
       const stepMs = this.#clock.stepMs() || undefined;
       return { ...this.#countHere(request), time: this.#clock.reading, stepMs };

@@ -65,10 +65,8 @@ export class WindowClock {
     this.#origin += Math.min(ms, this.stepMs());
   }
 
-  /** Returns how far the sender's windows must be moved. Instances up to 0.4.1 send no reading. */
-  heard(reading: WindowTime | undefined): number {
-    if (reading === undefined) return 0;
-    const [startMs, nowMs] = reading;
+  /** Returns how far the sender's windows must be moved. */
+  heard([startMs, nowMs]: WindowTime): number {
     const differenceMs = Math.trunc(nowMs - this.#origin - this.#platform.now());
     const aheadMs = Math.abs(differenceMs) > TOLERANCE_MS ? differenceMs : 0;
     if (startMs > this.#startMs) return -aheadMs;

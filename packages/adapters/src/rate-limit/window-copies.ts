@@ -13,7 +13,7 @@ import type { HitWindow } from "./hit-window.ts";
 import type { WindowClock, WindowTime } from "./window-clock.ts";
 import type { WindowTable } from "./window-table.ts";
 
-type Copy = readonly [key: string, window: HitWindow, time?: WindowTime];
+type Copy = readonly [key: string, window: HitWindow, time: WindowTime];
 type Notice = readonly Copy[] | "reset all";
 
 /**

@@ -187,7 +187,6 @@ export class HearsayAdapter extends BaseAdapter {
     });
   }
 
-  /** Servers of 0.3 ignore `onlyIds`, and answer with all details. */
   #fetchFromOthers(options: BroadcastOptions, onlyIds: boolean): Promise<unknown[]> {
     return new Promise((resolve, reject) => {
       const lists: unknown[] = [];

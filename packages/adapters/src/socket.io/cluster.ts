@@ -75,7 +75,6 @@ type Message =
       readonly recovery?: RecoveryCall;
     }
   | Greeting
-  /** Versions before 0.5 ignore it as the answer to an unknown request. */
   | { readonly type: "retired"; readonly isRetired: boolean }
   | { readonly type: "ping"; readonly id: number }
   | Answer;
