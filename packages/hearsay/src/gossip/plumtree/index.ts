@@ -7,4 +7,3 @@ export type { PlumtreeConfig } from "./config.ts";
 export { Plumtree } from "./plumtree.ts";
 export type { HeldPublication } from "./payloads.ts";
 export type { PlumtreeOptions } from "./plumtree.ts";
-export { PlumtreeSink } from "./plumtree-of-0.3.ts";

@@ -1,6 +1,6 @@
 /**
- * Messages of topics in sessions, each `08 62 kind [fields]`. They share the channel id of Plumtree
- * on the overlay.
+ * Messages of topics in sessions, each `08 62 kind [fields]`. They use the channel id of Plumtree,
+ * with other kinds.
  *
  *     run ──▶       messages of a stream, in its order
  *     have ──▶      the stream has reached this position             Plumtree's IHAVE
@@ -31,6 +31,7 @@ import {
   Slab,
 } from "../../../core/kernel/index.ts";
 import type {
+  Channel,
   DirectoryEffects,
   Instant,
   MessageType,
@@ -129,7 +130,7 @@ export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamM
 
 export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamAckMessage;
 
-const CHANNEL = registeredChannel("plumtree");
+export const CHANNEL: Channel = registeredChannel("plumtree");
 /** `MAX_TOPIC_BYTES` of broadcast. */
 const TOPIC_BYTES = 128;
 
