@@ -31,8 +31,8 @@
  * round continues with the remaining differences (throttled-sender.ts). A node without stores sets
  * no timer.
  *
- * In a `HearsayNode`, the directory lists the replicas of each store (replicas.ts). Members of 0.1
- * and 0.2 have no directory, so they are not replicas, and their messages are dropped. In a machine
+ * In a `HearsayNode`, the directory lists the replicas of each store (replicas.ts). Members that
+ * were composed without a directory are not replicas, and their messages are dropped. In a machine
  * without a directory, all members are _unlisted_: each may have any store, changes spread as
  * rumors, and each round starts comparisons with a random member instead of sending a checksum.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance
@@ -223,7 +223,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     switch (input.type) {
       case "message":
         if (input.peer === NO_PEER) return effects.drop("stranger");
-        if (input.isPosted !== true && this.#replicas.isTooOld(input.peer)) {
+        if (input.isPosted !== true && this.#replicas.lacksDirectory(input.peer)) {
           return effects.drop("oldVersion");
         }
         return this.#onMessage(input.message, input.peer, input.isPosted === true, context);
@@ -393,7 +393,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         this.throttled.sendParts([{ store, step: 0, words: payload }], from, true, context.effects);
       return notifyApplication(context, { type: "reconciling", id, store, peers: 1 });
     }
-    const isNamed = peer !== undefined && this.#peers.has(peer) && !this.#replicas.isTooOld(peer);
+    const isNamed =
+      peer !== undefined && this.#peers.has(peer) && !this.#replicas.lacksDirectory(peer);
     const chosen = isNamed ? [peer] : this.#drawReplicas(store, peers, context.rng);
     for (const one of chosen) this.#compare([store], one, context);
     notifyApplication(context, { type: "reconciling", id, store, peers: chosen.length });
@@ -655,7 +656,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   #members(): PeerId[] {
     const all = this.#sampler.sample(this.#sampler.size, NO_PEER, new Sfc32(0));
-    return all.filter((peer) => !this.#replicas.isTooOld(peer));
+    return all.filter((peer) => !this.#replicas.lacksDirectory(peer));
   }
 }
 

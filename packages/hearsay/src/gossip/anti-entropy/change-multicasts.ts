@@ -6,7 +6,7 @@
  *                                                          └─ some are new or missing ─▶ multicast ─▶ done
  *
  * The acknowledgement names the unresponsive replicas. If the second acknowledgement still counts
- * too few, or a relay of 0.3 has left out those names, this node sends to each replica itself. A
+ * too few, or has no room for all of those names, this node sends to each replica itself. A
  * replica that this node does not know by then is still joining, and gets the change in its first
  * comparison.
  *
@@ -165,13 +165,7 @@ export class ChangeMulticasts {
     peer: PeerId,
     context: InputContext,
   ): void {
-    // The acknowledgement of a node of 0.3 proves only that this node has answered.
-    this.multicasts.onAck(
-      peer,
-      id,
-      [{ holders, refusals, answers: Math.max(1, answers), silent }],
-      context,
-    );
+    this.multicasts.onAck(peer, id, [{ holders, refusals, answers, silent }], context);
     this.resume(context);
   }
 

@@ -123,10 +123,10 @@ test("messages that have waited during a pause do not set the time back", () => 
   expect(errors()).toEqual([0, 0, 0]);
 });
 
-test.each([true, false])("only a newcomer follows a single node of 0.4.1 (%s)", (isNewcomer) => {
+test("a single node that reports no age is not followed", () => {
   const { world, a, clocks, errors } = started(0);
-  a.time.heard("old", { wallMs: NOON + world.ms + DAY_MS }, ...clocks(a), isNewcomer);
-  expect(errors()).toEqual([isNewcomer ? DAY_MS : 0]);
+  a.time.heard("other", { wallMs: NOON + world.ms - DAY_MS }, ...clocks(a));
+  expect(errors()).toEqual([0]);
 });
 
 test("the state is bounded, and can be restored", () => {

@@ -25,7 +25,7 @@ export const LAST_WALL_MS = 4_000_000_000_000;
 
 /** The state of a sender's clocks, as included in a message. */
 export interface ClockReading {
-  /** The cluster time, in ms since 1970. Nodes up to 0.4.1 send their wall clock, and no other field. */
+  /** The cluster time, in ms since 1970. A sender without a `ClusterTime` sends only its wall clock. */
   readonly wallMs: number;
   /** Milliseconds for which the cluster time has run without a jump, on any node. */
   readonly ageMs?: number | undefined;
@@ -90,12 +90,8 @@ export class ClusterTime {
     return { wallMs: wholeMs(clusterMs), ageMs: wholeMs(now - this.startedAt), ownMs };
   }
 
-  /**
-   * Records a clock reading from another node.
-   * @param isNewcomer whether this node waits for its first copy, which replaces rule 3 if the
-   * sender reports no age
-   */
-  heard(node: string, shown: ClockReading, wallMs: number, now: Instant, isNewcomer = false): void {
+  /** Records a clock reading from another node. */
+  heard(node: string, shown: ClockReading, wallMs: number, now: Instant): void {
     const [wall, ours, theirs] = [wallMs - now, this.advance(wallMs, now), shown.wallMs - now];
     const startedAt = now - (shown.ageMs ?? 0);
     const agrees = this.#agree(theirs, ours);
@@ -114,7 +110,7 @@ export class ClusterTime {
     }
     // In a tie the earlier time wins, which expires nothing. The margins overlap, so that one of two nodes always yields.
     const marginMs = theirs < ours ? -2 * SAME_AGE_MS : SAME_AGE_MS;
-    const isOlder = shown.ageMs === undefined ? isNewcomer : this.startedAt - startedAt > marginMs;
+    const isOlder = shown.ageMs !== undefined && this.startedAt - startedAt > marginMs;
     const wasSuspended = isLag && this.#agree(wall, theirs);
     const isRight = isOlder || this.#hasMajority(theirs, wall, now);
     if (wasSuspended || (isRight && !this.#hasMajority(ours, wall, now))) {

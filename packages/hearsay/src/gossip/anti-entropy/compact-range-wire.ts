@@ -1,5 +1,5 @@
 /**
- * The compact encoding of a message about ranges, for the strategy `ranges`. Nodes of 0.4.1 and earlier cannot read it.
+ * The compact encoding of a message about ranges, for the strategy `ranges`.
  *
  *     03 · gives · wants · sums · have · ask · entries
  *

@@ -9,8 +9,7 @@
  *
  * The request is sent in acknowledged multicasts, each to three times as many replicas as were
  * asked before. A replica's first answer is its acknowledgement, and the next multicast starts when
- * every replica has answered or timed out. No replica relays the request, because nodes of 0.3
- * cannot.
+ * every replica has answered or timed out. No replica relays the request.
  *
  * The request follows this node's changes in the same session, so the usual hand-over takes one
  * round trip. A closing store refuses, and a successor hands over in turn when it closes. So the

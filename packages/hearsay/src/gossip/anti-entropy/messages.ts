@@ -86,10 +86,7 @@ export interface ChangeEcho extends Message {
   readonly holders: number;
   /** The number of replicas that have refused the write. */
   readonly refusals: number;
-  /**
-   * The number of replicas that have answered, including refusals. Nodes of 0.3 send neither this
-   * field nor `silent`.
-   */
+  /** The number of replicas that have answered, including refusals. */
   readonly answers: number;
   /** The names of the replicas that were skipped because they did not respond. */
   readonly silent: readonly string[];
@@ -101,7 +98,7 @@ export interface ChangeEcho extends Message {
  */
 export interface Seek extends Message {
   readonly type: "seek";
-  /** @internal Lets a replica check its clock before it loads a snapshot. Nodes up to 0.4.1 send none. */
+  /** @internal Lets a replica check its clock before it loads a snapshot. */
   readonly clock?: ClockReading | undefined;
   readonly store: string;
   /**
@@ -109,14 +106,14 @@ export interface Seek extends Message {
    * the most writes.
    */
   readonly isChosen: boolean;
-  /** With `isChosen`: the `SearchGap` with which the search ends, or empty. Added in 0.4. */
+  /** With `isChosen`: the `SearchGap` with which the search ends, or empty. */
   readonly gap: string;
 }
 
 /** A sync response, which answers `seek`. It is sent again when the sender's state changes. */
 export interface Sought extends Message {
   readonly type: "sought";
-  /** @internal Lets a replica check its clock before it loads a snapshot. Nodes up to 0.4.1 send none. */
+  /** @internal Lets a replica check its clock before it loads a snapshot. */
   readonly clock?: ClockReading | undefined;
   readonly store: string;
   /** `opening`: the sender has not read its snapshot, or does not know its members. */
@@ -126,7 +123,7 @@ export interface Sought extends Message {
    * its snapshot has seen.
    */
   readonly rows: number;
-  /** With `complete`: the `SearchGap` of the sender, or empty. Added in 0.4. */
+  /** With `complete`: the `SearchGap` of the sender, or empty. */
   readonly gap: string;
 }
 

@@ -87,10 +87,10 @@ export class ListedReplicas {
   }
 
   /**
-   * Whether the peer is too old to be a replica: this node has a directory, and the peer (0.1 or
-   * 0.2) has stores but no directory.
+   * Whether the peer has stores, but cannot be a replica: this node has a directory, and the peer
+   * was composed without one.
    */
-  isTooOld(peer: PeerId): boolean {
+  lacksDirectory(peer: PeerId): boolean {
     if (this.#directory === undefined || this.lists(peer)) return false;
     return this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL);
   }

@@ -67,7 +67,7 @@ import type { ClockReading } from "./cluster-time.ts";
 
 export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 
-/** The capability to read offers and compare maps row by row. Nodes of 0.3 look for it. */
+/** The capability to read offers and compare maps row by row. Every node with maps advertises it. */
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
 /**

@@ -92,7 +92,7 @@ test("a write gets its copy at another member when the one that had the last has
   expect([kept(), sizeAt("c")]).toEqual([[7, 8], 2]);
 });
 
-test("a member without a directory, as in 0.1 and 0.2, is no replica, and its messages are dropped", () => {
+test("a member without a directory is no replica, and its messages are dropped", () => {
   const { world, machines, open, set, sizeAt, kept } = clusterOf("abc", "ab");
   open("abc");
   world.run(2000);

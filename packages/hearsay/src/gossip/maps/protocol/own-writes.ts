@@ -138,7 +138,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     const { codec, map } = this.#store;
     const { rows } = codec.readDelta(delta);
     if (!rows.every((row) => map.covers(row))) return undefined;
-    // With an offer without rows, a node of 0.3 asks whether this node has the whole map.
+    // An offer without rows brings nothing, so only a complete replica can vouch for the write.
     if (rows.length === 0 && !this.#store.isInStep()) return undefined;
     if (!this.isEnding) this.unreplicated.accept(now);
     return this.#self;

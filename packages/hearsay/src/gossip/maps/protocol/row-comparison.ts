@@ -149,7 +149,7 @@ export class RowComparison implements Comparison {
     const heard = this.#renumbered(store.codec.readRowMessage(payload), turn);
     const { sender, asks, asksContext, ranges, total } = heard;
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
-    turn.time?.heard(sender, heard, turn.wallMs, turn.now, store.search.isOn);
+    turn.time?.heard(sender, heard, turn.wallMs, turn.now);
     store.heard(sender, heard.wallMs, turn);
     store.forget(turn, heard.earlyMs);
     if (total !== undefined) store.folding?.peerHasTotal(total, turn);
@@ -175,10 +175,7 @@ export class RowComparison implements Comparison {
     const { changes } = store;
     // A context renumbers the comparison, so no other message may be in flight with it.
     const backlog = count === undefined || asksContext ? undefined : new RangeBacklog();
-    const reply =
-      heard.canPipeline === true
-        ? this.#ranges.replyCompactly(ranges, room, takes, backlog)
-        : this.#ranges.reply(ranges.subarray(1), room, takes);
+    const reply = this.#ranges.replyCompactly(ranges, room, takes, backlog);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
     else if (!this.#continues(heard, isLarge && reply.brought > 0, changes, turn)) return undefined;
     if (count !== undefined && backlog?.isEmpty === false) {

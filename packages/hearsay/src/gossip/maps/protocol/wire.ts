@@ -58,7 +58,7 @@ interface RowHead {
   readonly context: DotRuns | undefined;
   /** The name of the sums that a counter has folded. The receiver folds them, too, before it compares any row. */
   readonly total?: string | undefined;
-  /** Whether the sender reads pipelines and the compact encoding of ranges. Nodes up to 0.4.1 do not. @internal */
+  /** Always true. Without it, a node of 0.6 would use neither pipelines nor the compact encoding of ranges. @internal */
   readonly canPipeline?: boolean | undefined;
   /** @internal */
   readonly pipeline?: PipelineHead | undefined;

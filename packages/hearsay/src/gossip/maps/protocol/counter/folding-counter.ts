@@ -40,7 +40,7 @@ export const MAX_KEPT_SUMS = 1024;
  */
 const RECENT = 16;
 
-/** The number of a row that empties a sum is a multiple of this: half of `MAX_LEAP`. Snapshots and nodes of 0.3 rely on it. */
+/** The number of a row that empties a sum is a multiple of this: half of `MAX_LEAP`. Snapshots and other nodes rely on it. */
 const EMPTYING_STEP = 0x8000_0000;
 
 /** The effect of adopting a newer total. */
