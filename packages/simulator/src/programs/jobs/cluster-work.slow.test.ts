@@ -72,7 +72,7 @@ test("members that are silent, answer nonsense or take no requests are named", a
     unanswered: [
       { member: "b", reason: "malformed answer" },
       { member: "c", reason: "no answer (ERR_TIMEOUT)" },
-      { member: "d", reason: "too old, or requests are turned off" },
+      { member: "d", reason: "requests are turned off" },
     ],
   });
 });

@@ -24,14 +24,14 @@ export class DrainingMembers {
   }
 
   /**
-   * The members that give up their keys in rings without a policy. Each node computes those owners by itself, so no key moves while
-   * a node of an earlier version would disagree.
+   * The members that give up their keys in rings without a policy. Each node computes those owners by itself, so this
+   * rule must match that of 0.6: no key moves beside a composed node, which has channels but no drain state.
    */
   withoutKeys(members: readonly MemberView[]): ReadonlySet<string> {
-    const isOld = (member: MemberView): boolean =>
+    const ignoresDrains = (member: MemberView): boolean =>
       isLiveMember(member) &&
       member.channels !== NO_CHANNELS &&
       drainStateIn(member.meta) === undefined;
-    return this.#names.size === 0 || members.some(isOld) ? NONE : this.#names;
+    return this.#names.size === 0 || members.some(ignoresDrains) ? NONE : this.#names;
   }
 }

@@ -51,9 +51,9 @@ test("without reads, the lease lapses and delays no election", () => {
   expect(msUntilNextLeader(model)).toBeLessThan(3 * staggerMs);
 });
 
-test("a voter of 0.3 does not count for a lease", () => {
-  const hasLease = (old: string): boolean => {
-    const model = settledState({ ...MAP, old }, machine);
+test("a voter without a promise does not count for a lease", () => {
+  const hasLease = (unpromising: string): boolean => {
+    const model = settledState({ ...MAP, unpromising }, machine);
     return model.nodes[0]!.hasReadLease(model.around.time);
   };
   expect(["c", "bc"].map(hasLease)).toEqual([true, false]);

@@ -12,8 +12,6 @@ import type { Grant, ReplicatedChange, StateEpoch, ReplicatedRecord } from "./re
 
 /** A claim as the leader keeps it. */
 export interface QueuedClaim extends KeyClaim {
-  /** See `ReportedClaim.failsIfFull`. */
-  readonly failsIfFull: boolean | undefined;
   /** With `isTry`: the round that the lock's holder must answer, and until when. */
   check?: { readonly round: number; readonly endsAt: Instant };
   readonly since: Instant;

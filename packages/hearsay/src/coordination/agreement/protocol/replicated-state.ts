@@ -31,7 +31,7 @@ export interface ViewMember {
   readonly settledWeight: number;
   /** False for a silent member that has lost its vote, and keeps its keys until its lease ends. */
   readonly isVoter: boolean;
-  /** Missing if the member runs 0.3, or if a leader of 0.3 has admitted it. */
+  /** Missing until the member has a process id, and in votes that 0.3 has stored. */
   readonly process?: MemberProcess | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface Grant {
   readonly isRecalled: boolean;
   /** The tick has run, or may have. */
   readonly isTaken: boolean;
-  /** For a tick: the time of the grant or later, in ms since 1970. Version 0.4 drops it. */
+  /** For a tick: the time of the grant or later, in ms since 1970. Missing in a replicated state from version 0.4. */
   readonly grantedAtMs?: number | undefined;
 }
 
@@ -125,7 +125,6 @@ export interface ReplicatedState {
   elders: readonly string[];
   /** Missing under the policy `all`, and in a replicated state from version 0.4. */
   epoch: StateEpoch | undefined;
-  /** Version 0.4 drops it. */
   origin: StateOrigin | undefined;
 }
 

@@ -249,11 +249,11 @@ export interface LeaderRecord {
   readonly seats: readonly number[];
   /** No greater token was given. */
   readonly ceiling: number;
-  /** Version 0.3 ignores it, and writes none. */
+  /** Missing in a record that 0.3 has stored. */
   readonly memory?: RecordedTicks | undefined;
   /** When a node that claims no rows may last have run a tick, in ms since 1970: see `tick-rows.ts`. */
   readonly sharedAt?: number;
-  /** A candidate asks the leader to resign: see `contested-record.ts`. Version 0.4 ignores it. */
+  /** A candidate asks the leader to resign: see `contested-record.ts`. */
   readonly isContested?: boolean;
 }
 

@@ -64,7 +64,7 @@ export interface ReportedClaim extends KeyClaim {
   readonly waitedMs: number;
   /** The token with which its work runs; 0 if it does not. */
   readonly token: number;
-  /** Whether a full ring refuses the claim. Version 0.4 would not report the refusal of a tick, so its claims wait. */
+  /** Set for each tick. Without it, a leader of 0.6 would let the claim wait while the ring is full. */
   readonly failsIfFull?: boolean | undefined;
 }
 
@@ -111,11 +111,11 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly memoryMs: number;
   /** No token that it can know of is greater. */
   readonly floor: number;
-  /** See `Witnesses.processes`. Nodes of 0.3 and 0.4 send an empty list. */
+  /** See `Witnesses.processes`. */
   readonly processes: readonly string[];
-  /** Set if the node has left the ring, and has kept its replicated state. Version 0.4 ignores it. */
+  /** Set if the node has left the ring, and has kept its replicated state. */
   readonly copy?: StoredCopy | undefined;
-  /** With the attempt 0 and a ring that is not open, this is the sender's own replicated state. Version 0.4 ignores it. */
+  /** With the attempt 0 and a ring that is not open, this is the sender's own replicated state. */
   readonly crashed?: CrashedState | undefined;
 }
 
@@ -209,7 +209,6 @@ export interface RingHeartbeat extends OfTerm<"beat"> {
   readonly version: number;
   readonly leaseMs: number;
   readonly graceMs: number;
-  /** Version 0.3 ignores it. */
   readonly read?: LeaseRequest | undefined;
 }
 
@@ -238,7 +237,7 @@ type SettingsMessage = OfTerm<"wish"> & { readonly settings: MemberSettings };
 type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
 type Release = OfTerm<"release"> & { readonly id: number };
 
-/** The lock of a claim with `isTry` is held, or the ring has no room for a claim with `failsIfFull`. */
+/** The lock of a claim with `isTry` is held, or the ring has no room for a tick. */
 type Refusal = OfTerm<"refusal"> & { readonly id: number };
 
 /** What a follower sends its leader. */

@@ -7,7 +7,7 @@ import type { PeerId } from "../../../core/kernel/index.ts";
 import { declare, notify } from "./state.ts";
 import type { Step } from "./state.ts";
 
-// Names in the directory that no map can have. Nodes of 0.4 declare neither.
+// Names in the directory that no map can have. A node whose database names no schema declares neither.
 const HAS_SCHEMA = "~schema";
 const IN_SCHEMA = "~schema ";
 

@@ -113,8 +113,7 @@ export class WorkSurvey implements Subsystem {
       return isMemberWork(answer) ? answer : "malformed answer";
     } catch (error) {
       const { code } = describeThrown(error);
-      if (code === "ERR_NO_HANDLER") return "too old (hearsay 0.4.1 or earlier)";
-      if (code === "ERR_PEER_INCAPABLE") return "too old, or requests are turned off";
+      if (code === "ERR_PEER_INCAPABLE") return "requests are turned off";
       return `no answer (${code})`;
     }
   }

@@ -42,8 +42,8 @@ export interface Setting {
   readonly hasMap?: boolean;
   /** Whether the leader's read lease has lapsed when the search begins. */
   readonly isIdle?: boolean;
-  /** Nodes that ignore requests for a read lease, as version 0.3 does. */
-  readonly old?: string;
+  /** Nodes that ignore requests for a read lease. They make no promise, so safety rests on the other voters. */
+  readonly unpromising?: string;
   /** Whether the records of that map have left the replicated state when the search begins. */
   readonly isFilled?: boolean;
   /** These nodes and the others do not know each other until the network heals. */
@@ -335,8 +335,9 @@ export class ModelState implements NodeOutputs {
     if (message.type === "announce" && message.isOver && this.setting.keepsStates !== true)
       this.around.isVoid ||= this.setting.rule !== "arbiter";
     if (this.around.hosts[to]!.state === "dead") return;
-    const isOld = message.type === "beat" && this.setting.old?.includes(NAMES[to]!) === true;
-    const known = isOld ? { ...message, read: undefined } : message;
+    const isIgnored =
+      message.type === "beat" && this.setting.unpromising?.includes(NAMES[to]!) === true;
+    const known = isIgnored ? { ...message, read: undefined } : message;
     const input = { type: "message", message: known, peer: from, isPosted: true };
     this.network.send(from, to, input as unknown as NodeInput);
   }

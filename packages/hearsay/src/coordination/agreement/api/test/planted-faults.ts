@@ -238,19 +238,19 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "no leader beside a read lease",
   },
   {
-    name: "a voter gives its vote to a candidate of 0.3 in spite of its promise",
+    name: "a voter gives its vote to a candidate in spite of its promise",
     file: "group/candidate.ts",
     right: "isVote && ring.promise !== undefined",
     wrong: "false",
-    scope: { ...SHUNNED, old: "b" },
+    scope: { ...SHUNNED, unpromising: "b" },
     breaks: "no leader beside a read lease",
   },
   {
-    name: "a voter of 0.3 counts for a read lease",
+    name: "a voter without a promise counts for a read lease",
     file: "group/leader.ts",
     right: "version, round, stamp, readStamp }",
     wrong: "version, round, stamp, readStamp = step.now }",
-    scope: { ...SHUNNED, old: "bc" },
+    scope: { ...SHUNNED, unpromising: "bc" },
     breaks: "no leader beside a read lease",
   },
   {
@@ -266,7 +266,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     file: "group/voter-state.ts",
     right: "state.promisedTo !== undefined",
     wrong: "false",
-    scope: { ...MAP, hasDisks: true, old: "c", faults: [["shun a"], ["restart b"]] },
+    scope: { ...MAP, hasDisks: true, unpromising: "c", faults: [["shun a"], ["restart b"]] },
     breaks: "no leader beside a read lease",
   },
   {
@@ -277,7 +277,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     scope: {
       ...MAP,
       hasDisks: true,
-      old: "c",
+      unpromising: "c",
       isIdle: true,
       faults: [["latest"], ["shun a"], ["restart b"]],
     },

@@ -48,7 +48,7 @@ export function earlyCommitTest(
   // Half of the voters can be a quorum, but their commit waits for one more voter.
   if (2 * PAIR === voters.length) return undefined;
   return (follower) => {
-    // A follower of 0.3 reports no process. One with a disk has not accepted before its write ends.
+    // A follower with a disk has not accepted before its write ends, and an unknown process may have a disk.
     if (follower === leader || follower.settings.process?.hasDisk !== false) return false;
     const hasOldest = voters[0] === leader || voters[0] === follower;
     return isQuorumOf(rule, PAIR, voters.length, hasOldest) && voters.includes(follower);

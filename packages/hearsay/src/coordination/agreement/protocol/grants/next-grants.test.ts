@@ -172,9 +172,7 @@ test("a ring that is full of ticks refuses further ticks, and still grants locks
   const step = new LedRing();
   for (let i = 1; i < MAX_TICKS; i++)
     step.replicated.grants.set(`tick:${i}`, takenTick(`tick:${i}`, 1000));
-  ["tick:x", "tick:y", "lock:x"].forEach((key, i) =>
-    step.claim("b", key, { id: i + 1, failsIfFull: true }),
-  );
+  ["tick:x", "tick:y", "lock:x"].forEach((key, i) => step.claim("b", key, { id: i + 1 }));
   expect([Object.keys(changesOf(step)), step.sent()]).toMatchObject([
     ["tick:x", "lock:x"],
     [{ type: "refusal", id: 2 }],

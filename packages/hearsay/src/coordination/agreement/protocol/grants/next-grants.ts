@@ -132,7 +132,7 @@ function addOfferedTicks(
 /** The replicated state is full. Forgetting a tick early would let it run twice. */
 function refuseOrDefer(step: RingStep, lead: LeaderState, queue: readonly Claimant[]): void {
   for (const { follower, claim } of queue) {
-    if (claim.failsIfFull === true) sendRefusal(step, follower, claim);
+    if (claim.ttlMs > 0) sendRefusal(step, follower, claim);
     else reviewBy(lead, lead.ticksEndAt.next);
   }
 }

@@ -3,8 +3,8 @@
  *
  *     leader ── heartbeat with a stamp ──▶ voter: promises to hold back its vote ── the stamp ──▶ a quorum of stamps is a lease
  *
- * The voters enforce the wait, so it also binds a candidate of 0.3. A voter of 0.3 returns no stamp, and does not count. A
- * promise ends early when its leader has resigned, or has certainly exited.
+ * The voters enforce the wait, so it also binds a candidate that has missed the heartbeat.
+ * A promise ends early when its leader has resigned, or has certainly exited.
  * @see docs/protocols/agreement.md#read-leases
  * @module
  */

@@ -115,7 +115,7 @@ export function onHolderStatus(step: RingStep, { rule, position, floor }: RingSt
   memory.tokenOrigin = Math.max(memory.tokenOrigin, floor - now * DRAWS_PER_MS);
 }
 
-/** The last member has left a ring. Version 0.3 announces no ticks, and no `memoryMs`. */
+/** The last member has left a ring. */
 export function inheritEnded(step: RingStep, announcement: RingAnnouncement): void {
   const { ring, now } = step;
   const { rule, historyId, term, memoryMs, ticks, lastToken } = announcement;

@@ -197,10 +197,10 @@ function queueClaim(
   { now }: RingStep,
   lead: LeaderState,
   { claims }: Follower,
-  { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry, failsIfFull }: ReportedClaim,
+  { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry }: ReportedClaim,
 ): void {
   const since = later(now, -waitedMs);
-  claims.put({ id, key, ttlMs, replaces, rebalances, token, isTry, failsIfFull, since });
+  claims.put({ id, key, ttlMs, replaces, rebalances, token, isTry, since });
   if (isTry === true) noteTry(lead);
 }
 

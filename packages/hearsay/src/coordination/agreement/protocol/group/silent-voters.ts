@@ -5,7 +5,7 @@
  *     a silent voter ──its lease ends──▶ removed, if three other voters remain
  *                                    └─▶ otherwise a placeholder, until it returns, departs or is replaced
  *
- * The rule only restricts the views that a leader proposes. Quorums are counted as in version 0.4.
+ * The rule only restricts the views that a leader proposes. It does not change how quorums are counted.
  * @see docs/protocols/agreement.md#silent-voters
  * @module
  */

@@ -78,7 +78,7 @@ export function explainAbsence(
     : remaining.flat().filter((one) => !isPresent(one) && !isRestarted(one));
   const unproven = missing.filter((one) => exitOf(step, one) === undefined);
   if (!areBack) {
-    // A member of 0.3 has no process, and could still elect a leader by its own rules.
+    // A member without a process may have a disk, or may run 0.3 and elect a leader by its own rules.
     const isCovered = cluster.instances.isExpected && rule !== "none";
     if (!isCovered || remaining.flat().some(({ process }) => process === undefined))
       return undefined;

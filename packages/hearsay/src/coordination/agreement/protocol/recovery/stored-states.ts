@@ -93,7 +93,7 @@ export function storedStatus(
   // The candidate takes a later term, so that this replicated state cannot replace its successor.
   const status = { ...closed, copy, term: copy.position.term };
   if (end === "closed" || closed.witnesses.length > 0) return status;
-  // A candidate of version 0.4 waits only for witnesses. The exit of a process does not end a vote on a disk.
+  // A candidate waits for witnesses, so the successors are named as witnesses. The exit of a process does not end a vote on a disk.
   const { names } = copy.successors;
   return { ...status, witnesses: names, processes: names.map(() => "") };
 }

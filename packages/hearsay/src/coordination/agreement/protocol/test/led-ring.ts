@@ -138,7 +138,6 @@ export class LedRing implements RingStep {
       ttlMs: ttlOf(key),
       replaces: 0,
       rebalances: false,
-      failsIfFull: undefined,
       since: this.now,
       token: 0,
       ...more,
