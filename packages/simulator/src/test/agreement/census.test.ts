@@ -7,7 +7,7 @@ function play(policy: Setup["policy"], size: number, steps: string) {
   let now = 0;
   const census = new Census({ policy, least: policy === "quorum" ? 3 : 1 }, () => now);
   const running = Array.from({ length: size }, (_, i) => {
-    return { name: `n${i}`, isOld: false, memory: { isLost: false, isVolatile: true } };
+    return { name: `n${i}`, memory: { isLost: false, isVolatile: true } };
   });
   for (const instance of running) census.started(instance);
   for (const step of ["serve", ...steps.split(" ")]) {
@@ -70,7 +70,7 @@ test.each([
   (_, steps, mayMeetRival) => {
     const { census, running, now } = play("majority", 1, "serve");
     const [old] = running;
-    const fresh = { name: "new", isOld: false, memory: { isLost: false, isVolatile: false } };
+    const fresh = { name: "new", memory: { isLost: false, isVolatile: false } };
     census.exited(old!, false);
     if (steps.includes("start")) census.started(fresh);
     if (steps.includes("serve")) census.served(fresh, now);

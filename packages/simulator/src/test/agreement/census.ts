@@ -16,8 +16,6 @@ export interface Memory {
 export interface Counted {
   readonly name: string;
   readonly memory: Memory;
-  /** Whether it runs an earlier release, in which silence can reduce the voters to one. */
-  readonly isOld: boolean;
 }
 
 /** At one moment of this period, the ring may forget what it has acknowledged until then. */
@@ -216,8 +214,7 @@ export class Census {
     const { size } = this.#steady;
     if (this.#disturbedAt === undefined || policy === "none") return size;
     const isMajority = policy === "majority" || policy === "listed-majority";
-    const isUpgraded = [...this.#steady].every(({ isOld }) => !isOld);
-    return Math.min(size, isMajority && isUpgraded ? 3 : least);
+    return Math.min(size, isMajority ? 3 : least);
   }
 
   #lose(cause: Loss["cause"], fromMs = this.#now()): Loss {

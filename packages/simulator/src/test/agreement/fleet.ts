@@ -116,7 +116,7 @@ export class Fleet {
     const isVolatile = !hasDisks || policy === "all" || policy === "arbiter";
     const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
     const states = { isEnding: false, isOver: false, isWorker: true, stalls: 0, isSlow: false };
-    const process = { name: node.name, isOld: this.startsOld, node, platform, memory, ...states };
+    const process = { name: node.name, node, platform, memory, ...states };
     this.#memories.set(node.name, process.memory);
     this.running.set(node.name, process);
     return process;

@@ -63,8 +63,6 @@ export class AgreementTrial implements Trial, Workplace {
   /** Those that have reported a halt. */
   readonly #halted = new Set<Process>();
   #offence: string | undefined;
-  /** The last time at which an instance of an earlier release was running. */
-  #oldUntilMs = -Infinity;
   #looks = 0;
 
   /** @param makeOld creates the nodes until the command `upgrade` */
@@ -204,10 +202,9 @@ export class AgreementTrial implements Trial, Workplace {
       for (const loss of losses) this.#tokenLosses.add(loss);
   }
 
-  /** Without a survivor, and in earlier releases, tokens continue from the wall clock. */
-  #mayLowerTokens({ survivors, fromMs }: Loss): boolean {
-    const followsClock = survivors.size === 0 || fromMs <= this.#oldUntilMs;
-    return followsClock ? this.fleet.hasSkew : this.fleet.hasWrongClock;
+  /** Without a survivor, tokens continue from the wall clock. */
+  #mayLowerTokens({ survivors }: Loss): boolean {
+    return survivors.size === 0 ? this.fleet.hasSkew : this.fleet.hasWrongClock;
   }
 
   /** Under `all`, keys follow gossip, and two own one for a moment. */
@@ -216,14 +213,11 @@ export class AgreementTrial implements Trial, Workplace {
   }
 
   #stopped(process: Process): void {
-    if (process.isOld) this.#oldUntilMs = this.fleet.cluster.now();
     for (const turn of this.actorsOf("work").turns) if (turn.process === process) turn.stopped?.();
   }
 
   #noteFaults(): void {
-    const { running, cluster, isDisturbed } = this.fleet;
-    if ([...running.values()].some(({ isOld }) => isOld)) this.#oldUntilMs = cluster.now();
-    if (isDisturbed) for (const { census } of this.#watched.values()) census.disturbed();
+    if (this.fleet.isDisturbed) for (const { census } of this.#watched.values()) census.disturbed();
   }
 
   /** A ring serves an instance if it names the owner of a key. */
@@ -327,11 +321,7 @@ export class AgreementTrial implements Trial, Workplace {
     if (firstIllegalCall(calls) === undefined) return;
     this.#checkOrder(calls, census.losses);
     lapses.push(census.losses);
-    // In earlier releases, a loss could undo a `take`.
-    const early = census.lossesBetween(0, this.#oldUntilMs);
-    const twice = secondTake(
-      calls.filter((call) => early.every(({ toMs }) => toMs < call.calledMs)),
-    );
+    const twice = secondTake(calls);
     if (twice !== undefined) this.#offend(`taken twice: ${JSON.stringify(twice)}`);
   }
 
