@@ -32,14 +32,11 @@ export interface Hello {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
-  /** False for nodes of 0.1 and 0.2. */
-  readonly hasSessions?: boolean;
-  /**
-   * The first frame of a session. It is inside the hello, because a node of 0.2 would refuse it as
-   * a frame of its own, and close the link.
-   */
+  /** False for nodes of 0.1 and 0.2, whose links are refused. */
+  readonly hasSessions: boolean;
+  /** The first frame of a session, which saves a round trip. */
   readonly opening?: Uint8Array | undefined;
-  /** Missing if the node reads no messages about processes, as before 0.4. */
+  /** Missing if the node reads no messages about processes. */
   readonly identity?: ProcessIdentity | undefined;
 }
 
@@ -80,7 +77,7 @@ export function writeHello(hello: Hello): Uint8Array {
     ip: addressBytes(hello.address),
     port: addressPort(hello.address),
     channels: formatChannels(hello.channels),
-    hasSessions: hello.hasSessions ?? false,
+    hasSessions: hello.hasSessions,
     opening: hello.opening,
     identity: hello.identity,
   };

@@ -42,7 +42,7 @@ const PONG_AFTER_BYTES = 1024;
 
 /**
  * The ping names this id for both ends of a session. The pong is the `reset` with which every node
- * answers an unknown session, so nodes without a watchdog answer too.
+ * answers an unknown session.
  */
 const NO_SESSION = 0xffff_ffff;
 

@@ -104,7 +104,6 @@ interface Link {
   /** Known from the start if this node dialed, else after the hello. Retained while it is set. */
   peer: PeerId | undefined;
   channels: ChannelSet;
-  hasSessions: boolean;
   sentIdentity: ProcessIdentity | undefined;
   identity: ProcessIdentity | undefined;
   up: boolean;
@@ -170,17 +169,6 @@ export class Links implements StreamOwner {
 
   isUp(peer: PeerId): boolean {
     return this.byPeer.get(peer)?.up === true;
-  }
-
-  /** Whether the link is up, and its other end has sessions. */
-  hasSessions(peer: PeerId): boolean {
-    const link = this.byPeer.get(peer);
-    return link !== undefined && link.up && link.hasSessions;
-  }
-
-  /** Whether the link is up, and its other end is a node of 0.1 or 0.2. */
-  lacksSessions(peer: PeerId): boolean {
-    return this.isUp(peer) && !this.hasSessions(peer);
   }
 
   /** What the hellos of the link carried, if both ends read messages about processes. */
@@ -378,12 +366,14 @@ export class Links implements StreamOwner {
 
   #onHello(link: Link, hello: Hello): void {
     link.channels = hello.channels;
-    link.hasSessions = hello.hasSessions === true;
     link.identity = hello.identity;
     if (hasHandshake(hello.channels)) {
       this.#call.host.requireHandshake?.(link.stream);
     } else if (this.#expectsHandshake(hello)) {
       throw new DecodeError("noHandshake", `an outdated hello from ${hello.name}`);
+    }
+    if (!hello.hasSessions) {
+      throw new DecodeError("unsupported", `${hello.name} runs hearsay 0.1 or 0.2`);
     }
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
@@ -459,7 +449,7 @@ export class Links implements StreamOwner {
     link.upAt = this.#call.now;
     this.#streams.keep(link.stream);
     this.#peers.setChannels(peer, link.channels);
-    if (link.hasSessions) this.watchdog.watch(peer);
+    this.watchdog.watch(peer);
     this.#events.up(peer);
     this.release(REPLACEMENT, peer);
   }
@@ -522,7 +512,6 @@ export class Links implements StreamOwner {
       awaiting: new Set(),
       peer: undefined,
       channels: NO_CHANNELS,
-      hasSessions: false,
       sentIdentity: undefined,
       identity: undefined,
       up: false,

@@ -23,7 +23,7 @@ export interface SessionUse {
    * peer are unacknowledged.
    */
   readonly fullBytes: number;
-  /** @deprecated Ignored. A session with a node of 0.1 or 0.2 always ends as `incapable`. */
+  /** @deprecated Ignored. Every link carries sessions. */
   readonly isReadByOldPeers?: boolean;
   /**
    * The maximum number of links that the node dials for the sessions of all tenants. Beyond this
@@ -58,10 +58,7 @@ export type SessionEnd =
   | "linkDown"
   /** A tenant kept posting long after `sessionFull`, or the node's limits allow no link at all. */
   | "overLimit"
-  /**
-   * The peer does not support sessions, because it runs hearsay 0.1 or 0.2. No message was
-   * delivered.
-   */
+  /** @deprecated No session ends for this reason: a peer without sessions gets no link. */
   | "incapable";
 
 /** What `handleSession` of a tenant receives. */

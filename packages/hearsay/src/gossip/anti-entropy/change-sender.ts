@@ -26,7 +26,7 @@ const CONNECTED_MS = 50_000;
 
 /** Whether a new session would bring no answer either. */
 export function isPeerGone(reason: SessionEnd): boolean {
-  return reason === "dead" || reason === "refused" || reason === "incapable";
+  return reason === "dead" || reason === "refused";
 }
 
 export class ChangeSender {

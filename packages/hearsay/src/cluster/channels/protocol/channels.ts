@@ -156,7 +156,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     for (const [id, flushed] of this.flushes) {
       if (flushed === peer) this.#flushed(id, effects);
     }
-    if (reason === "incapable" || !this.#isMember(peer)) return;
+    if (!this.#isMember(peer)) return;
     if (reason !== "replaced") return this.reopenings.set(peer, later(now, REOPEN_MS));
     // In the same input, or `ready()` would see no conversation to wait for.
     for (const name of this.conversations.names) this.#offerChannel(name, peer, effects);

@@ -74,13 +74,7 @@ const SESSION_ENDS: Readonly<Record<SessionEnd, string>> = {
   linkDown: "has lost its connection",
   overLimit:
     "exceeds a limit of this node: composition.maxLinks, or the size of the send queue for one member",
-  incapable:
-    "runs hearsay 0.2 or older, which exchanges no requests with this version: upgrade it to 0.3",
-};
-
-const UNSENT_CODES: Readonly<Partial<Record<SessionEnd, ErrorCode>>> = {
-  overLimit: "ERR_QUEUE_FULL",
-  incapable: "ERR_PEER_INCAPABLE",
+  incapable: "does not support sessions",
 };
 
 export type AttemptFailure = Omit<RequestFailed, "type" | "id" | "member">;
@@ -114,7 +108,7 @@ export function sessionFailure(
   wasSent: boolean,
 ): AttemptFailure {
   const message = `${wasSent ? "no answer: " : ""}${to} ${SESSION_ENDS[reason]}`;
-  const unsentCode = UNSENT_CODES[reason] ?? "ERR_SEND";
+  const unsentCode = reason === "overLimit" ? "ERR_QUEUE_FULL" : "ERR_SEND";
   return { code: wasSent ? "ERR_UNANSWERED" : unsentCode, message, mayHaveRun: wasSent };
 }
 

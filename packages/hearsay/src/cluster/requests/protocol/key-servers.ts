@@ -220,13 +220,10 @@ export class KeyServers {
   }
 
   /** Call it after `Partners.forget`, which has ended the count of the open questions. */
-  onSessionDown(peer: PeerId, reason: SessionEnd, now: Instant): void {
+  onSessionDown(peer: PeerId, reason: SessionEnd): void {
     this.watched.delete(peer);
     for (const entry of this.cache.get(peer)?.values() ?? []) {
       entry.isAsking = entry.isWatched = false;
-      if (reason !== "incapable") continue;
-      entry.presence = "absent";
-      entry.answeredAt = now;
     }
     if (reason === "replaced") this.cache.delete(peer);
   }

@@ -181,7 +181,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     switch (input.type) {
       case "sessionDown":
         this.partners.forget(peer, effects);
-        this.servers.onSessionDown(peer, input.reason, now);
+        this.servers.onSessionDown(peer, input.reason);
         this.#cancelAllOf(peer, effects);
         return this.#failAttemptsTo(peer, input.reason, new Set(input.unsent), now, effects);
       case "sessionFull":

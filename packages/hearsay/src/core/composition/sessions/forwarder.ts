@@ -90,12 +90,12 @@ export class Forwarder {
 
   #pass(from: PeerId, to: PeerId, frame: Uint8Array): void {
     if (!this.#links.isUp(from)) return;
-    if (this.#links.hasSessions(to)) this.#send(to, FORWARDED, this.#peers.nameOf(from), frame);
+    if (this.#links.isUp(to)) this.#send(to, FORWARDED, this.#peers.nameOf(from), frame);
     else this.#send(from, UNREACHABLE, this.#peers.nameOf(to));
   }
 
   #send(peer: PeerId, kind: number, name: string, frame: Uint8Array = NO_FRAME): void {
-    if (!this.#links.hasSessions(peer)) return;
+    if (!this.#links.isUp(peer)) return;
     const header = relayHeader(kind, name);
     const framed = frameOf(header.length + frame.length, (target, at) => {
       target.set(header, at);

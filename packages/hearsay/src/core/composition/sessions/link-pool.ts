@@ -127,7 +127,7 @@ export class LinkPool {
 
   /** Nothing is sent if the link of the route is not up. */
   sendAs(peer: PeerId, route: PeerId, header: Header, pieces: readonly Piece[] = NO_PIECES): void {
-    if (!this.#links.hasSessions(route)) return;
+    if (!this.#links.isUp(route)) return;
     const relayed = route === peer ? undefined : relayHeader(FORWARD, this.#peers.nameOf(peer));
     const start = relayed?.length ?? 0;
     const framed = frameOf(start + frameSize(pieces), (target, at) => {

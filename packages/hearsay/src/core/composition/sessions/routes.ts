@@ -228,7 +228,7 @@ export class Routes {
     if (session && (session.search || isRelayed(session))) this.#ping(session, peer);
     for (const other of this.viaRelay) {
       if (other.search?.relays.includes(peer) !== true) continue;
-      if (this.#links.hasSessions(peer)) this.#ping(other, peer);
+      if (this.#links.isUp(peer)) this.#ping(other, peer);
       else this.relayFailed(other, peer, false);
     }
   }
@@ -358,13 +358,9 @@ export class Routes {
 
   /** Prefers members that already have a link: they answer soonest. */
   #askRelays(session: Session, search: RouteSearch): void {
-    const others = this.members.all.filter((peer) => {
-      return (
-        peer !== session.peer &&
-        this.#peers.channelsOf(peer) !== 0 &&
-        !this.#links.lacksSessions(peer)
-      );
-    });
+    const others = this.members.all.filter(
+      (peer) => peer !== session.peer && this.#peers.channelsOf(peer) !== 0,
+    );
     const linked = others.filter((peer) => this.#links.isUp(peer));
     const hasEnough = search.round <= LINKED_ROUNDS && linked.length >= ENOUGH_LINKS;
     const choice = hasEnough || (search.round <= 1 && linked.length >= RELAYS) ? linked : others;

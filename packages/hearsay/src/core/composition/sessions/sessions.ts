@@ -256,7 +256,7 @@ export class Sessions {
   /** A frame of a session or of a relay has come on the link of this peer. @throws DecodeError */
   receive(link: PeerId, bytes: Uint8Array): void {
     if (this.#deferred.length > 0) this.#runDeferred();
-    if (!this.#links.hasSessions(link)) return this.#call.drop("noLink");
+    if (!this.#links.isUp(link)) return this.#call.drop("noLink");
     this.pool.touch(link, false);
     if (bytes[0] === SESSION_FRAME) return this.#onFrame(link, link, bytes);
     const { kind, name, frame } = readRelayed(bytes);
@@ -350,10 +350,6 @@ export class Sessions {
     const { peer, queue, route } = session;
     session.isDue = false;
     if (this.sessions.get(peer) !== session) return;
-    if (route !== peer && this.#links.lacksSessions(peer)) {
-      // If the other end is known, the session began with another process, which had sessions.
-      return this.#end(session, session.otherId === 0 ? "incapable" : "replaced");
-    }
     if (route === NO_PEER) {
       if (!queue.isEmpty || session.isInDoubt) this.routes.search(session);
       return;

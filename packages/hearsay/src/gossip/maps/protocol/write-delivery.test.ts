@@ -62,7 +62,6 @@ describe("a write that waits for copies", () => {
     ["replaced", [1, 1]],
     ["refused", [1]],
     ["dead", [1]],
-    ["incapable", [1]],
   ] as const)(
     "is repeated after a lost session unless the peer is gone: %s",
     ([reason, expected]) => {
