@@ -1,5 +1,6 @@
 /**
  * What commands do for agents of 0.1 and 0.2, which ignore conditional headers and the parameters of pages.
+ * A command reaches its agent by HTTP, so the refusal of old peers does not protect it.
  * @module
  */
 import type { PageQuery } from "../http/routes/maps/key-pages.ts";

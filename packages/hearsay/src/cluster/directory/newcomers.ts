@@ -14,7 +14,7 @@ import type { RowChanges, RowVersion } from "./wire.ts";
 
 /** How long a join may take to become known: gossip takes about a second among 500 members. */
 export const JOIN_GOSSIP_MS = 2000;
-/** Marks a newcomer in an acknowledgement. Every row is at least this new, so a 0.3 node at most fetches a row that it lacks. */
+/** Marks a newcomer in an acknowledgement. Every row is at least this new. */
 export const NEWCOMER_VERSION = 1;
 
 export class Newcomers {

@@ -1,5 +1,6 @@
 /**
- * The old format of long-lived streams, for nodes of hearsay 0.3: a sequence of frames in each direction.
+ * The format of long-lived streams without the handshake: a sequence of frames in each direction. A node
+ * uses it if its host or the peer's host has a cipher, but no primitives for Noise.
  *
  *     E2  id (12)                              once, before the first frame of a side
  *     more|last  length u32 be  payload        payload: memberlist's, version 1; at most 64 KiB of plaintext

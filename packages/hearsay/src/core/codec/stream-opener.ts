@@ -3,7 +3,7 @@
  *
  *     label ─▶ kind ─┬─ other ─▶ plain       as it is
  *                    ├─ 0A ────▶ frame       memberlist's: one payload, then nothing that is read
- *                    └─ E2 ────▶ sequence    hearsay's up to 0.3: payloads until the last
+ *                    └─ E2 ────▶ sequence    hearsay's, no handshake: payloads until the last
  *
  * The length of a payload is checked before a byte of it is kept.
  * @module

@@ -2,7 +2,7 @@
  * Encodes what this node sends on a stream, with its label and encryption.
  *
  *     dialer      [label] ┬─ 0A length payload        memberlist's message, whole
- *                         ├─ E2 id frame frame …      an exchange or a link with hearsay 0.3
+ *                         ├─ E2 id frame frame …      an exchange or a link without the handshake
  *     acceptor            └─ as it is                 without encryption
  *
  * An acceptor answers in the format of the request.

@@ -34,7 +34,7 @@ export const STREAM_OPENER = {
   /** An exchange; the letter of its channel follows. */
   exchange: 0xe0,
   link: 0xe1,
-  /** The encryption of hearsay 0.3 around one of the two. */
+  /** Encryption without the handshake, around one of the two. */
   sealed: 0xe2,
   /** The answer to the offer of a handshake. */
   handshake: 0xe3,

@@ -10,8 +10,8 @@ import type { Channel, ChannelSet } from "./ids.ts";
 const FIRST = 0x61;
 const COUNT = 26;
 /**
- * All small letters are taken. Further capabilities use `A` to `E`, which 0.1 and 0.2
- * ignore. Five more bits fill a 31-bit integer.
+ * All small letters are taken. Further capabilities use `A` to `E`.
+ * Five more bits fill a 31-bit integer.
  */
 const FIRST_CAPITAL = 0x41;
 const CAPITALS = 5;

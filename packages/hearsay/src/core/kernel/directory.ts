@@ -12,8 +12,7 @@ import type { PeerId } from "./ids.ts";
 
 /**
  * Each kind has its own namespace. A node that floods declares the empty name of the kind `flood`.
- * 0.3 nodes store and forward the keys of `flood` and `durable`, and otherwise ignore them.
- * So do nodes up to 0.4.1 with `idle`, which marks an open store as empty and unused.
+ * The kind `idle` marks an open store as empty and unused.
  * @internal
  */
 export type DirectoryKind = "topic" | "store" | "flood" | "durable" | "idle";

@@ -18,7 +18,7 @@ const KEY_REMEDY =
   "With keys instead, install the missing key on every node (`hearsay keys install`); or turn encryption on where it is off.";
 
 const HANDSHAKE_REMEDY =
-  "Upgrade that node to hearsay 0.4. While Serf, memberlist or hearsay 0.3 is a member, remove `requireHandshake` (`--require-handshake`).";
+  "If that node runs hearsay 0.3 or earlier, upgrade it. While Serf or memberlist is a member, remove `requireHandshake` (`--require-handshake`).";
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   wrongLabel: "it has a different label",

@@ -172,7 +172,7 @@ export interface Ports {
   /** The cipher. Encryption needs it and `nonces`. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;
-  /** Without it, streams keep the formats of 0.3. @internal */
+  /** Without it, streams are encrypted without the handshake. @internal */
   readonly noise?: NoisePrimitives;
   /** Derives 32 bytes from a secret. Without this method, the option `secret` is refused. */
   readonly keyOfSecret?: (secret: string) => Uint8Array;

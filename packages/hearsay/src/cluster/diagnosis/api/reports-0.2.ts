@@ -1,5 +1,5 @@
 /**
- * Corrects the reports of agents of 0.1 and 0.2.
+ * Corrects the reports of agents of 0.1 and 0.2, which a command can still read by HTTP.
  * @module
  */
 import type { ReportedRefusal } from "../../../runtime/driver/recent-troubles.ts";
