@@ -2,7 +2,7 @@
  * Streams of tenants: one request, at most one reply.
  * @module
  */
-import { ChunkOfPart, LazyMap } from "../kernel/index.ts";
+import { ChunkOfPart, DecodeError, LazyMap } from "../kernel/index.ts";
 import type { Address, ExchangeId, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
 import type { Tenant, TenantInput } from "../kernel/index.ts";
 import type { NodeCall } from "./node-call.ts";
@@ -48,8 +48,12 @@ export class Exchanges implements StreamOwner {
     this.#streams.write(stream, opener);
   }
 
-  /** Gives an accepted stream to `tenant`. */
+  /** Gives an accepted stream to `tenant`. @throws DecodeError if the node refuses the sender */
   accept(stream: StreamId, tenant: number, from: Address): void {
+    const { gatekeeper } = this.#call;
+    if (this.#tenants[tenant] !== gatekeeper && gatekeeper?.refusesStream(from) === true) {
+      throw new DecodeError("misplacedType", `streams from ${from} are refused`);
+    }
     // Accepted streams have negative ids, so they never collide with a tenant's own.
     const id = stream as number as ExchangeId;
     this.#remember(stream, { tenant, id });

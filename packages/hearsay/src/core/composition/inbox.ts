@@ -182,6 +182,11 @@ export class Inbox {
     if (this.#tenants[tenant]?.isForAnother?.(message) === true) this.#isForAnother = true;
     const isOnLink = this.#linkSender !== NO_PEER;
     const peer = isOnLink ? this.#linkSender : this.#peers.at(from);
+    const { gatekeeper } = this.#call;
+    const isGuarded = peer !== NO_PEER && this.#tenants[tenant] !== gatekeeper;
+    if (isGuarded && gatekeeper?.refuses(this.#peers.nameOf(peer)) === true) {
+      return this.#call.drop("stranger");
+    }
     this.#fallback.setRequester(peer, isOnLink);
     const carrier = isOnLink ? "link" : "datagram";
     this.#call.deliver(tenant, { type: "message", message, from, peer, carrier });

@@ -308,9 +308,18 @@ export class Links implements StreamOwner {
     if (link?.up === true) link.awaiting.add(tenant);
   }
 
+  /** @throws DecodeError, which closes the link, if the node refuses this peer */
+  checkPeer(name: string, channels?: ChannelSet): void {
+    if (this.#call.gatekeeper?.refuses(name, channels) !== true) return;
+    throw new DecodeError("misplacedType", `links with ${name} are refused`);
+  }
+
   opened(stream: StreamId): void {
-    this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
     const peer = this.byStream.get(stream)?.peer;
+    if (peer !== undefined && this.#call.gatekeeper?.refuses(this.#peers.nameOf(peer)) === true) {
+      return this.close(peer);
+    }
+    this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
     this.#sendHello(stream, peer === undefined ? undefined : this.#events.opening(peer));
   }
 
@@ -365,6 +374,7 @@ export class Links implements StreamOwner {
   }
 
   #onHello(link: Link, hello: Hello): void {
+    this.checkPeer(hello.name, hello.channels);
     link.channels = hello.channels;
     link.identity = hello.identity;
     if (hasHandshake(hello.channels)) {

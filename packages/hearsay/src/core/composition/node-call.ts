@@ -10,7 +10,7 @@
  */
 import { describeThrown, HearsayError, invariant, NEVER } from "../kernel/index.ts";
 import type { DirectoryEffects, DirectoryInput, Instant, PeerId, Rng } from "../kernel/index.ts";
-import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
+import type { Address, ChannelSet, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
 import type { Drops } from "./stats.ts";
@@ -33,6 +33,13 @@ interface Pending {
   readonly input: Input;
 }
 
+/** The tenant that decides with which peers the other tenants may talk. @internal */
+export interface Gatekeeper extends Tenant {
+  /** @param channels those in the peer's hello, if it has just sent one */
+  refuses(name: string, channels?: ChannelSet): boolean;
+  refusesStream(from: Address): boolean;
+}
+
 /** One object is reused for all calls. */
 export class NodeCall {
   now: Instant = NEVER;
@@ -44,6 +51,8 @@ export class NodeCall {
   readonly effects: (DirectoryEffects & UpperEffects)[] = [];
   /** The tenants of the application, whose mistakes are reported with their names. */
   readonly own: readonly Tenant[] | undefined;
+  /** @internal */
+  gatekeeper: Gatekeeper | undefined;
   readonly #drops: Drops;
   readonly #tenants: readonly Tenant[];
   readonly #upper: UpperTenant | undefined;

@@ -34,6 +34,7 @@ import { Inbox } from "./inbox.ts";
 import { Links } from "./links.ts";
 import type { LinkInput } from "./links.ts";
 import { NodeCall } from "./node-call.ts";
+import type { Gatekeeper } from "./node-call.ts";
 import { Outbox } from "./outbox.ts";
 import type { PeerTable } from "./peer-table.ts";
 import { SESSIONS } from "./sessions/link-pool.ts";
@@ -61,6 +62,8 @@ export interface NodeMachineOptions {
   readonly own?: readonly Tenant[];
   /** In a node without membership: the tenant whose datagrams are answered wherever UDP works. @internal */
   readonly overlay?: Tenant & { heartbeatMs?(peer: PeerId): number };
+  /** The member of `tenants` that can refuse peers. @internal */
+  readonly gatekeeper?: Gatekeeper;
   /** Counts the bytes that are sent, by destination. @internal */
   readonly meter?: TrafficMeter | undefined;
   /** Bytes that the envelope adds to each datagram. @default 0 */
@@ -106,6 +109,7 @@ export class NodeMachine {
     const { streamsOnly, maxFrameBytes, maxLinks } = config;
     const channels = advertisedChannels(registry.channels, streamsOnly, hasHandshake);
     const call = new NodeCall(tenants, this.drops, options.own);
+    call.gatekeeper = options.gatekeeper;
     const streams = new Streams(config, registry, call, {
       meter,
       expectedLinks: () => Math.min(this.sessions.routes.members.size, maxLinks),
@@ -334,6 +338,8 @@ export class NodeMachine {
 
   /** @throws DecodeError */
   #onFrame(peer: PeerId, bytes: Uint8Array): void {
+    // A link can come up before membership knows the peer's version.
+    this.links.checkPeer(this.#peers.nameOf(peer));
     if (bytes[0] === SESSION_FRAME || bytes[0] === RELAY_FRAME) this.sessions.receive(peer, bytes);
     else this.inbox.frame(peer, bytes);
   }

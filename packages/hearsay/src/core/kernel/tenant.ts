@@ -367,6 +367,8 @@ export type NodeSignal =
   | { readonly type: "peerSuspected"; readonly peer: PeerId }
   /** The set of degraded members has changed. `peer` is this node. */
   | { readonly type: "degradedChanged"; readonly peer: PeerId }
+  /** `peer` runs hearsay before 0.5, and has come or gone. `names` has all such peers that live. */
+  | { readonly type: "oldPeersChanged"; readonly peer: PeerId; readonly names: readonly string[] }
   /** This node has a new incarnation. `peer` is this node. */
   | { readonly type: "incarnationRaised"; readonly peer: PeerId }
   | { readonly type: "channelsLearnt"; readonly peer: PeerId }

@@ -109,6 +109,8 @@ export type MembershipCommand =
   | { readonly type: "setAckPayload"; readonly payload: Uint8Array | undefined }
   /** Announces that this node has found its cluster. No outcome. @internal */
   | { readonly type: "formed" }
+  /** Stops announcing and using all channels, because the node will never be ready. No outcome. @internal */
+  | { readonly type: "haltStart"; readonly leaves: boolean }
   /** Leaves, and tells some members directly, because the process exits before the next gossip. No outcome. @internal */
   | { readonly type: "leaveAtExit" }
   /** Announces that this node will exit soon. Outcome: `tagsSet`. @internal */

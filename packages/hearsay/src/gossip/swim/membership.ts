@@ -41,7 +41,9 @@
  * @module
  */
 import {
+  addressHost,
   assertNever,
+  channelBit,
   earlier,
   HearsayError,
   later,
@@ -106,16 +108,17 @@ import { checkIncarnation, checkName, LocalMember, ownMeta } from "./members/loc
 import { aliveClaimAt, viewOf } from "./members/member.ts";
 import type { Member, MemberState, MemberView, StateMember } from "./members/member.ts";
 import { MemberTable } from "./members/member-table.ts";
+import { OldPeers } from "./members/old-peers.ts";
 import { LocalHealth, SelfDistrust } from "./probing/local-health.ts";
 import { PathTrials } from "./probing/path-trials.ts";
 import { Pinger, UNUSED_SEQ } from "./probing/pinger.ts";
 import { Pings } from "./probing/pings.ts";
 import { Prober } from "./probing/prober.ts";
-import { channelsIn, FORMING, namesTwoClusters } from "./tags.ts";
+import { channelsIn, FORMING, isOldVersion, namesTwoClusters, predatesDirectory, UPGRADE_PATH } from "./tags.ts";
 import type { DegradedReason, DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
-import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
+import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS, NODE_STATE } from "./wire.ts";
 import type { MembershipMessage, Alive, Dead, Suspect } from "./wire.ts";
 import type { ProbeRound } from "./probing/prober.ts";
 
@@ -158,6 +161,8 @@ export interface MembershipInit extends MembershipHooks {
   readonly isForming?: boolean | undefined;
   /** Whether the node announces that it takes over the keys of draining and degraded members. @default false @internal */
   readonly knowsDraining?: boolean | undefined;
+  /** Whether the node refuses peers that run hearsay before 0.5. @default false @internal */
+  readonly refusesOldPeers?: boolean | undefined;
   /** With `knowsDraining`: whether the node may declare itself degraded. @default false @internal */
   readonly mayDegrade?: boolean | undefined;
   /**
@@ -205,6 +210,8 @@ const WIRE: TenantWire<ReceivedMessage> = /* @__PURE__ */ wiring({
   newsFor: "present",
 });
 
+const START_HALTED = "has met a hearsay version before 0.5 at its start, and must be restarted";
+
 const NOBODY_DEGRADED: DegradedMembers = { names: /* @__PURE__ */ new Set() };
 
 /** The SWIM membership protocol of one node, as a pure state machine. */
@@ -241,6 +248,9 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   private readonly symptoms: Symptoms | undefined;
   /** The reason in this node's metadata. */
   private declared: DegradedReason | undefined;
+  private readonly old: OldPeers | undefined;
+  /** Whether this node's metadata lacks its channels, for the sake of old peers. */
+  private hidesChannels = false;
   readonly #config: MembershipConfig;
   readonly #cluster: string | undefined;
   readonly #ownName: string;
@@ -282,6 +292,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     const symptoms = init.mayDegrade === true ? new Symptoms(config.probeIntervalMs) : undefined;
     this.declarations = declarations;
     this.symptoms = symptoms;
+    this.old = init.refusesOldPeers === true ? new OldPeers(call) : undefined;
 
     const health = (this.health = new LocalHealth(config.awarenessMaxMultiplier));
     const pinger = new Pinger(config, init, call, table, self, (target, round) => {
@@ -311,6 +322,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       pinger,
       declarations,
       symptoms,
+      this.old,
     );
     this.claims = claims;
     this.gossiper = new Gossiper(config, table);
@@ -336,7 +348,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
           (joinsOther ? checkLeft(state.rows, self.member.name) : undefined) ??
           (isJoin ? undefined : checkAddressee(state.rows, meant)) ??
           checkCluster(state.rows, cluster) ??
-          mergeVeto(state, from, init)
+          mergeVeto(state, from, init) ??
+          this.#refuseOldPeers(state.rows, from, isJoin)
         );
       },
       merge: (rows, from) => mergeRows(rows, from, table, claims),
@@ -382,6 +395,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       this.claims.hasSentOwnClaim = false;
       const { incarnation } = this;
       this.#dispatch(input, now, rng);
+      if (this.old !== undefined) this.#settleHiding(this.old);
       if (this.incarnation !== incarnation) {
         effects.signal({ type: "incarnationRaised", peer: this.self.member.peer });
       }
@@ -641,6 +655,67 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     effects.notify({ type: "degradedChanged" });
   }
 
+  // Peers that run hearsay before 0.5.
+
+  /**
+   * Fails a join whose state lists a live old peer. The rows are merged all the same, so that this
+   * node learns when that peer has gone. Old rows come first, because any other row can make a
+   * starting node ready.
+   */
+  #refuseOldPeers(rows: RemoteState["rows"], from: Address, isJoin: boolean): ExchangeFailure | undefined {
+    const { old, table, claims } = this;
+    if (old === undefined) return undefined;
+    // A halted node proves no cluster, and after its leave it would list exited old peers as alive.
+    if (old.isStartHalted && (isJoin || this.self.isLeaving)) {
+      return { reason: "incompatible", detail: `${this.#ownName} ${START_HALTED}` };
+    }
+    const oldRows = rows.filter(({ name, state, meta, incarnation }) => {
+      if (state !== NODE_STATE.alive || name === this.#ownName) return false;
+      // Most rows are known, and their tags need not be decoded again.
+      return table.get(name)?.incarnation === incarnation ? old.has(name) : isOldVersion(meta);
+    });
+    mergeRows(oldRows, from, table, claims);
+    const refused = oldRows.find(({ name }) => old.live.includes(name));
+    if (!isJoin || refused === undefined) return undefined;
+    mergeRows(rows, from, table, claims);
+    const detail = `${refused.name} runs a hearsay version before 0.5. ${UPGRADE_PATH}`;
+    return { reason: "incompatible", detail };
+  }
+
+  #haltStart(leaves: boolean): void {
+    if (this.old === undefined) return;
+    this.old.isStartHalted = true;
+    this.claims.forgetChannels();
+    if (leaves && !this.self.isLeaving) this.#beginLeave();
+  }
+
+  /** Removes the channels from this node's metadata, or restores them. */
+  #settleHiding(old: OldPeers): void {
+    const hides = old.hidesChannels(() => this.table.hasReaders(channelBit(ADDRESSED)));
+    if (hides === this.hidesChannels || this.self.isLeaving) return;
+    this.hidesChannels = hides;
+    this.claims.updateSelf(this.#ownMeta(this.tags));
+  }
+
+  /** The names of the live peers that are refused for their version. @internal */
+  get oldPeers(): readonly string[] {
+    return this.old?.live ?? [];
+  }
+
+  /** Whether only membership may talk to this node. `channels` are those of its hello. @internal */
+  refuses(name: string, channels?: ChannelSet): boolean {
+    const { old } = this;
+    if (old === undefined) return false;
+    return old.isStartHalted || old.has(name) || (channels !== undefined && predatesDirectory(channels));
+  }
+
+  /** A stream does not name its sender, so all streams from the host of an old peer are refused. @internal */
+  refusesStream(from: Address): boolean {
+    const isAtHost = (name: string): boolean =>
+      addressHost((this.table.get(name) as Member).address) === addressHost(from);
+    return this.old?.isStartHalted === true || this.oldPeers.some(isAtHost);
+  }
+
   // Signals from the node's other protocols.
 
   #handleSignal(signal: NodeSignal, now: Instant): void {
@@ -693,6 +768,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
         case "drain":
           this.drainState = "draining";
           return this.#setTags(command.id, this.tags, now);
+        case "haltStart":
+          return this.#haltStart(command.leaves);
         case "formed":
           return this.#formed();
         default:
@@ -743,17 +820,20 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   #leave(id: number, now: Instant): void {
     refuseTooMany("leave", this.leaves.ids.length);
-    if (!this.self.isLeaving) {
-      // A node that leaves suspects and contacts no members.
-      this.prober.stop();
-      this.pushPull.stop();
-      this.healer.stop();
-      this.claims.leave();
-    } else if (this.leaves.ids.length === 0) {
+    if (!this.self.isLeaving) this.#beginLeave();
+    else if (this.leaves.ids.length === 0) {
       return this.#report({ type: "leaveDone", id, complete: true });
     }
     this.leaves.ids.push(id);
     this.leaves.deadline = later(now, this.#config.leaveTimeoutMs);
+  }
+
+  /** A node that leaves suspects and contacts no members. */
+  #beginLeave(): void {
+    this.prober.stop();
+    this.pushPull.stop();
+    this.healer.stop();
+    this.claims.leave();
   }
 
   #forceLeave(id: number, name: string): void {
@@ -785,11 +865,15 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   }
 
   #ownMeta(tags: Tags): Uint8Array {
-    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.declared);
+    const channels = this.hidesChannels ? NO_CHANNELS : this.channels;
+    return ownMeta(tags, channels, this.#cluster, this.drainState, this.declared);
   }
 
   #refuseAfterLeave(command: string): void {
     if (!this.self.isLeaving) return;
+    if (this.old?.isStartHalted === true) {
+      throw new HearsayError("ERR_OLD_VERSION", `${command}: this node ${START_HALTED}`);
+    }
     const advice = "create a new node to rejoin the cluster";
     throw new HearsayError("ERR_STATE", `${command} after leave: ${advice}`);
   }
@@ -898,7 +982,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   /** The number of alive members, including this node until it leaves. */
   get aliveCount(): number {
-    return this.table.size + (this.self.isLeaving ? 0 : 1);
+    const refused = this.oldPeers.filter((name) => this.table.get(name)?.state === "alive");
+    return this.table.size - refused.length + (this.self.isLeaving ? 0 : 1);
   }
 
   /**
@@ -922,9 +1007,12 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
    * platform.
    */
   members(): MemberView[] {
+    return this.table.sorted().filter(({ name }) => this.#isListed(name)).map(viewOf);
+  }
+
+  #isListed(name: string): boolean {
     const { gone } = this.claims;
-    const members = this.table.sorted();
-    return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
+    return (gone.size === 0 || !gone.isPruned(name)) && this.old?.has(name) !== true;
   }
 
   /**
@@ -932,10 +1020,9 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
    * @internal
    */
   aliveNames(): string[] {
-    const { gone } = this.claims;
     return this.table
       .all()
-      .filter(({ name, state }) => state === "alive" && (gone.size === 0 || !gone.isPruned(name)))
+      .filter(({ name, state }) => state === "alive" && this.#isListed(name))
       .map(({ name }) => name)
       .sort();
   }
@@ -950,6 +1037,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     return this.table
       .all()
       .filter((one) => one !== self && (one.state === "alive" || one.state === "suspect"))
+      .filter(({ name }) => this.old?.has(name) !== true)
       .map(({ address, meta }) => ({
         address,
         isForming: hasFormingTag(meta),
@@ -959,10 +1047,9 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   /** How many of `members()` are in each state. @internal */
   countByState(): Record<MemberState, number> {
-    const { gone } = this.claims;
     const counts = { alive: 0, suspect: 0, dead: 0, left: 0 };
     for (const { name, state } of this.table.all()) {
-      if (gone.size === 0 || !gone.isPruned(name)) counts[state]++;
+      if (this.#isListed(name)) counts[state]++;
     }
     return counts;
   }
@@ -972,18 +1059,18 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
    * copies, ordered by name. `now` is the host's time.
    */
   gone(now: Instant): MemberView[] {
-    return this.claims.gone.all(now).sort((a, b) => (a.name < b.name ? -1 : 1));
+    return this.claims.gone.all(now).filter(({ meta }) => this.old === undefined || !isOldVersion(meta)).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** The state of the member with this name. */
   stateOf(name: string): MemberState | undefined {
-    return this.table.get(name)?.state;
+    return this.old?.has(name) === true ? undefined : this.table.get(name)?.state;
   }
 
   /** A copy of the member with this name. */
   member(name: string): MemberView | undefined {
     const member = this.table.get(name);
-    return member === undefined ? undefined : viewOf(member);
+    return member === undefined || this.old?.has(name) === true ? undefined : viewOf(member);
   }
 
   /** The stored metadata of a member: the same object until it changes. @internal */

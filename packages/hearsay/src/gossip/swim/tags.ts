@@ -18,9 +18,11 @@ import {
   DecodeError,
   HearsayError,
   NO_CHANNELS,
+  OMITS_DIRECTORY,
   parseChannels,
+  registeredChannel,
 } from "../../core/kernel/index.ts";
-import type { ChannelSet } from "../../core/kernel/index.ts";
+import type { Channel, ChannelSet } from "../../core/kernel/index.ts";
 import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
 
 /** Tags of a member. */
@@ -41,7 +43,7 @@ export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 /** Whether a member will exit soon. A member without this state does not know that members can drain. @internal */
 export type DrainState = "serving" | "draining";
 
-/** A letter after the channels of the capability tag. It has no bit in a `ChannelSet`, and earlier versions ignore it. */
+/** A letter after the channels of the capability tag. It has no bit in a `ChannelSet`. */
 export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F", draining: "G" };
 
 /**
@@ -125,13 +127,24 @@ export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefin
 }
 
 /**
- * Whether the member runs hearsay 0.3 to 0.4.1. Only `createNode` makes nodes with a directory, and
- * since 0.5 each of them has a drain letter, whatever its options. @internal
+ * Whether the metadata shows hearsay before 0.5. Only `createNode` makes nodes with a directory, and
+ * since 0.5 each of them has a drain letter, whatever its options.
  */
-export function predatesDraining(meta: Uint8Array | undefined): boolean {
-  const hasDirectory = ownTag(meta, CAPABILITY_TAG)?.includes(HAS_DIRECTORY) === true;
-  return hasDirectory && drainStateIn(meta) === undefined;
+export function isOldVersion(meta: Uint8Array | undefined): boolean {
+  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
+  if (!letters.includes(HAS_DIRECTORY)) return predatesDirectory(parseChannels(letters));
+  return !letters.includes(DRAIN_LETTERS.serving) && !letters.includes(DRAIN_LETTERS.draining);
 }
+
+/** Whether the channels show hearsay 0.1 or 0.2: messaging, and no letter about the directory. */
+export function predatesDirectory(channels: ChannelSet): boolean {
+  const has = (letter: Channel): boolean => (channels & channelBit(letter)) !== 0;
+  return has(registeredChannel("messaging")) && !has(HAS_DIRECTORY) && !has(OMITS_DIRECTORY);
+}
+
+/** The remedy for old peers. @internal */
+export const UPGRADE_PATH =
+  "Upgrade the whole cluster to 0.3 if it is older, then to 0.5, then to 0.6";
 
 /** What a member declares, or `undefined` if it does not support degradation. A drain letter implies that support. */
 export function conditionIn(meta: Uint8Array): DegradedReason | "healthy" | undefined {

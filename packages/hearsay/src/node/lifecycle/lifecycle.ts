@@ -32,6 +32,8 @@ import { configsOf } from "../machine/configs.ts";
 import type { ResolvedNodeOptions } from "./engine.ts";
 import { makeDriver } from "../../runtime/driver/make-driver.ts";
 import { reportStart } from "../../runtime/driver/reports.ts";
+import type { OldPeersChanged } from "../../gossip/swim/index.ts";
+import { onOldPeers } from "./old-peers.ts";
 import { reportConflict } from "./conflict-report.ts";
 import { compose } from "../running/running-node.ts";
 import type { RunningNode } from "../running/running-node.ts";
@@ -374,6 +376,11 @@ export class Lifecycle implements ShutdownNode {
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
     if (event.type === "processWanted") {
       return void this.#running?.exits.check((event as ProcessWanted).process);
+    }
+    if (event.type === "oldPeersChanged") {
+      if (this.#running === undefined) return;
+      const [changed, { readiness }] = [event as OldPeersChanged, this.subsystems];
+      return onOldPeers(changed, this.#running, readiness, this.#troubles, this.#options.discovery);
     }
     if (this.subsystems.deliver(event)) return;
     if (event.type === "degradedChanged") return;

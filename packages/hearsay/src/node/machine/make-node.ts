@@ -12,7 +12,7 @@ import { Exits } from "../../gossip/exits/protocol/index.ts";
 import { Directory } from "../../cluster/directory/index.ts";
 import { LivingMembers } from "../../core/kernel/index.ts";
 import type { HearsayError, Incarnation, Tenant } from "../../core/kernel/index.ts";
-import { areSerfs, Membership, predatesDraining } from "../../gossip/swim/index.ts";
+import { areSerfs, Membership } from "../../gossip/swim/index.ts";
 import { Messaging } from "../../gossip/messaging/index.ts";
 import { Speakers } from "../../gossip/overlay/index.ts";
 import { PubSub } from "../../cluster/topics/protocol/index.ts";
@@ -86,6 +86,7 @@ export function makeNode(
     hasSeeds,
     isForming: blueprint.isForming,
     knowsDraining: true,
+    refusesOldPeers: true,
     mayDegrade: blueprint.degradation !== false,
     allows,
     applicationState: () => serf?.sharedState(),
@@ -180,7 +181,6 @@ export function makeNode(
     hasExternalWork,
     hasDatabase,
     degraded: membership.degraded,
-    isOldParticipant: (member) => predatesDraining(membership.metaOf(member)),
   });
   const hasDiscovery = blueprint.isForming === true;
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));
@@ -204,6 +204,7 @@ export function makeNode(
     peers,
     tenants: all,
     own,
+    gatekeeper: membership,
     envelopeBytes,
     hasHandshake,
     config,

@@ -60,7 +60,7 @@ export interface MapsPorts<Services>
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
   readonly readiness: ClosingDependencies["readiness"] &
-    Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
+    Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached" | "isStartHalted">;
   readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
@@ -100,6 +100,7 @@ export class Maps<Services = unknown> implements Subsystem {
       replica: () => newReplicaId(rng),
       isNodeReady: () => readiness.by !== undefined && readiness.by !== "alone",
       hasNodeGivenUp: () => readiness.by === "alone",
+      isStartHalted: () => readiness.isStartHalted,
       maxJoinMs: readiness.maxJoinMs,
       hasUnreached: () => readiness.hasUnreached,
     });

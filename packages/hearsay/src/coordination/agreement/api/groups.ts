@@ -73,7 +73,6 @@ export class Groups implements Subsystem {
   #count = 0;
   /** Whether it has left a ring, whose last messages may still be in flight. */
   #hasLeftAny = false;
-  #hasReportedOldMembers = false;
   #isOver = false;
 
   constructor(
@@ -390,14 +389,6 @@ export class Groups implements Subsystem {
 
   #onOldMembers(event: AgreementEvent): void {
     for (const { group } of this.#entries.values()) group.deliver(event);
-    const names = this.oldMembers;
-    if (names.length === 0 || this.#hasReportedOldMembers) return;
-    this.#hasReportedOldMembers = true;
-    const message =
-      `members with a hearsay version older than 0.5 are in the cluster: ${listed(names)}. Upgrade them to 0.5 first. ` +
-      "Until then, this node may miss their data, and its jobs, locks, ticks, map updates " +
-      "and rings with a policy are stopped. See docs/upgrading.md";
-    this.host.trouble(new HearsayError("ERR_OLD_VERSION", message, { received: [...names] }));
   }
 }
 

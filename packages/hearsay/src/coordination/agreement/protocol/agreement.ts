@@ -97,8 +97,6 @@ export interface AgreementParts {
   /** Whether the node has the option `database`, which it then advertises. */
   readonly hasDatabase?: boolean | undefined;
   readonly degraded?: DegradedMembers | undefined;
-  /** Whether a member runs hearsay 0.3 to 0.4.1, which its channels do not show. */
-  readonly isOldParticipant?: ((name: string) => boolean) | undefined;
 }
 
 interface Context {
@@ -137,7 +135,6 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     hasExternalWork = false,
     hasDatabase = false,
     degraded,
-    isOldParticipant,
   }: AgreementParts) {
     this.wire = wiring({
       messages: AGREEMENT_MESSAGES,
@@ -153,7 +150,6 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       hasExternalWork,
       hasDatabase,
       degraded,
-      isOldParticipant,
     );
     this.notices = new Notices({
       self: name,
@@ -398,6 +394,10 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   #onSignal(signal: NodeSignal, context: Context): void {
     if (signal.type === "degradedChanged") return this.#eachRing(context, onDegradedChanged);
+    if (signal.type === "oldPeersChanged") {
+      this.cluster.oldMembers = signal.names;
+      return context.effects.notify<AgreementEvent>({ type: "oldMembersChanged" });
+    }
     if (signal.type === "processNamed") {
       this.cluster.process = signal.process;
       return this.#eachRing(context, () => {});
@@ -411,11 +411,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       return;
     const name = this.#nameOf(signal.peer);
     if (name === undefined || name === this.#self) return;
-    const { oldMembers } = this.cluster;
     if (!this.cluster.handle(signal, name, context.now)) return;
-    if (oldMembers !== this.cluster.oldMembers) {
-      context.effects.notify<AgreementEvent>({ type: "oldMembersChanged" });
-    }
     this.notices.onMemberChanged(signal.peer, signal.type === "peerDown", context);
     if (signal.type === "peerDown") this.#endForceLeaves(name, context.effects);
     for (const ring of this.cluster.wantingVoters) this.#offerVote(ring, context.effects);

@@ -88,10 +88,9 @@ function clusterWith(tag: string): ClusterState {
   return cluster;
 }
 
-test("a node composed with messaging alone is neither an old member nor a participant", () => {
-  expect(clusterWith("m").oldMembers).toEqual(["b"]);
-  const { oldMembers, participants } = clusterWith(tagOf());
-  expect([oldMembers, participants]).toEqual([[], []]);
+test("a node composed with messaging alone says so, and is no participant", () => {
+  expect(tagOf()).toBe("mC");
+  expect(clusterWith(tagOf()).participants).toEqual([]);
 });
 
 test("a node with a directory spends no metadata on its version", () => {

@@ -12,7 +12,6 @@ import {
   LazyMap,
   LazySet,
   NO_PEER,
-  OMITS_DIRECTORY,
 } from "../../../core/kernel/index.ts";
 import type {
   Address,
@@ -27,7 +26,6 @@ import { isAhead } from "./replicated-state.ts";
 import type { ViewMember } from "./replicated-state.ts";
 import { keepRecent } from "./recent-entries.ts";
 import { InstanceList } from "./instance-list.ts";
-import { AGREEMENT_CHANNEL } from "./wire.ts";
 import type { CrashedState, Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
@@ -49,7 +47,7 @@ const REFUTATION_MS = 6 * CONVERGENCE_MS;
 
 export class ClusterState {
   /**
-   * The live members that run a version before 0.5, sorted. The array is replaced, never changed.
+   * The live peers that run a version before 0.5, sorted. Membership refuses them, so they are not in `live`.
    * @see docs/protocols/agreement.md#old-members
    */
   oldMembers: readonly string[] = [];
@@ -68,7 +66,6 @@ export class ClusterState {
   readonly #peers: Peers;
   readonly #hasDatabase: boolean;
   readonly #degraded: DegradedMembers | undefined;
-  readonly #isOldParticipant: ((name: string) => boolean) | undefined;
   /** All other members that the failure detector counts as alive. */
   readonly live: Map<string, PeerId> = new Map();
   /** Senders of messages, which membership may not list yet. */
@@ -92,9 +89,7 @@ export class ClusterState {
     hasExternalWork = false,
     hasDatabase = false,
     degraded?: DegradedMembers,
-    isOldParticipant?: (name: string) => boolean,
   ) {
-    this.#isOldParticipant = isOldParticipant;
     this.#degraded = degraded;
     this.#hasDatabase = hasDatabase;
     this.hasExternalWork = hasExternalWork;
@@ -285,10 +280,7 @@ export class ClusterState {
   /** Returns whether a member has come or gone. */
   handle(signal: NodeSignal, name: string, now: Instant): boolean {
     const isOfLiveMember = this.live.get(name) === signal.peer;
-    if (signal.type === "channelsLearnt") {
-      if (isOfLiveMember) this.#checkVersion(name);
-      return isOfLiveMember;
-    }
+    if (signal.type === "channelsLearnt") return isOfLiveMember;
     if (signal.type === "peerUp") {
       this.live.set(name, signal.peer);
       this.departed.delete(name);
@@ -305,7 +297,6 @@ export class ClusterState {
     } else return false;
     this.dismissedAlive.delete(name);
     this.refusing.delete(name);
-    this.#checkVersion(name);
     return true;
   }
 
@@ -327,21 +318,6 @@ export class ClusterState {
   dismiss(name: string, now: Instant): void {
     if (this.live.has(name)) keepRecent(this.dismissedAlive, name, now);
     else keepRecent(this.departed, name, { how: "dismissed", at: now });
-  }
-
-  /**
-   * Nodes of all versions advertise messaging, and those of 0.3 and later also the directory, unless
-   * they were composed without one. Members of plain memberlist and Serf advertise nothing.
-   */
-  #checkVersion(name: string): void {
-    const peer = this.live.get(name);
-    const isHearsay = peer !== undefined && this.#peers.understands(peer, AGREEMENT_CHANNEL);
-    const isOld = this.participates(name)
-      ? this.#isOldParticipant?.(name) === true
-      : isHearsay && !this.#peers.understands(peer, OMITS_DIRECTORY);
-    if (isOld === this.oldMembers.includes(name)) return;
-    const others = this.oldMembers.filter((other) => other !== name);
-    this.oldMembers = isOld ? [...others, name].toSorted() : others;
   }
 
   /** Without a policy, two sides can have leaders in the same term. */

@@ -4,6 +4,7 @@
  *
  *     start ──▶ waiting ──state of another member──▶ ready by "joined"
  *                 ├── no seeds, or none but this node ──▶ ready by "first"
+ *                 ├── a peer before 0.5 ──▶ halted, until a restart
  *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined" or "first", in the end
  * @module
  */
@@ -40,6 +41,9 @@ export class Readiness implements Subsystem {
   readonly #latch = new Latch();
   readonly #contacted = new Latch();
   #by: ReadyBy | undefined;
+  #isHeld = false;
+  /** What `become` was last called with while readiness was held. */
+  #deferred: ReadyBy | undefined;
   #unreachedUntil = -Infinity;
   #cancel: () => void = noop;
   /** Set while the first attempt to join is under way. */
@@ -53,6 +57,21 @@ export class Readiness implements Subsystem {
   /** How the node became ready; `undefined` before. */
   get by(): ReadyBy | undefined {
     return this.#by;
+  }
+
+  /** Whether `by` may not change, because of peers that run a version before 0.5. */
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
+  /** Whether the node will never be ready. Old peers that seem gone may only be partitioned, and have the only copy of the data. */
+  get isStartHalted(): boolean {
+    return this.#isHeld && this.#by === undefined;
+  }
+
+  setOldPeers(areLive: boolean): void {
+    this.#isHeld = areLive || this.isStartHalted;
+    if (this.#deferred !== undefined) this.become(this.#deferred);
   }
 
   /** How long maps wait for the node to become ready. */
@@ -89,7 +108,7 @@ export class Readiness implements Subsystem {
   }
 
   markContacted(): void {
-    this.#contacted.resolve();
+    if (!this.isStartHalted) this.#contacted.resolve();
   }
 
   start(): void {
@@ -134,6 +153,8 @@ export class Readiness implements Subsystem {
 
   /** Makes the node ready. The reason `alone` can later change to another one; all other reasons are final. */
   become(by: ReadyBy): void {
+    this.#deferred = this.#isHeld ? by : undefined;
+    if (this.#isHeld) return;
     const before = this.#by;
     if (before !== undefined && (before !== "alone" || by === "alone")) return;
     this.#by = by;

@@ -32,6 +32,8 @@ export interface HostedMapsOptions extends HostedMapOptions {
   readonly maxJoinMs?: number;
   /** Whether the node has stopped waiting for its cluster. An overloaded node may just not have read the answer yet. @default false */
   readonly hasNodeGivenUp?: () => boolean;
+  /** Whether the node will never be ready, so that `maxJoinMs` does not apply. @default false */
+  readonly isStartHalted?: () => boolean;
 }
 
 /**
@@ -119,6 +121,7 @@ export class HostedMaps {
 
   /** Whether the node has joined its cluster, or is alone. Before that, it would find no replica. */
   get knowsMembers(): boolean {
+    if (this.#options.isStartHalted?.() === true) return false;
     const isLate = this.#host.now() >= this.#aloneAt || this.#options.hasNodeGivenUp?.() === true;
     this.#hasWaited ||= isLate && !this.#lag.isBusy;
     return this.#hasWaited || this.#options.isNodeReady?.() !== false;

@@ -27,7 +27,7 @@ import { utf8Size } from "../../../core/codec/index.ts";
 import {
   addressPort,
   formatAddress,
-  HearsayError,
+  HearsayError, NO_CHANNELS,
   retransmitLimit,
   Throttle,
   shortenedValue,
@@ -57,10 +57,11 @@ import { isSilentChange, NO_META, viewOf } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import type { LocalHealth } from "../probing/local-health.ts";
+import type { OldPeers } from "../members/old-peers.ts";
 import type { Pinger } from "../probing/pinger.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { ClaimSource, Informant, Reason } from "../reasons.ts";
-import { channelsIn, clusterIn, predatesDraining } from "../tags.ts";
+import { channelsIn, clusterIn, isOldVersion } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
 import { Suspicions } from "./suspicion.ts";
@@ -127,6 +128,7 @@ export class Claims implements SuspicionEffects {
   readonly #pinger: Pinger;
   readonly #declarations: Declarations | undefined;
   readonly #symptoms: Symptoms | undefined;
+  readonly #old: OldPeers | undefined;
   #lastInformant: Informant | undefined;
   #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
 
@@ -140,7 +142,9 @@ export class Claims implements SuspicionEffects {
     pinger: Pinger,
     declarations?: Declarations,
     symptoms?: Symptoms,
+    old?: OldPeers,
   ) {
+    this.#old = old;
     this.#config = config;
     this.#admission = { admit, admitMerge, allows, cluster };
     this.#peers = peers;
@@ -549,6 +553,7 @@ export class Claims implements SuspicionEffects {
       if (this.gone.add(member, now)) this.drop("goneGivenUp");
       if (this.forgotten.remember(name, incarnation, now)) this.drop("forgottenGivenUp");
       this.#declarations?.handleForgotten(name);
+      this.#old?.handleForgotten(name);
       this.#peerDown(peer, "forgotten");
       this.#peers.release(peer);
     }
@@ -571,10 +576,20 @@ export class Claims implements SuspicionEffects {
     const isUpdate = !isSilentChange(self.meta, meta);
     this.#local.setMeta(meta);
     this.#declarations?.handleMember(self);
-    this.#learnFeatures(self);
+    // A node that hides its channels from old peers still needs to know them itself.
+    if (this.#old === undefined || channelsIn(meta) !== NO_CHANNELS) this.#learnFeatures(self);
     this.#spread(self.aliveClaim);
     if (isUpdate) this.#emit("update", self, { type: "tagsSet" });
     return true;
+  }
+
+  /** Tells the other protocols that no member reads their messages any more. */
+  forgetChannels(): void {
+    for (const member of this.#table.all()) {
+      if (member === this.#local.member) continue;
+      this.#learnFeatures(member);
+      if (!isGone(member)) this.#signal("channelsLearnt", member);
+    }
   }
 
   /** Announces that this node leaves. */
@@ -606,17 +621,19 @@ export class Claims implements SuspicionEffects {
     const reason = this.#aliveReason(source);
     const member = this.#table.add(claim, address, reason, this.#call.now, this.#call.rng);
     this.#declarations?.handleMember(member);
+    this.#old?.handleMember(member);
     this.#symptoms?.start(this.#call.now);
     this.#learnFeatures(member);
     this.lost.remove(member.name);
     this.gone.remove(member.name);
     this.#spread(member.aliveClaim);
-    this.#call.effects.signal({ type: "peerUp", peer: member.peer });
+    this.#signal("peerUp", member);
     this.#emit("join", member, reason);
   }
 
   /** The member has restarted or returned at another address. */
   #move(member: Member, claim: Alive, address: Address, source: ClaimSource): void {
+    this.#endOtherVersion(member, claim);
     const previous = member.address;
     // The informant is looked up first: the claim may have come from the address that is now given up.
     const reason = { type: "moved", previous, from: this.#informant(source) } as const;
@@ -629,38 +646,46 @@ export class Claims implements SuspicionEffects {
 
   /** Accepts the claim of an alive member about itself; `cause` is the reason. */
   #renew(member: Member, claim: Alive, source: ClaimSource, cause: Reason): void {
+    this.#endOtherVersion(member, claim);
     const { state: previous, incarnation: was } = member;
     const from = this.#informant(source);
     const aliveClaim = this.#table.internClaim(claim, member.peer);
     const meta = aliveClaim.meta ?? NO_META;
     const hasNewTags = !equalBytes(meta, member.meta) && !isSilentChange(member.meta, meta);
-    // A member that restarts with another version can keep all its channels.
-    const hasNewCapabilities =
-      hasNewTags &&
-      (channelsIn(meta) !== channelsIn(member.meta) ||
-        predatesDraining(meta) !== predatesDraining(member.meta));
+    const hasNewCapabilities = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     this.suspicions.cancel(member);
     this.#countEvicted(this.history.beforeChange(member));
     member.setClaim(aliveClaim);
-    this.#learnFeatures(member);
     const refuted = { type: "refuted", was, from } as const;
     const hasMoved = cause.type === "moved";
     const reason = previous === "suspect" && !hasMoved ? refuted : cause;
     if (previous !== "alive") this.#table.setState(member, "alive", reason, this.#call.now);
+    this.#old?.handleMember(member);
+    this.#learnFeatures(member);
     this.#declarations?.handleMember(member);
     this.lost.remove(member.name);
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
     if (previous === "dead" || previous === "left") {
-      this.#call.effects.signal({ type: "peerUp", peer: member.peer });
+      this.#signal("peerUp", member);
       return this.#emit("join", member, reason);
     }
-    if (hasMoved) this.#call.effects.signal({ type: "peerUp", peer: member.peer });
+    if (hasMoved) this.#signal("peerUp", member);
     else if (hasNewCapabilities)
-      this.#call.effects.signal({ type: "channelsLearnt", peer: member.peer });
+      this.#signal("channelsLearnt", member);
     if (previous === "suspect") this.#emit("alive", member, reason);
     if (hasMoved && previous === "alive") this.#emit("update", member, reason);
     else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
+  }
+
+  /** A restart has turned a member into an old peer, or the reverse, so the previous process has exited. */
+  #endOtherVersion(member: Member, claim: Alive): void {
+    if (this.#old === undefined || isGone(member)) return;
+    if (this.#old.has(member.name) === isOldVersion(claim.meta)) return;
+    const reason = { type: "exited" } as const;
+    this.#markGone(member, "dead", member, reason);
+    this.#peerDown(member.peer, "failed");
+    this.#emit("fail", member, reason);
   }
 
   #suspect(member: Member, claim: Suspect, reason: Reason): void {
@@ -669,7 +694,7 @@ export class Claims implements SuspicionEffects {
     this.#table.setState(member, "suspect", reason, this.#call.now);
     this.suspicions.start(member, claim.from, this.#table.liveCount, this.#call.now);
     this.#spread(claim);
-    this.#call.effects.signal({ type: "peerSuspected", peer: member.peer });
+    this.#signal("peerSuspected", member);
     this.#emit("suspect", member, reason);
   }
 
@@ -711,28 +736,40 @@ export class Claims implements SuspicionEffects {
     this.#emit("alive", self, reason);
   }
 
-  #markGone(member: Member, state: "dead" | "left", claim: Dead, reason: Reason): void {
+  #markGone(member: Member, state: "dead" | "left", claim: Pick<Dead, "incarnation">, reason: Reason): void {
     this.suspicions.cancel(member);
     this.#countEvicted(this.history.beforeChange(member));
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
     this.#declarations?.handleMember(member);
+    this.#old?.handleMember(member);
     this.suspicions.handleFewer(this.#table.liveCount, this.#call.now);
   }
 
   /** Copies the member's channels and checksum support into the peer table. */
-  #learnFeatures({ peer, meta, versions }: Member): void {
-    this.#peers.setChannels(peer, channelsIn(meta));
+  #learnFeatures({ name, peer, meta, versions }: Member): void {
+    const isRefused = this.#old?.isStartHalted === true || this.#isOld(name);
+    this.#peers.setChannels(peer, isRefused ? NO_CHANNELS : channelsIn(meta));
     this.#peers.setChecksums(peer, knowsChecksums(versions));
+  }
+
+  #isOld(name: string): boolean {
+    return this.#old?.has(name) === true;
+  }
+
+  #signal(type: "peerUp" | "peerSuspected" | "channelsLearnt", { name, peer }: Member): void {
+    if (!this.#isOld(name)) this.#call.effects.signal({ type, peer });
   }
 
   #peerDown(peer: PeerId, reason: Extract<NodeSignal, { type: "peerDown" }>["reason"]): void {
     this.#pinger.udpWatch.handleDown(peer);
+    if (this.#old?.has(this.#peers.nameOf(peer)) === true && reason !== "moved") return;
     this.#call.effects.signal({ type: "peerDown", peer, reason });
   }
 
   #emit(type: MemberEvent["type"], member: Member, reason: Reason): void {
-    this.#call.effects.notify({ type, ...this.#record(type, member, reason) });
+    const fields = this.#record(type, member, reason);
+    if (!this.#isOld(member.name)) this.#call.effects.notify({ type, ...fields });
   }
 
   /** Adds a change to the history, and returns the fields of its event. */

@@ -52,7 +52,7 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
 /** Nodes before 0.5 may act by rules of their own. */
 export function oldMembersHalt(names: readonly string[]): Halt {
   const words = `${listed(names)} must be upgraded from a version before hearsay 0.5`;
-  const cure = "Upgrade them to 0.5 first: see docs/upgrading.md";
+  const cure = "Stop them, or upgrade them through 0.5 and 0.6: see docs/upgrading.md";
   return { why: "olderMember", words, cure, missing: [] };
 }
 
