@@ -1,4 +1,4 @@
-/** A rolling upgrade of an encrypted cluster, with the real code of 0.3 and the real ciphers, under a wiretap. */
+/** A rolling upgrade of an encrypted cluster, with the real code of the previous version and the real ciphers, under a wiretap. */
 import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
 import type { Ports } from "hearsay/runtime";
 import { nodePorts } from "hearsay/node";
@@ -6,9 +6,10 @@ import { VirtualCluster } from "hearsay/sim";
 import type { Program } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { bytesOf, hasHandshake, Wiretap } from "../../packages/simulator/src/test/wiretap.ts";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const makeOld = await nodesOf("0.3");
+const makeOld = await nodesOf(PREVIOUS);
 
 const NAMES = ["a", "b", "c"];
 const OFFER_BYTES = 104;
@@ -87,12 +88,12 @@ async function upgrade(secret: string | false) {
   return { tap, complaints, handshakes };
 }
 
-test("a rolling upgrade from 0.3 stays encrypted, and upgraded nodes use the handshake", async () => {
+test("a rolling upgrade stays encrypted, and upgraded nodes use the handshake", async () => {
   const { tap, complaints, handshakes } = await upgrade(SECRET);
   expect(tap.shows(MARK)).toBe(false);
   expect(handshakes.length).toBeGreaterThan(10);
   expect(handshakes).not.toContain(false);
-  expect(complaints.filter((line) => !line.includes("older than 0.5"))).toEqual([]);
+  expect(complaints).toEqual([]);
 });
 
 test("without a secret, the wiretap sees the mark and no handshake", async () => {

@@ -1,6 +1,6 @@
 /**
- * Rings, jobs and ticks beside nodes of earlier versions, whose real code runs in today's simulator. With the previous version they
- * keep all their guarantees. Beside older versions they do not act, and they resume when the last such node is gone.
+ * Rings, jobs and ticks keep all their guarantees beside nodes of the previous version, whose real
+ * code runs in today's simulator.
  */
 import { once } from "node:events";
 import type { HearsayError, HearsayNode, RingOptions } from "hearsay";
@@ -11,11 +11,6 @@ import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const MAKERS = {
-  "0.1": await nodesOf("0.1"),
-  "0.2": await nodesOf("0.2"),
-  "0.3": await nodesOf("0.3"),
-  "0.4": await nodesOf("0.4"),
-  "0.4.1": await nodesOf("0.4.1"),
   old: await nodesOf(PREVIOUS),
   new: () => undefined,
 };
@@ -80,140 +75,33 @@ function buildOf(node: HearsayNode): string | undefined {
   return node.local.tags.get("build");
 }
 
-const UPGRADES = (["leave", "kill"] as const).flatMap(
-  (how) =>
-    [
-      { from: "old", how, names: "same" },
-      { from: "old", how, names: "new" },
-      // These upgrades interrupt the work, but must be safe too.
-      { from: "0.3", how, names: "new" },
-      { from: "0.4.1", how, names: "same" },
-    ] as const,
+const UPGRADES = (["leave", "kill"] as const).flatMap((how) =>
+  ["same", "new"].map((names) => ({ how, names })),
 );
 
-/** The versions that are too old, but take part in agreement. */
-const OLD_VOTERS = ["0.3", "0.4", "0.4.1"] as const;
 const POLICIES = ["all", "majority"] as const;
 const KEYS = Array.from({ length: 50 }, (_, i) => `key ${i}`);
 
 describe.each(seeds(1, 4))("seed %i", (seed) => {
-  describe.each(["0.1", "0.2", ...OLD_VOTERS] as const)("while a member of %s lives", (version) => {
-    test.each(POLICIES)("nothing acts under %s, and each node reports it once", async (policy) => {
-      const mixed = new Mixed(seed);
-      const { cluster } = mixed;
-      const news = [await mixed.start("a", "new"), await mixed.start("b", "new")];
-      for (const node of news) mixed.offer(node, { policy });
-      const rings = news.map((node) => node.ring("led", { policy: "majority" }));
-      const owned = (): number => KEYS.filter((key) => rings.some((r) => r.isMine(key))).length;
-      const acts = (): boolean => mixed.running.size === 1 && owned() === KEYS.length;
-      await cluster.until(acts, { within: "15s" });
-      for (const how of ["kill", "leave"] as const) {
-        const old = await mixed.start(how, version);
-        await cluster.sleep("70s");
-        expect([mixed.runners, owned()]).toEqual([[], 0]);
-        expect(await cluster.run(() => rings[0]!.once(how))).toBe(false);
-        expect(news.map((node) => node.member(how)?.state)).toEqual(["alive", "alive"]);
-        await mixed.end(old, how);
-        await cluster.until(acts, { within: "30s" });
-      }
-      const reports = mixed.troubles.filter((error) => {
-        // A ring or job that halts reports that separately, and names the same remedy.
-        return error.message.includes(PREVIOUS) && Reflect.get(error, "code") !== "ERR_HALTED";
-      });
-      expect(reports).toMatchObject(news.map(() => ({ code: "ERR_OLD_VERSION" })));
-      expect(mixed.faults).toEqual([]);
-    });
-  });
-
-  test.each(POLICIES)("with %s, a new node does not start a job that 0.2 runs", async (policy) => {
+  test.each([
+    ["old", "new"],
+    ["new", "old"],
+  ] as const)("no number repeats in a map that %s began", async (...builds) => {
     const mixed = new Mixed(seed);
-    const old = await mixed.start("a", "0.2");
-    mixed.offer(old);
-    await mixed.cluster.until(() => mixed.running.has(old));
-    for (const name of ["b", "c"]) mixed.offer(await mixed.start(name, "new"), { policy });
-    await mixed.cluster.sleep("70s");
-    expect(mixed.runners).toEqual(["a 0.2"]);
-    await mixed.end(old, "leave");
-    await mixed.cluster.until(() => mixed.running.size === 1, { within: "3s" });
-    expect(mixed.faults).toEqual([]);
-  });
-
-  describe.each(OLD_VOTERS)("beside voters of %s", (version) => {
-    test.each(POLICIES)("with %s, a job moves to one old node, and back", async (policy) => {
-      const mixed = new Mixed(seed);
-      const { cluster } = mixed;
-      for (const name of "abc") mixed.offer(await mixed.start(name, "new"), { policy });
-      await cluster.until(() => mixed.running.size === 1);
-      for (const name of "de") mixed.offer(await mixed.start(name, version), { policy });
-      for (const name of "de") {
-        await cluster.sleep("15s");
-        expect([...mixed.running].map(buildOf)).toEqual([version]);
-        await mixed.end(cluster.node(name), "leave");
+    const numbers: number[] = [];
+    const countEverywhere = async (): Promise<void> => {
+      for (const node of mixed.cluster.nodes) {
+        const map = node.map<number>("m", { policy: "majority" });
+        numbers.push(await mixed.cluster.run(() => map.add("n")));
       }
-      await cluster.until(() => mixed.running.size === 1, { within: "15s" });
-      expect(mixed.faults).toEqual([]);
-    });
-
-    test.each([
-      [version, "new"],
-      ["new", version],
-    ] as const)("a partition of one %s from two %s has one runner", async (minority, majority) => {
-      const mixed = new Mixed(seed);
-      const { cluster } = mixed;
-      for (const name of "abc") {
-        const node = await mixed.start(name, name === "a" ? minority : majority);
-        mixed.offer(node, { policy: "majority" });
-        await cluster.sleep("5s");
-      }
-      cluster.partition(["a"], ["b", "c"]);
-      await cluster.sleep("30s");
-      expect([...mixed.running].map(buildOf)).toEqual([majority]);
-      cluster.repair();
-      await cluster.sleep("60s");
-      expect([[...mixed.running].map(buildOf), mixed.faults]).toEqual([[version], []]);
-    });
-
-    test.each(["new", version] as const)(
-      "no number repeats in a map that %s began",
-      async (first) => {
-        const mixed = new Mixed(seed);
-        const numbers: number[] = [];
-        const countEverywhere = async (): Promise<void> => {
-          for (const node of mixed.cluster.nodes) {
-            const map = node.map<number>("m", { policy: "majority" });
-            const [added] = await mixed.cluster.run(() => Promise.allSettled([map.add("n")]));
-            if (added.status === "fulfilled") numbers.push(added.value);
-          }
-        };
-        for (const build of [first, first === "new" ? version : "new"] as const) {
-          await mixed.start(build, build);
-          await countEverywhere();
-        }
-        await mixed.cluster.run(() => mixed.cluster.node(version).close());
-        const before = numbers.length;
-        await countEverywhere();
-        expect(before).toBeGreaterThan(0);
-        expect(numbers).toEqual(Array.from({ length: before + 1 }, (_, i) => i + 1));
-      },
-    );
-
-    test("a member that restarts unnoticed is judged by its new version", async () => {
-      let build: Build = "old";
-      const cluster = new VirtualCluster({
-        seed,
-        makeNode: (options, ports) => MAKERS[options.name === "b" ? build : "new"](options, ports),
-      });
-      const [a] = await cluster.form(["a", "b"], { seeds: ["a"] });
-      const job = a.single("job", () => {});
-      let rejoins = 0;
-      a.on("join", () => void rejoins++);
-      for (build of [version, "old", version, "new"] as const) {
-        await cluster.run(() => cluster.restart("b"));
-        await cluster.sleep("10s");
-        expect(job.isHere, build).toBe(build !== version);
-      }
-      expect(rejoins).toBe(0);
-    });
+    };
+    for (const build of builds) {
+      await mixed.start(build, build);
+      await countEverywhere();
+    }
+    await mixed.cluster.run(() => mixed.cluster.node("old").close());
+    await countEverywhere();
+    expect(numbers).toEqual([1, 2, 3, 4]);
   });
 
   test.each(["old", "new"] as const)("a bare %s node is not reported", async (build) => {
@@ -287,10 +175,10 @@ describe.each(seeds(1, 4))("seed %i", (seed) => {
     );
   });
 
-  describe.each(UPGRADES)("an upgrade from $from by $how, $names names", ({ from, how, names }) => {
+  describe.each(UPGRADES)("an upgrade by $how, $names names", ({ how, names }) => {
     async function upgrade(mixed: Mixed, open: (node: HearsayNode) => void, pause: string) {
       const olds: HearsayNode[] = [];
-      for (const name of ["a", "b", "c"]) olds.push(await mixed.start(name, from));
+      for (const name of ["a", "b", "c"]) olds.push(await mixed.start(name, "old"));
       for (const node of olds) open(node);
       await mixed.cluster.sleep("20s");
       for (const old of olds) {

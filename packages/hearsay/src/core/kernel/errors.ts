@@ -145,8 +145,8 @@ export type ErrorCode =
    */
   | "ERR_HALTED"
   /**
-   * Some members run a version before 0.5, and `received` has their names. Upgrade those members to
-   * 0.5 first; see docs/upgrading.md. On a gossip node, a peer is too old for maps or aggregates.
+   * The node has refused the peers in `received`: nodes of `createNode` before 0.5, or gossip nodes
+   * of 0.5. Upgrade the cluster through 0.5 and then 0.6; see docs/upgrading.md.
    */
   | "ERR_OLD_VERSION"
   /**

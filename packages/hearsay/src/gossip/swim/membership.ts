@@ -114,7 +114,14 @@ import { PathTrials } from "./probing/path-trials.ts";
 import { Pinger, UNUSED_SEQ } from "./probing/pinger.ts";
 import { Pings } from "./probing/pings.ts";
 import { Prober } from "./probing/prober.ts";
-import { channelsIn, FORMING, isOldVersion, namesTwoClusters, predatesDirectory, UPGRADE_PATH } from "./tags.ts";
+import {
+  channelsIn,
+  FORMING,
+  isOldVersion,
+  namesTwoClusters,
+  predatesDirectory,
+  UPGRADE_PATH,
+} from "./tags.ts";
 import type { DegradedReason, DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
@@ -662,7 +669,11 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
    * node learns when that peer has gone. Old rows come first, because any other row can make a
    * starting node ready.
    */
-  #refuseOldPeers(rows: RemoteState["rows"], from: Address, isJoin: boolean): ExchangeFailure | undefined {
+  #refuseOldPeers(
+    rows: RemoteState["rows"],
+    from: Address,
+    isJoin: boolean,
+  ): ExchangeFailure | undefined {
     const { old, table, claims } = this;
     if (old === undefined) return undefined;
     // A halted node proves no cluster, and after its leave it would list exited old peers as alive.
@@ -706,7 +717,9 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   refuses(name: string, channels?: ChannelSet): boolean {
     const { old } = this;
     if (old === undefined) return false;
-    return old.isStartHalted || old.has(name) || (channels !== undefined && predatesDirectory(channels));
+    return (
+      old.isStartHalted || old.has(name) || (channels !== undefined && predatesDirectory(channels))
+    );
   }
 
   /** A stream does not name its sender, so all streams from the host of an old peer are refused. @internal */
@@ -1007,7 +1020,10 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
    * platform.
    */
   members(): MemberView[] {
-    return this.table.sorted().filter(({ name }) => this.#isListed(name)).map(viewOf);
+    return this.table
+      .sorted()
+      .filter(({ name }) => this.#isListed(name))
+      .map(viewOf);
   }
 
   #isListed(name: string): boolean {
@@ -1059,7 +1075,10 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
    * copies, ordered by name. `now` is the host's time.
    */
   gone(now: Instant): MemberView[] {
-    return this.claims.gone.all(now).filter(({ meta }) => this.old === undefined || !isOldVersion(meta)).sort((a, b) => (a.name < b.name ? -1 : 1));
+    return this.claims.gone
+      .all(now)
+      .filter(({ meta }) => this.old === undefined || !isOldVersion(meta))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** The state of the member with this name. */

@@ -145,12 +145,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
-    this.cluster = new ClusterState(
-      peers,
-      hasExternalWork,
-      hasDatabase,
-      degraded,
-    );
+    this.cluster = new ClusterState(peers, hasExternalWork, hasDatabase, degraded);
     this.notices = new Notices({
       self: name,
       peers,

@@ -27,7 +27,8 @@ import { utf8Size } from "../../../core/codec/index.ts";
 import {
   addressPort,
   formatAddress,
-  HearsayError, NO_CHANNELS,
+  HearsayError,
+  NO_CHANNELS,
   retransmitLimit,
   Throttle,
   shortenedValue,
@@ -671,8 +672,7 @@ export class Claims implements SuspicionEffects {
       return this.#emit("join", member, reason);
     }
     if (hasMoved) this.#signal("peerUp", member);
-    else if (hasNewCapabilities)
-      this.#signal("channelsLearnt", member);
+    else if (hasNewCapabilities) this.#signal("channelsLearnt", member);
     if (previous === "suspect") this.#emit("alive", member, reason);
     if (hasMoved && previous === "alive") this.#emit("update", member, reason);
     else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
@@ -736,7 +736,12 @@ export class Claims implements SuspicionEffects {
     this.#emit("alive", self, reason);
   }
 
-  #markGone(member: Member, state: "dead" | "left", claim: Pick<Dead, "incarnation">, reason: Reason): void {
+  #markGone(
+    member: Member,
+    state: "dead" | "left",
+    claim: Pick<Dead, "incarnation">,
+    reason: Reason,
+  ): void {
     this.suspicions.cancel(member);
     this.#countEvicted(this.history.beforeChange(member));
     member.setIncarnation(claim.incarnation);
