@@ -1,6 +1,7 @@
 /** Nodes beside a scripted peer that sends the captured bytes of old versions. */
 import { describe, expect, test } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
+import { DRAWS_PER_MS } from "../../coordination/agreement/protocol/ring-state.ts";
 import { TYPE_BYTE } from "../../core/codec/index.ts";
 import { SESSION_FRAME } from "../../core/composition/sessions/wire.ts";
 import { LINK_OPENER } from "../../core/composition/streams.ts";
@@ -282,4 +283,18 @@ test("nothing acts while an old peer is alive, and all resumes when it has gone"
   expect(tokens[1]).toBeGreaterThan(tokens[0] as number);
   expect(await cluster.run(() => plain.once("tuesday"))).toBe(true);
   expect(await cluster.run(() => a.map<number>("m").add("k"))).toBe(1);
+});
+
+test("the next token of an idle ring exceeds those that an old peer took from the clock", async () => {
+  const { cluster, serf } = await scene("0.4.1");
+  const [a] = await cluster.form(["a", "b"], { seeds: ["a"] });
+  const nextToken = () =>
+    cluster.run(() => a.lock("l", ({ token }) => token, { policy: "majority" }));
+  const first = await nextToken();
+  await cluster.sleep("5s");
+  serf.transport.send(a.address, encode(ALIVE, claimOf("0.4.1")));
+  await cluster.sleep("20s");
+  await cluster.kill("old");
+  await cluster.sleep("15s");
+  expect((await nextToken()) - first).toBeGreaterThan(25_000 * DRAWS_PER_MS);
 });

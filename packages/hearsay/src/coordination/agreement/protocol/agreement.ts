@@ -138,7 +138,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }: AgreementParts) {
     this.wire = wiring({
       messages: AGREEMENT_MESSAGES,
-      // Members without `HAS_DIRECTORY` count as nodes of 0.1 or 0.2, and take no part.
+      // Members without `HAS_DIRECTORY` take no part.
       capabilities: hasDatabase ? [HAS_DIRECTORY, HAS_DATABASE] : [HAS_DIRECTORY],
       sessions: { fullBytes: FULL_BYTES },
     });

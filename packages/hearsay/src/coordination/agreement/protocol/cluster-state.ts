@@ -101,11 +101,6 @@ export class ClusterState {
     return [...this.live.keys()].filter((name) => this.participates(name));
   }
 
-  /** The old members that take no part in agreement: those of 0.1 and 0.2. */
-  get oldNonParticipants(): string[] {
-    return this.oldMembers.filter((name) => !this.participates(name));
-  }
-
   /** Whether this node has a database, and a live participant has none. */
   get hasMemberWithoutDatabase(): boolean {
     const lacksOne = (name: string): boolean =>
@@ -142,7 +137,7 @@ export class ClusterState {
     return this.live.size > MAX_DIRECT;
   }
 
-  /** Whether a member is alive, and runs hearsay 0.3 or later. */
+  /** Whether a member is alive, and takes part in agreement. */
   participates(name: string): boolean {
     const peer = this.live.get(name);
     return peer !== undefined && this.#peers.understands(peer, HAS_DIRECTORY);

@@ -121,7 +121,7 @@ export interface ReplicatedState {
   /** The bytes of all values in `records`. */
   recordBytes: number;
   lastToken: number;
-  /** Live members of hearsay 0.1 and 0.2. Followers of 0.3 need this list to stop their jobs. */
+  /** The live peers before 0.5, so that a later leader also applies `oldMembersTokenBound`. */
   elders: readonly string[];
   /** Missing under the policy `all`, and in a replicated state from version 0.4. */
   epoch: StateEpoch | undefined;

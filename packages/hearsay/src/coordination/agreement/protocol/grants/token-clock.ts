@@ -62,7 +62,7 @@ export function renewTokens(
   return token;
 }
 
-/** Members of 0.1 and 0.2 take their tokens from the clock, so tokens must not lag while one is alive. */
+/** Peers before 0.5 take their tokens from the clock, so tokens must not lag while one is alive. */
 export function oldMembersTokenBound(step: RingStep, { elders }: ReplicatedState): number {
   return elders.length === 0 || step.ring.rule === "arbiter" ? 0 : clockToken(step);
 }

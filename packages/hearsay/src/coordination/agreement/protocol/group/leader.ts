@@ -328,7 +328,7 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
   raiseLeaderFloor(lead, oldMembersTokenBound(step, replicated));
   const { changes, lastToken } = nextGrants(step, lead, replicated, view);
   refuseTries(step, lead, replicated, changes);
-  const elders = cluster.oldNonParticipants;
+  const elders = cluster.oldMembers;
   const queue = lead as Owning<WriteQueue>;
   const writes = queue.writes.splice(0);
   const written: ReplicatedRecord[] = [];

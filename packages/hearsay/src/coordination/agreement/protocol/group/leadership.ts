@@ -165,7 +165,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   const replicated = ring.replicated ?? emptyReplicatedState();
   // An earlier leader may have crashed before the arbiter had its last ticks.
   if (ticksOf(replicated).some(({ isTaken }) => !isTaken)) state.lastTickVersion = 1;
-  const elders = cluster.oldNonParticipants;
+  const elders = cluster.oldMembers;
   if (members === undefined) {
     const { lastToken, prior } = replicated;
     const none = { members: [], removed: [], grants: [], released: [], records: [] };
