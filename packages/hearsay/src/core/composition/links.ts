@@ -23,6 +23,7 @@
  */
 import {
   channelBit,
+  HAS_DIRECTORY,
   HAS_HANDSHAKE,
   includesChannels,
   LazyMap,
@@ -309,8 +310,8 @@ export class Links implements StreamOwner {
   }
 
   /** @throws DecodeError, which closes the link, if the node refuses this peer */
-  checkPeer(name: string, channels?: ChannelSet): void {
-    if (this.#call.gatekeeper?.refuses(name, channels) !== true) return;
+  checkPeer(name: string): void {
+    if (this.#call.gatekeeper?.refuses(name) !== true) return;
     throw new DecodeError("misplacedType", `links with ${name} are refused`);
   }
 
@@ -374,7 +375,12 @@ export class Links implements StreamOwner {
   }
 
   #onHello(link: Link, hello: Hello): void {
-    this.checkPeer(hello.name, hello.channels);
+    this.checkPeer(hello.name);
+    // A node of 0.3 sends its writes at once, before membership can know its version.
+    const hasDirectory = includesChannels(hello.channels, channelBit(HAS_DIRECTORY));
+    if (this.#call.gatekeeper !== undefined && hasDirectory && hello.identity === undefined) {
+      throw new DecodeError("malformed", `a hello of hearsay 0.3 from ${hello.name}`);
+    }
     link.channels = hello.channels;
     link.identity = hello.identity;
     if (hasHandshake(hello.channels)) {

@@ -10,7 +10,7 @@
  */
 import { describeThrown, HearsayError, invariant, NEVER } from "../kernel/index.ts";
 import type { DirectoryEffects, DirectoryInput, Instant, PeerId, Rng } from "../kernel/index.ts";
-import type { Address, ChannelSet, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
+import type { Address, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
 import type { Drops } from "./stats.ts";
@@ -35,8 +35,7 @@ interface Pending {
 
 /** The tenant that decides with which peers the other tenants may talk. @internal */
 export interface Gatekeeper extends Tenant {
-  /** @param channels those in the peer's hello, if it has just sent one */
-  refuses(name: string, channels?: ChannelSet): boolean;
+  refuses(name: string): boolean;
   refusesStream(from: Address): boolean;
 }
 

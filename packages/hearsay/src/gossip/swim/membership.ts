@@ -114,14 +114,7 @@ import { PathTrials } from "./probing/path-trials.ts";
 import { Pinger, UNUSED_SEQ } from "./probing/pinger.ts";
 import { Pings } from "./probing/pings.ts";
 import { Prober } from "./probing/prober.ts";
-import {
-  channelsIn,
-  FORMING,
-  isOldVersion,
-  namesTwoClusters,
-  predatesDirectory,
-  UPGRADE_PATH,
-} from "./tags.ts";
+import { channelsIn, FORMING, isOldVersion, namesTwoClusters, UPGRADE_PATH } from "./tags.ts";
 import type { DegradedReason, DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
@@ -713,13 +706,9 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     return this.old?.live ?? [];
   }
 
-  /** Whether only membership may talk to this node. `channels` are those of its hello. @internal */
-  refuses(name: string, channels?: ChannelSet): boolean {
-    const { old } = this;
-    if (old === undefined) return false;
-    return (
-      old.isStartHalted || old.has(name) || (channels !== undefined && predatesDirectory(channels))
-    );
+  /** Whether only membership may talk to this node. @internal */
+  refuses(name: string): boolean {
+    return this.old !== undefined && (this.old.isStartHalted || this.old.has(name));
   }
 
   /** A stream does not name its sender, so all streams from the host of an old peer are refused. @internal */

@@ -137,7 +137,7 @@ export function isOldVersion(meta: Uint8Array | undefined): boolean {
 }
 
 /** Whether the channels show hearsay 0.1 or 0.2: messaging, and no letter about the directory. */
-export function predatesDirectory(channels: ChannelSet): boolean {
+function predatesDirectory(channels: ChannelSet): boolean {
   const has = (letter: Channel): boolean => (channels & channelBit(letter)) !== 0;
   return has(registeredChannel("messaging")) && !has(HAS_DIRECTORY) && !has(OMITS_DIRECTORY);
 }

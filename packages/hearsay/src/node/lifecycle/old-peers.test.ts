@@ -226,7 +226,7 @@ test("a link ends as soon as the peer's version is known", async () => {
   const { cluster, old, start } = await scene("0.4");
   const { node } = await start({});
   const [first, second] = [
-    old.dial(node.address, linkOf("0.2")),
+    old.dial(node.address, linkOf("0.3")),
     old.dial(node.address, linkOf("0.4")),
   ];
   await cluster.sleep(100);
