@@ -1,21 +1,19 @@
-/** Short jobs, and an upgrade from 0.5, among gossip nodes on real sockets. */
+/** Short jobs, and an upgrade from the previous release, among gossip nodes on real sockets. */
 import { createGossip } from "hearsay/gossip";
 import type { GossipOptions } from "hearsay/gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { PREVIOUS } from "../checks/promises/baseline.mjs";
 import { gossipOf } from "../checks/promises/simulated.mjs";
 import { isNightly, promptly, sized } from "../scripts/gate.mjs";
 
-const old = await gossipOf("0.5");
+const old = await gossipOf(PREVIOUS);
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** On 127.0.0.1, other tests send to ports that were once theirs. Only Linux has more loopback addresses. */
 const HOST = process.platform === "linux" ? "127.0.86.1" : "127.0.0.1";
 
-/** Below the source ports of dials: a node of 0.5 does not notice when it has connected to itself. */
-let nextFixedPort = 21_000;
-
 const range = (count: number) => Array.from({ length: count }, (_, i) => i);
 
-function deployment(protocol: NonNullable<GossipOptions["protocol"]>, port = () => 0) {
+function deployment(protocol: NonNullable<GossipOptions["protocol"]>) {
   const seeds: string[] = [];
   const reports: string[] = [];
   let published = 0;
@@ -23,7 +21,7 @@ function deployment(protocol: NonNullable<GossipOptions["protocol"]>, port = () 
     const options = {
       protocol,
       secret: SECRET,
-      bind: `${HOST}:${port()}`,
+      bind: `${HOST}:0`,
       closeTimeoutMs: promptly(8000),
     };
     const gossip = create({ ...options, seeds: () => seeds.slice(-3) });
@@ -63,25 +61,24 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
     await expectAllDelivered(nodes);
   });
 
-  // With rumors, a newcomer waits until a peer of 0.5 chooses it by chance. The gate simulates that upgrade.
+  // With rumors, repair picks among exited jobs at random, which takes long. The gate simulates that upgrade.
   test.runIf(protocol === "plumtree" || isNightly)(
-    "a node-by-node upgrade from 0.5 loses nothing",
+    "a node-by-node upgrade from the previous release loses nothing",
     async () => {
-      const { startServer, runJob, expectAllDelivered } = deployment(
-        protocol,
-        () => nextFixedPort++,
-      );
-      const nodes = [];
+      const { startServer, runJob, expectAllDelivered } = deployment(protocol);
+      const nodes: Awaited<ReturnType<typeof startServer>>[] = [];
       for (const _ of range(sized(4, 12))) nodes.push(await startServer(old.createGossip));
-      for (const i of nodes.keys()) {
+      for (const [i, replaced] of nodes.entries()) {
         for (const node of nodes) await node.publish();
-        // One at a time: a closing job of 0.5 confirms messages, but does not pass them on.
-        await runJob();
-        await runJob(old.createGossip);
-        const replaced = nodes[i]!;
+        await Promise.all([runJob(), runJob(old.createGossip)]);
         nodes[i] = await startServer();
-        // A closing node of 0.5 passes on only its own messages.
+        await replaced.gossip.map("m").ready();
+        await replaced.gossip.map("m").set(`key ${i}`, i);
+        // A closing node hands over only to peers that it knows, and with rumors these may all have exited.
         await expectAllDelivered(nodes);
+        await expect
+          .poll(() => nodes.every(({ gossip }) => gossip.map("m").size === i + 1))
+          .toBe(true);
         await replaced.gossip.close();
       }
       await expectAllDelivered(nodes);

@@ -1,11 +1,13 @@
-/** Gossip nodes of 0.5 and of today in one simulated cluster, while it is upgraded node by node. */
-import type { GossipNode, GossipOptions } from "hearsay/gossip";
+/** Gossip nodes of the previous release and of today in one simulated cluster, during an upgrade. */
+import { GossipNode } from "hearsay/gossip";
+import type { GossipOptions } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../scripts/gate.mjs";
+import { PREVIOUS } from "./baseline.mjs";
 import { gossipOf } from "./simulated.mjs";
 
-const { GossipNode: OldGossipNode } = await gossipOf("0.5");
+const { GossipNode: OldGossipNode } = await gossipOf(PREVIOUS);
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** With this seed, datagrams kept an unused link open for over a minute. */
 const LATE_CLOSE = 646_231_324;
@@ -15,13 +17,14 @@ interface Instance {
   readonly got: number[];
 }
 
-function stage(seed: number, common: GossipOptions<[]>) {
-  let next: GossipOptions<[]> = {};
+function stage(seed: number, common: GossipOptions<[]>, { isNamed = true, isLossy = false } = {}) {
+  let next = { isOld: true, options: common };
   const cluster = new VirtualCluster({
     seed,
-    network: { latencyMs: [1, 10] },
+    network: isLossy ? { latencyMs: [50, 900], loss: 0.3, duplicate: 0.1 } : { latencyMs: [1, 10] },
     // The cluster only starts and stops this node, and both kinds have these methods.
-    makeNode: (_, ports) => new OldGossipNode(next, ports) as never,
+    makeNode: (_, ports) =>
+      new (next.isOld ? OldGossipNode : GossipNode)(next.options, ports) as never,
   });
   const reports: string[] = [];
   let published = 0;
@@ -30,10 +33,8 @@ function stage(seed: number, common: GossipOptions<[]>) {
     isOld: boolean,
     own: GossipOptions<[]> = {},
   ): Promise<Instance> => {
-    const options = (next = { seeds: ["n0", "n1"], ...common, ...own, name });
-    const gossip = isOld
-      ? (cluster.createNode({ name }) as unknown as GossipNode)
-      : cluster.createGossip(options);
+    next = { isOld, options: { seeds: ["n0", "n1"], ...common, ...own, ...(isNamed && { name }) } };
+    const gossip = cluster.createNode({ name }) as unknown as GossipNode;
     const got: number[] = [];
     gossip.topic<number>("news").subscribe(({ value }) => got.push(value));
     gossip.on("trouble", ({ error }) => {
@@ -75,7 +76,7 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
         await cluster.sleep("70s");
         expect(nodes.map(sorted)).toEqual(nodes.map(all));
         expect(reports).toEqual([]);
-        // The nodes agree on the stamps that they have estimated, so that comparisons end.
+        // The nodes agree on all stamps, so that comparisons end.
         const repairs = () =>
           nodes.map(({ gossip }) => gossip.stats().streamBytesSent).reduce((a, b) => a + b);
         const before = repairs();
@@ -113,7 +114,7 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
   );
 
   test.each([false, true])(
-    "aggregates report peers of 0.5 (without UDP: %s)",
+    "aggregates count the nodes of both versions (without UDP: %s)",
     async (streamsOnly) => {
       const { cluster, start, publish, all, reports } = stage(1, {
         protocol,
@@ -124,20 +125,38 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
         await cluster.sleep("5s");
         for (const { gossip } of nodes)
           gossip.on("neighbourDown", () => reports.push("link closed"));
-        const [size] = nodes.slice(1).map(({ gossip }) => gossip.aggregate("size", () => 1));
+        const sizes = nodes.map(({ gossip }) => gossip.aggregate("size", () => 1));
         await cluster.sleep("20s");
         for (const node of nodes) await publish(node);
         await cluster.sleep("10s");
-        expect(size?.count).toBeCloseTo(2, 1);
+        for (const { count } of sizes) expect(count).toBeCloseTo(3, 1);
         expect(nodes.map(sorted)).toEqual(nodes.map(all));
-        expect(new Set(reports.map((report) => report.split(" or older")[0]))).toEqual(
-          new Set(["n1: the peer n0 runs hearsay 0.5", "n2: the peer n0 runs hearsay 0.5"]),
-        );
+        expect(reports).toEqual([]);
       });
     },
   );
 
-  test("a node reports what its peers of 0.5 have evicted", async () => {
+  test.each([true, false])(
+    "a slow and lossy network makes no peer look too old (named: %s)",
+    async (isNamed) => {
+      const { cluster, start, publish, all, reports } = stage(
+        1,
+        { protocol },
+        { isNamed, isLossy: true },
+      );
+      await cluster.run(async () => {
+        const nodes: Instance[] = [];
+        for (let i = 0; i < 6; i++) nodes.push(await start(`n${i}`, i % 2 === 0));
+        for (const { gossip } of nodes) await gossip.ready();
+        for (const node of nodes) await publish(node);
+        await cluster.sleep("120s");
+        expect(nodes.map(sorted)).toEqual(nodes.map(all));
+        expect(reports).toEqual([]);
+      });
+    },
+  );
+
+  test("a node reports what its older peers have evicted", async () => {
     const { cluster, start, publish } = stage(1, { protocol, repair: { maxCount: 16 } });
     await cluster.run(async () => {
       const [old] = [await start("n0", true), await start("n1", true)];
@@ -156,31 +175,65 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
   });
 });
 
-test.each(["plumtree", "pushpull"] as const)(
-  "maps report nodes of 0.5, and converge after the upgrade: %s",
-  async (protocol) => {
-    const { cluster, start, publish, all, reports } = stage(1, { protocol });
+describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
+  test.each([true, false])("an upgrade keeps maps and aggregates (named: %s)", async (isNamed) => {
+    const { cluster, start, publish, all, reports } = stage(1, { protocol }, { isNamed });
+    const open = async (i: number, isOld: boolean) => {
+      const node = await start(`n${i}`, isOld);
+      return { ...node, map: node.gossip.map("m"), size: node.gossip.aggregate("size", () => 1) };
+    };
+    await cluster.run(async () => {
+      const nodes = [];
+      for (let i = 0; i < 4; i++) nodes.push(await open(i, true));
+      await cluster.sleep("5s");
+      for (const [i, old] of nodes.entries()) {
+        await old.map.set(`old ${i}`, i);
+        await old.gossip.close();
+        const node = await open(i, false);
+        nodes[i] = node;
+        await node.map.ready();
+        await node.map.set(`new ${i}`, i);
+        await publish(node);
+        await cluster.sleep("30s");
+        for (const { map, size } of nodes) {
+          expect(map.size).toBe(2 * (i + 1));
+          expect(size.count).toBeCloseTo(4, 1);
+        }
+      }
+      expect(nodes.map(sorted)).toEqual(nodes.map(all));
+      expect(reports).toEqual([]);
+    });
+  });
+});
+
+test.each([256, 1400])(
+  "older peers whose full packets name no receiver stay peers (own packets: %i bytes)",
+  async (packetBytes) => {
+    const { cluster, start, publish, all, reports } = stage(
+      1,
+      { protocol: "pushpull" },
+      { isNamed: false },
+    );
     await cluster.run(async () => {
       const nodes: Instance[] = [];
-      for (let i = 0; i < 4; i++) nodes.push(await start(`n${i}`, true));
-      for (const i of nodes.keys()) {
-        await cluster.sleep("5s");
-        await nodes[i]!.gossip.close();
-        const node = (nodes[i] = await start(`n${i}`, false));
-        await node.gossip.map("m").ready();
-        await node.gossip.map("m").set(`n${i}`, i);
-        await publish(node);
-      }
-      await cluster.sleep("15s");
-      expect(nodes.map(({ gossip }) => gossip.map("m").size)).toEqual([4, 4, 4, 4]);
+      for (let i = 0; i < 10; i++)
+        nodes.push(await start(`n${i}`, true, { composition: { packetBytes: 256 } }));
+      await cluster.sleep("10s");
+      const added = await start("added", false, { composition: { packetBytes } });
+      nodes.push(added);
+      for (const node of nodes) await publish(node);
+      await cluster.sleep("90s");
+      const refused = () => added.gossip.stats().drops["refusedPeer"] ?? 0;
+      const before = refused();
+      await cluster.sleep("30s");
+      expect(refused()).toBe(packetBytes === 256 ? 0 : before);
       expect(nodes.map(sorted)).toEqual(nodes.map(all));
-      expect(reports).not.toEqual([]);
-      for (const report of reports) expect(report).toContain("Finish the upgrade");
+      expect(reports).toEqual([]);
     });
   },
 );
 
-test("nodes with zones keep their links to nodes of 0.5", async () => {
+test("nodes with zones keep their links to older nodes without a zone", async () => {
   const { cluster, start, publish, all, reports } = stage(1, { hyparview: { swapMs: 0 } });
   await cluster.run(async () => {
     const nodes: Instance[] = [];

@@ -56,6 +56,7 @@ export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDo
 
 /** Reports of links to the node machine. */
 export interface LinkEvents {
+  admits(hello: Hello): boolean;
   up(peer: PeerId): void;
   down(peer: PeerId, reason: StreamFailure | "closed"): void;
   /** Reports to one holder of a link: a tenant, the TCP fallback or the sessions. */
@@ -391,6 +392,7 @@ export class Links implements StreamOwner {
     if (!hello.hasSessions) {
       throw new DecodeError("unsupported", `${hello.name} runs hearsay 0.1 or 0.2`);
     }
+    if (!this.#events.admits(hello)) throw new DecodeError("unsupported", "a refused peer's hello");
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;

@@ -24,6 +24,7 @@ import {
 } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, PeerId, Rng, Saved, Tenant } from "../kernel/index.ts";
 import type { Channel, TenantInput } from "../kernel/index.ts";
+import type { Admission } from "./admission.ts";
 import { BoundEffects } from "./bound-effects.ts";
 import { resolveCompositionConfig } from "./config.ts";
 import type { CompositionConfig } from "./config.ts";
@@ -64,6 +65,8 @@ export interface NodeMachineOptions {
   readonly overlay?: Tenant & { heartbeatMs?(peer: PeerId): number };
   /** The member of `tenants` that can refuse peers. @internal */
   readonly gatekeeper?: Gatekeeper;
+  /** In a node without membership: decides which peers are refused. @internal */
+  readonly admission?: Admission;
   /** Counts the bytes that are sent, by destination. @internal */
   readonly meter?: TrafficMeter | undefined;
   /** Bytes that the envelope adds to each datagram. @default 0 */
@@ -120,6 +123,7 @@ export class NodeMachine {
     this.#watcher = tenants.findIndex(({ wire }) => wire.watchesProcesses === true);
     const self = { name, address, channels, identity: () => tenants[this.#watcher]?.identity };
     const links = new Links(config, self, peers, streams, call, {
+      admits: (hello) => options.admission?.admitsLink(hello, call) ?? true,
       up: (peer) => this.#onLink({ type: "linkUp", peer }),
       down: (peer, reason) => this.#onLink({ type: "linkDown", peer, reason }),
       notifyHolder: (holder, input) => this.#notifyHolder(holder, input),
@@ -136,7 +140,7 @@ export class NodeMachine {
     const fallback = new TcpFallback(streamsOnly, peers, links, call, monitor);
     const queueing = { packetBytes, queue: config.queue, meter };
     const outbox = new Outbox(queueing, tenants, registry, peers, fallback, call);
-    const inbox = new Inbox(tenants, peers, registry, fallback, call);
+    const inbox = new Inbox(tenants, peers, registry, fallback, call, options.admission);
     const sessions = new Sessions(tenants, peers, links, inbox, call, maxFrameBytes, streams);
     const parts = { tenants, peers, registry, outbox, exchanges, links, fallback, sessions, call };
     for (const i of tenants.keys()) call.effects.push(new BoundEffects(i, parts));

@@ -20,8 +20,7 @@ import type {
 } from "../aggregation/protocol/index.ts";
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
 import { ReferredPartners } from "./partners.ts";
-import { VersionProbe } from "./version-probe.ts";
-import { AGGREGATE_WIRE, AGGREGATE_CHANNEL } from "./wire.ts";
+import { AGGREGATE_WIRE } from "./wire.ts";
 import type { AggregateMessage } from "./wire.ts";
 
 interface AggregateRelayOptions {
@@ -39,9 +38,7 @@ export interface AggregateRelayEvent {
     | Aggregated
     | ValueWanted
     /** The node has no room to take part in an aggregate of other nodes. */
-    | { readonly type: "aggregateSkipped"; readonly aggregate: string }
-    /** A peer's version has no aggregates. */
-    | { readonly type: "peerTooOld"; readonly name: string };
+    | { readonly type: "aggregateSkipped"; readonly aggregate: string };
 }
 
 type Effects = TenantEffects<AggregateMessage>;
@@ -54,11 +51,10 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
   readonly wire: TenantWire<AggregateMessage> = wiring(AGGREGATE_WIRE);
   readonly averaging: Averaging;
   readonly #options: AggregateRelayOptions;
-  readonly #innerEffects: ObservedEffects;
+  readonly #innerEffects: InterceptedEffects<AveragingMessage>;
   /** Set for the current input. */
   #context!: { readonly now: Instant; readonly rng: Rng; readonly effects: Effects };
   private readonly partners: ReferredPartners;
-  private readonly probe: VersionProbe;
   /** The aggregates that the application has open. */
   private readonly opened = new Set<string>();
 
@@ -66,11 +62,8 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
     const { peers, view, config } = options;
     this.#options = options;
     this.partners = new ReferredPartners(peers, view);
-    this.probe = new VersionProbe(peers);
     this.averaging = new Averaging({ sampler: this.partners, config });
-    this.#innerEffects = new ObservedEffects((event) => this.#notify(event as Aggregated));
-    this.#innerEffects.onRequest = (peer) =>
-      this.probe.onRequestSent(peer, this.#context.now, this.#context.effects);
+    this.#innerEffects = new InterceptedEffects((event) => this.#notify(event as Aggregated));
   }
 
   get deadline(): Instant {
@@ -83,7 +76,6 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
     rng: Rng,
     effects: Effects,
   ): void {
-    const { peers } = this.#options;
     this.#context = { now, rng, effects };
     switch (input.type) {
       case "message":
@@ -92,13 +84,6 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
         return this.#onCommand(input.command);
       case "timeout":
         return this.#toInner(input);
-      case "linkUp":
-        if (this.probe.watches(input.peer) && !peers.understands(input.peer, AGGREGATE_CHANNEL)) {
-          this.#notify({ type: "peerTooOld", name: peers.nameOf(input.peer) });
-        }
-        return this.probe.end(input.peer, effects);
-      case "linkDown":
-        return this.probe.end(input.peer, effects);
       default:
     }
   }
@@ -128,7 +113,7 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
         if (input.carrier === "datagram" && message.peer.name !== this.#options.name) {
           this.partners.onReferral(message.peer);
         }
-        return this.probe.end(peer, effects);
+        return;
       case "exchange":
         effects.send(peer, { type: "referral", peer: this.partners.refer(peer) });
         if (!this.#hold(message.aggregate)) return;
@@ -177,14 +162,5 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
 
   #notify(event: AggregateRelayEvent["event"]): void {
     this.#context.effects.notify<AggregateRelayEvent>({ type: "aggregateRelay", event });
-  }
-}
-
-class ObservedEffects extends InterceptedEffects<AveragingMessage> {
-  onRequest!: (peer: PeerId) => void;
-
-  override send(peer: PeerId, message: AveragingMessage): void {
-    super.send(peer, message);
-    if (message.type === "exchange") this.onRequest(peer);
   }
 }

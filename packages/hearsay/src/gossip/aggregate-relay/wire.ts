@@ -16,8 +16,8 @@ import { Addressed, NamedSenders } from "../broadcast/index.ts";
 import { PEER_ENTRY } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 
-/** No letter is free, so gossip nodes since 0.6 use that of a baseline that needs a member list. */
-export const AGGREGATE_CHANNEL: Channel = registeredChannel("coordinated");
+/** No letter is free, so gossip nodes use that of a baseline that needs a member list. */
+const AGGREGATE_CHANNEL: Channel = registeredChannel("coordinated");
 
 interface Wake {
   readonly type: "wake";

@@ -30,7 +30,7 @@ export interface Publication extends PublicationId {
 
 /** A publication of a gossip node, or a message that carries one. @internal */
 export interface Stamped {
-  /** The time of publication on the cluster clock. Nodes of 0.5 neither set nor relay it. */
+  /** The time of publication on the cluster clock. Only gossip nodes set it. */
   readonly stamp?: number | undefined;
 }
 

@@ -18,7 +18,7 @@ import type { PeerId } from "../../core/kernel/index.ts";
 import { MAX_LISTED_BRIDGES } from "./wire.ts";
 import type { Bridge } from "./wire.ts";
 
-/** Stands for all nodes without a zone, including nodes of 0.5. They neither send nor read reports. */
+/** Stands for all nodes without a zone. They neither send nor read reports. */
 export const NO_ZONE = 0;
 /** Bridges that are kept between two zones. A payload may cross each of them. */
 export const BRIDGES_PER_ZONE = 3;

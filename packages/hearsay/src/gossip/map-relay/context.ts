@@ -26,8 +26,6 @@ export interface MapRelayEvent {
     | AntiEntropyEvent
     /** The node has no room for a map of a neighbour. */
     | { readonly type: "mapSkipped"; readonly map: string }
-    /** A peer's version has no maps. */
-    | { readonly type: "peerTooOld"; readonly name: string }
     | { readonly type: "mapsHandedOver" };
 }
 

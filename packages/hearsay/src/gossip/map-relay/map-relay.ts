@@ -260,7 +260,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const { neighbours, handOver, replicas } = this;
     const isSearching = this.stores.some(({ search }) => search.isOn);
     if (replicas.size > 0) neighbours.fill(handOver !== undefined, isSearching, context);
-    const hasJoined = neighbours.size > 0 || neighbours.hasOldPeer || this.isFirst;
+    const hasJoined = neighbours.size > 0 || this.isFirst;
     const mayRise = hasJoined && !neighbours.isDialing(context.now);
     const isSlowStep = context.now >= this.slowStepAt;
     if (isSlowStep) this.slowStepAt = later(context.now, SLOW_STEP_MS);

@@ -13,10 +13,8 @@ import type { AntiEntropyMessage } from "../anti-entropy/index.ts";
 import { sampleOf } from "../overlay/view.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
-import { notifyMaps } from "./context.ts";
 import type { RelayContext } from "./context.ts";
 import { PacedLink } from "./paced-link.ts";
-import { RELAY_CHANNEL } from "./wire.ts";
 
 export interface NeighbourOptions {
   readonly peers: Peers;
@@ -54,7 +52,7 @@ export class MapNeighbours implements PeerSampler {
   private readonly linked = new Map<PeerId, Neighbour>();
   private readonly dialedAt = new Map<PeerId, Instant>();
   /** Peers that are not dialed again for a while, by address and name. */
-  private readonly skipped = new Map<string, "exited" | "tooOld" | "unavailable">();
+  private readonly skipped = new Map<string, "exited" | "unavailable">();
   private replaceAt = 0 as Instant;
   private sweeps = 0;
 
@@ -69,10 +67,6 @@ export class MapNeighbours implements PeerSampler {
 
   get members(): PeerId[] {
     return [...this.linked.keys()];
-  }
-
-  get hasOldPeer(): boolean {
-    return [...this.skipped.values()].includes("tooOld");
   }
 
   /** Whether every peer that the overlay knows has refused a connection. */
@@ -178,15 +172,9 @@ export class MapNeighbours implements PeerSampler {
   }
 
   onLinkUp(peer: PeerId, context: RelayContext): void {
-    const { peers } = this.#options;
     if (!this.dialedAt.has(peer)) return;
-    if (peers.understands(peer, RELAY_CHANNEL)) {
-      context.effects.sendLinked(peer, { type: "join" });
-      return this.add(peer, context);
-    }
-    this.onLost(peer, "closed", context);
-    this.skipped.set(this.#keyOf(peer), "tooOld");
-    notifyMaps(context, { type: "peerTooOld", name: peers.nameOf(peer) });
+    context.effects.sendLinked(peer, { type: "join" });
+    this.add(peer, context);
   }
 
   onLost(peer: PeerId, reason: StreamFailure | "closed", context: RelayContext): void {

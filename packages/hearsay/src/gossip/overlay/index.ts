@@ -7,7 +7,7 @@
  *     ../random-links/    links to random members of a member list
  *
  * This folder has their views, pending link requests and events, the probes that join an overlay and
- * heal partitions, and the inquiries that identify a seed.
+ * heal partitions, the inquiries that identify a seed, and the refusal of old gossip nodes.
  * @module
  */
 export type { Contact } from "./contacts.ts";
@@ -19,4 +19,6 @@ export { OnDemandOverlay } from "./on-demand.ts";
 export type { WakeCommand } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";
 export type { PeerEntry } from "./peer-entry.ts";
+export { RefusalOf05 } from "./refusal-of-0.5.ts";
+export type { OldNodeRefused } from "./refusal-of-0.5.ts";
 export { Speakers } from "./speakers.ts";

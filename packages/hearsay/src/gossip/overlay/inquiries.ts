@@ -1,9 +1,11 @@
 /**
  * Asks the node at an address for its identity, which a node without a member list needs to join a
- * seed. A 0.5 node also uses an inquiry to ask whether a range of its publications has arrived.
+ * seed. Both messages show whether their sender runs 0.5, and such a node is refused.
  *
  *     [origin, epoch, first, last, reads maps] ──▶      on one stream
  *                            ◀── [name, address, overlay, has all, time, maps]
+ *
+ * The first four fields and `has all` are unused. They keep the positions that nodes of 0.6 expect.
  * @module
  */
 import { address, bool, channelMessage, int, list, text, uint32 } from "../../core/codec/index.ts";
@@ -22,15 +24,15 @@ import type {
   TenantWire,
 } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "./peer-entry.ts";
+import type { RefusalOf05 } from "./refusal-of-0.5.ts";
 
-/** Names a range of the publications of one process. */
-export interface Inquiry {
+interface Inquiry {
   readonly type: "inquiry";
   readonly origin: string;
   readonly epoch: number;
   readonly first: number;
   readonly last: number;
-  /** False from a node of 0.5, which would refuse a long reply. */
+  /** False only from a node of 0.5. */
   readonly readsMaps: boolean;
 }
 
@@ -38,7 +40,7 @@ export interface InquiryReply extends PeerEntry {
   readonly type: "inquiryReply";
   readonly overlay: string;
   readonly hasAll: boolean;
-  /** The stamp of the cluster clock. 0 from a node of 0.5. */
+  /** The stamp of the cluster clock. 0 only from a node of 0.5. */
   readonly time: number;
   /** The maps that a joining node must wait for. */
   readonly maps: readonly string[];
@@ -49,13 +51,12 @@ export interface InquireCommand {
   /** A positive number that the event `inquired` repeats. */
   readonly id: number;
   readonly to: Address;
-  readonly range?: Omit<Inquiry, "type" | "readsMaps"> | undefined;
 }
 
 export interface Inquired {
   readonly type: "inquired";
   readonly id: number;
-  readonly result: InquiryReply | StreamFailure | "memberNode";
+  readonly result: InquiryReply | StreamFailure | "memberNode" | "oldNode";
 }
 
 // No channel letter is free. This channel has no other messages, and only nodes with a member list
@@ -84,19 +85,33 @@ const MAX_INQUIRY_REPLY_BYTES = 68 << 10;
 /** Bytes of an inquiry between gossip nodes. A longer stream is closed (`badInquiry`). */
 const MAX_INQUIRY_BYTES = 1024;
 
-const NO_RANGE = { origin: "", epoch: 0, first: 0, last: 0 };
+const QUESTION: Inquiry = {
+  type: "inquiry",
+  origin: "",
+  epoch: 0,
+  first: 0,
+  last: 0,
+  readsMaps: true,
+};
 
-type Answer = (inquiry: Inquiry, now: Instant) => InquiryReply;
+type Answer = (now: Instant) => Omit<InquiryReply, "type" | "hasAll">;
+
+interface Exchange {
+  readonly remote: Address;
+  received: readonly number[];
+}
 
 export class PeerInquiries implements Tenant<Message, InquireCommand> {
   readonly name = "inquiries";
   readonly wire: TenantWire = { channel: CHANNEL, messages: [] };
   readonly deadline: Instant = NEVER;
   readonly #answer: Answer;
-  /** The bytes that each exchange has received. Accepted exchanges have negative ids. */
-  private readonly received = new Map<ExchangeId, readonly number[]>();
+  readonly #refusal: RefusalOf05;
+  /** Accepted exchanges have negative ids. */
+  private readonly exchanges = new Map<ExchangeId, Exchange>();
 
-  constructor(answer: Answer) {
+  constructor(refusal: RefusalOf05, answer: Answer) {
+    this.#refusal = refusal;
     this.#answer = answer;
   }
 
@@ -108,24 +123,21 @@ export class PeerInquiries implements Tenant<Message, InquireCommand> {
   ): void {
     switch (input.type) {
       case "command": {
-        const { id, to, range = NO_RANGE } = input.command;
-        effects.dial(id as ExchangeId, to);
-        return send(
-          id as ExchangeId,
-          INQUIRY,
-          { ...range, type: "inquiry", readsMaps: true },
-          effects,
-        );
+        const id = input.command.id as ExchangeId;
+        this.exchanges.set(id, { remote: input.command.to, received: [] });
+        effects.dial(id, input.command.to);
+        return send(id, INQUIRY, QUESTION, effects);
       }
+      case "accepted":
+        return void this.exchanges.set(input.exchange, { remote: input.from, received: [] });
       case "chunk": {
-        const { exchange, bytes } = input;
-        const before = this.received.get(exchange) ?? [];
-        if (
-          before.length + bytes.length >
-          (exchange > 0 ? MAX_INQUIRY_REPLY_BYTES : MAX_INQUIRY_BYTES)
-        )
-          return this.#refuse(exchange, effects);
-        return void this.received.set(exchange, [...before, ...bytes]);
+        const { exchange: id, bytes } = input;
+        const exchange = this.exchanges.get(id);
+        if (exchange === undefined) return;
+        const limit = id > 0 ? MAX_INQUIRY_REPLY_BYTES : MAX_INQUIRY_BYTES;
+        if (exchange.received.length + bytes.length > limit) return this.#refuse(id, effects);
+        exchange.received = [...exchange.received, ...bytes];
+        return;
       }
       case "ended":
         return this.#read(input.exchange, now, effects);
@@ -135,16 +147,25 @@ export class PeerInquiries implements Tenant<Message, InquireCommand> {
     }
   }
 
-  #read(exchange: ExchangeId, now: Instant, effects: TenantEffects): void {
-    const bytes = Uint8Array.from(this.received.get(exchange) ?? []);
-    this.received.delete(exchange);
+  #read(id: ExchangeId, now: Instant, effects: TenantEffects): void {
+    const exchange = this.exchanges.get(id);
+    if (exchange === undefined) return;
+    this.exchanges.delete(id);
+    const bytes = Uint8Array.from(exchange.received);
     try {
-      if (exchange > 0) this.#end(exchange, decode(REPLY, bytes), effects);
-      else send(exchange, REPLY, this.#answer(decode(INQUIRY, bytes), now), effects);
+      if (id > 0) {
+        const reply = decode(REPLY, bytes);
+        if (reply.time > 0) return this.#end(id, reply, effects);
+      } else if (decode(INQUIRY, bytes).readsMaps) {
+        const reply: InquiryReply = { type: "inquiryReply", hasAll: false, ...this.#answer(now) };
+        return send(id, REPLY, reply, effects);
+      } else effects.abort(id);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.#refuse(exchange, effects);
+      return this.#refuse(id, effects);
     }
+    this.#refusal.onOldNode(exchange.remote, { now, host: effects });
+    this.#end(id, "oldNode", effects);
   }
 
   #refuse(exchange: ExchangeId, effects: TenantEffects): void {
@@ -154,7 +175,7 @@ export class PeerInquiries implements Tenant<Message, InquireCommand> {
   }
 
   #end(id: ExchangeId, result: Inquired["result"], effects: TenantEffects): void {
-    this.received.delete(id);
+    this.exchanges.delete(id);
     if (id > 0) effects.notify({ type: "inquired", id, result } satisfies Inquired);
   }
 }

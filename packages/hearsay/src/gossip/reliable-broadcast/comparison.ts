@@ -20,7 +20,7 @@ import type { Losses } from "./losses.ts";
 import { POSITIONS_PER_STAMP } from "./publisher-record.ts";
 import type { Progress } from "./publisher-record.ts";
 import { addHashes, compareTallies } from "./tally.ts";
-import { Page, RANGE_TALLY, READS_SUMMARIES, ROW, rowOf, SELECTION } from "./wire.ts";
+import { Page, RANGE_TALLY, ROW, rowOf, SELECTION } from "./wire.ts";
 import type { Compare, Differences, RangeTally, Selection } from "./wire.ts";
 
 /** The stamps that a comparison covers: after `horizon`, up to `cutoff`. */
@@ -86,8 +86,7 @@ export class Comparisons {
   onLinkUp(peer: PeerId, context: RepairContext): void {
     const comparison = this.running.get(peer);
     if (comparison === undefined || comparison.ranges !== undefined) return;
-    const { log, peers } = this.#shared;
-    if (!peers.understands(peer, READS_SUMMARIES)) return this.end(peer, context);
+    const { log } = this.#shared;
     const own = log.progress(comparison.horizon, comparison.cutoff);
     comparison.ranges = openingRanges(own, comparison);
     this.#proceed(peer, comparison, context, own);

@@ -3,7 +3,6 @@
  * @module
  */
 import type { Instant, Peers, Rng, RouteEffects, TenantEffects } from "../../core/kernel/index.ts";
-import type { RepairMessage } from "../repair/wire.ts";
 import type { ClusterClock } from "./cluster-clock.ts";
 import type { LinkLeases } from "./link-leases.ts";
 import type { MessageLog } from "./message-log.ts";
@@ -22,5 +21,5 @@ export interface RepairState {
 export interface RepairContext {
   readonly now: Instant;
   readonly rng: Rng;
-  readonly effects: TenantEffects<ReliableMessage | RepairMessage> & RouteEffects;
+  readonly effects: TenantEffects<ReliableMessage> & RouteEffects;
 }

@@ -31,8 +31,7 @@ import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";
 import { clipped, highestOf } from "./number-ranges.ts";
 import type { Obligations } from "./obligations.ts";
-import type { PeersOf05 } from "./peers-of-0.5.ts";
-import { Page, READS_SUMMARIES, ROW, rowOf } from "./wire.ts";
+import { Page, ROW, rowOf } from "./wire.ts";
 import type { Receipt, PublisherRow } from "./wire.ts";
 
 /** A peer that the overlay remembers. */
@@ -83,7 +82,6 @@ export class HandOverSearch {
   readonly #options: HandOverOptions;
   readonly #obligations: Obligations;
   readonly #losses: Losses;
-  readonly #oldPeers: PeersOf05;
   /** The application waits for the confirmation of the messages up to this number. */
   private awaited = 0;
   /** The same for a flush, after which the application may stop the node. */
@@ -98,13 +96,11 @@ export class HandOverSearch {
     options: HandOverOptions,
     obligations: Obligations,
     losses: Losses,
-    oldPeers: PeersOf05,
   ) {
     this.#shared = shared;
     this.#options = options;
     this.#obligations = obligations;
     this.#losses = losses;
-    this.#oldPeers = oldPeers;
     this.hasSilentSeed = !options.isStandalone;
   }
 
@@ -274,7 +270,7 @@ export class HandOverSearch {
   }
 
   #offer(peer: PeerId, attempt: Attempt, context: RepairContext): void {
-    const { log, peers, pageBytes } = this.#shared;
+    const { log, pageBytes } = this.#shared;
     const { own, confirmed } = log;
     const { now, effects } = context;
     const isClosing = this.#obligations.phase === "closing";
@@ -298,11 +294,6 @@ export class HandOverSearch {
       version: this.#obligations.version,
       startedAt: now,
     });
-    if (!peers.understands(peer, READS_SUMMARIES)) {
-      // A node of 0.5 answers for one range of one publisher at a time.
-      attempt.rows = [this.#oldPeers.inquire(peer, ticket, page.items[0] as PublisherRow, context)];
-      return;
-    }
     const oldest = own.get(confirmed + 1) ?? own.oldest;
     const unconfirmedSince = unconfirmed.length > 0 ? (oldest?.stamp ?? 0) : 0;
     const ageMs = now - (oldest?.since ?? now);

@@ -75,7 +75,7 @@ export class Losses {
   learn(row: PublisherRow, { now }: RepairContext): Ranges {
     const { log, clock } = this.#shared;
     const known = log.find(row.origin, row.epoch);
-    // Stamps differ between nodes only if they are estimates, for messages that came from nodes of 0.5.
+    // Stamps differ only if they are estimates, which logs can still hold after an upgrade from 0.5 to 0.6.
     if (known !== undefined && highestOf(known.settled) === highestOf(row.numbers)) {
       // No estimate is in the future, and this node's next message would inherit such a stamp.
       known.raiseStamp(Math.min(row.stamp, clock.stampAt(now)));

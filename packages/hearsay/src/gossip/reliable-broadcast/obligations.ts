@@ -90,7 +90,7 @@ export class Obligations {
    * Returns whether this node has the messages. If so, it becomes responsible for handing them
    * over.
    */
-  confirm(rows: readonly PublisherRow[], closing: string): boolean {
+  #confirm(rows: readonly PublisherRow[], closing: string): boolean {
     if (!this.#accepts(closing) || !this.#hasAll(rows)) return false;
     this.version++;
     for (const row of rows) this.owe(row);
@@ -140,7 +140,7 @@ export class Obligations {
   }
 
   #answer({ ticket, rows, closing }: OfferMessage, peer: PeerId, { effects }: RepairContext): void {
-    const isConfirmed = this.confirm(rows, closing);
+    const isConfirmed = this.#confirm(rows, closing);
     effects.sendLinked(peer, { type: "receipt", ticket, isConfirmed, hasAll: this.#hasAll(rows) });
   }
 }

@@ -13,7 +13,15 @@
  * @see docs/protocols/reliable-broadcast.md
  * @module
  */
-import { earlier, invariant, later, NEVER, NO_PEER, wiring } from "../../core/kernel/index.ts";
+import {
+  assertNever,
+  earlier,
+  invariant,
+  later,
+  NEVER,
+  NO_PEER,
+  wiring,
+} from "../../core/kernel/index.ts";
 import type {
   Carrier,
   Instant,
@@ -42,8 +50,6 @@ import type {
 import type { Sequencer } from "../broadcast/publisher.ts";
 import type { RepairConfig } from "../repair/config.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
-import { repairWire } from "../repair/wire.ts";
-import type { RepairMessage } from "../repair/wire.ts";
 import { ClusterClock, TICK_MS } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { RepairContext, RepairState } from "./context.ts";
@@ -55,13 +61,12 @@ import { Losses } from "./losses.ts";
 import { MessageLog } from "./message-log.ts";
 import { highestOf, span } from "./number-ranges.ts";
 import { Obligations } from "./obligations.ts";
-import { PeersOf05 } from "./peers-of-0.5.ts";
 import { RUN_EPOCH } from "./publisher-record.ts";
-import type { LogEntry, PublisherId, PublisherRecord } from "./publisher-record.ts";
+import type { LogEntry, PublisherRecord } from "./publisher-record.ts";
 import { SummaryExchange } from "./summaries.ts";
 import { Uploads } from "./uploads.ts";
 import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
-import type { Receipt, ReliableMessage } from "./wire.ts";
+import type { ReliableMessage } from "./wire.ts";
 
 export interface ReliableBroadcastOptions extends HandOverOptions {
   /** The origin id of this process, which is unique. */
@@ -82,19 +87,16 @@ export type ReliableCommand =
   | { readonly type: "confirm"; readonly isFlush: boolean }
   /** No `publish` follows. The event `handedOver` says that the node can exit. */
   | { readonly type: "close" }
-  /** A seed has answered with the time of its cluster clock, or with 0. */
+  /** A seed has answered with the time of its cluster clock. */
   | { readonly type: "seedAnswered"; readonly time: number; readonly askedAt: Instant }
   /** An attempt to reach a seed has ended. */
-  | { readonly type: "seedsTried"; readonly hasSilentSeed: boolean }
-  /** The answer to the event `inquiryWanted`. */
-  | Receipt;
+  | { readonly type: "seedsTried"; readonly hasSilentSeed: boolean };
 
 type Inner = Broadcaster & { delegate(sequencer: Sequencer): void };
-type OwnMessage = ReliableMessage | RepairMessage;
 type Arrival = FetchedPublication & Stamped;
 
 /**
- * Summaries and digests in datagrams that a gossip node answers in one round of repair. More are not
+ * Summaries in datagrams that a gossip node answers in one round of repair. More are not
  * answered (`tooManyDigests`). On average, one arrives.
  */
 const MAX_SUMMARIES = 16;
@@ -121,7 +123,6 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly #summaries: SummaryExchange;
   readonly #uploads: Uploads;
   readonly #obligations: Obligations;
-  readonly #oldPeers: PeersOf05;
   /** Set for the current input. */
   #context!: RepairContext;
   /** The message that the inner protocol is being given to spread. */
@@ -137,10 +138,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { origin, peers, repair, frameBytes, wallMs, now } = options;
     const { channel, capabilities = [], messages } = inner.wire;
     invariant(channel !== undefined, "only a tenant with its own channel letter can be repaired");
-    const own = [
-      ...reliableMessages(channel),
-      ...Object.values(repairWire(channel)),
-    ] as MessageType[];
+    const own = reliableMessages(channel) as readonly MessageType[];
     this.name = inner.name;
     this.wire = wiring({
       channel,
@@ -167,14 +165,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       this.#obligations,
       options.overlay !== undefined,
     );
-    this.#oldPeers = new PeersOf05(shared, this.#losses, repair.packetBytes);
-    this.handOver = new HandOverSearch(
-      shared,
-      options,
-      this.#obligations,
-      this.#losses,
-      this.#oldPeers,
-    );
+    this.handOver = new HandOverSearch(shared, options, this.#obligations, this.#losses);
     this.#innerEffects = new LeasingEffects(
       (event) => this.#onInnerEvent(event),
       (peer) => links.open(peer, this.#context.now, this.#context.effects),
@@ -185,17 +176,6 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   get deadline(): Instant {
     const own = earlier(earlier(this.roundAt, this.sweepAt), this.handOver.deadline);
     return earlier(this.#inner.deadline, own);
-  }
-
-  /** Answers a peer of 0.5 that asks whether this node has some of its messages. */
-  confirmRange(range: PublisherId & { first: number; last: number }, now: Instant): boolean {
-    const { origin, epoch, first, last } = range;
-    if (last === 0) return true;
-    const stamp = this.log.find(origin, epoch)?.stamp ?? this.clock.stampAt(now);
-    return this.#obligations.confirm(
-      [{ origin, epoch, numbers: span(Math.max(1, first), last), stamp, marks: [] }],
-      "",
-    );
   }
 
   handle(
@@ -214,7 +194,12 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       if (input.carrier === "link") links.renew(input.peer, now);
       if (input.peer !== NO_PEER) this.handOver.onSignOfLife(input.peer);
       if (this.#ownTypes.has(input.message.type)) {
-        return this.#onMessage(input.message as OwnMessage, input.peer, input.carrier, context);
+        return this.#onMessage(
+          input.message as ReliableMessage,
+          input.peer,
+          input.carrier,
+          context,
+        );
       }
     }
     this.#inner.handle(input, now, rng, this.#innerEffects);
@@ -234,19 +219,16 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         links.onUp(input.peer, now);
         this.handOver.onSignOfLife(input.peer);
         this.handOver.onLinkUp(input.peer, context);
-        this.#comparisons.onLinkUp(input.peer, context);
-        return this.#oldPeers.deltas.sendQueued(input.peer, now, this.#innerEffects);
+        return this.#comparisons.onLinkUp(input.peer, context);
       case "linkFree":
         links.renew(input.peer, now);
-        this.#uploads.onLinkFree(input.peer, context);
-        return this.#oldPeers.deltas.sendQueued(input.peer, now, this.#innerEffects);
+        return this.#uploads.onLinkFree(input.peer, context);
       case "linkDown":
         links.onDown(input.peer);
         this.handOver.onLinkDown(input.peer, input.reason, context);
         this.#obligations.onLinkDown(input.peer);
         this.#uploads.onLinkDown(input.peer);
-        this.#comparisons.end(input.peer, context);
-        return this.#oldPeers.deltas.linkDown(input.peer, now, this.#innerEffects);
+        return this.#comparisons.end(input.peer, context);
       default:
     }
   }
@@ -267,17 +249,21 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         this.handOver.hasSilentSeed = command.hasSilentSeed;
         return;
       default:
-        return this.handOver.onReceipt(command, context);
+        assertNever(command);
     }
   }
 
-  #onMessage(message: OwnMessage, peer: PeerId, carrier: Carrier, context: RepairContext): void {
+  #onMessage(
+    message: ReliableMessage,
+    peer: PeerId,
+    carrier: Carrier,
+    context: RepairContext,
+  ): void {
     const { effects } = context;
     if (peer === NO_PEER) return effects.drop("stranger");
-    const isDigest = message.type === "summary" || message.type === "digest";
     if (carrier === "datagram") {
-      if (!isDigest && message.type !== "delta") return effects.drop("misplacedType");
-      if (isDigest && ++this.answers > MAX_SUMMARIES) return effects.drop("tooManyDigests");
+      if (message.type !== "summary") return effects.drop("misplacedType");
+      if (++this.answers > MAX_SUMMARIES) return effects.drop("tooManyDigests");
     }
     switch (message.type) {
       case "summary":
@@ -300,12 +286,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         return this.#obligations.onOffer(message, peer, context);
       case "receipt":
         return this.handOver.onReceipt(message, context);
-      case "digest":
-        return this.#oldPeers.onDigest(message, peer, { ...context, effects: this.#innerEffects });
       default:
-        for (const one of message.publications) {
-          this.#onFetched({ ...one, ageMs: one.ageMs ?? IN_FLIGHT_MS }, one.hops, context);
-        }
+        assertNever(message);
     }
   }
 
@@ -316,7 +298,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       this.roundAt = later(now, repair.intervalMs);
       this.answers = 0;
       for (const peer of view.sample(1, NO_PEER, rng)) {
-        if (!this.#isOldNeighbour(peer)) this.#summaries.begin(peer, now - IN_FLIGHT_MS, context);
+        this.#summaries.begin(peer, now - IN_FLIGHT_MS, context);
       }
       if (++this.quietRounds > QUIET_ROUNDS) this.#compareWithSeed(context);
     }
@@ -339,14 +321,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
   #onNeighbour(peer: PeerId, context: RepairContext): void {
     this.handOver.onNeighbour(peer, context);
-    if (this.#isOldNeighbour(peer)) this.#oldPeers.onNeighbour(peer, context);
-    else this.#summaries.begin(peer, context.now, context);
-  }
-
-  /** The version of a peer without a link is unknown, but an old peer ignores a summary in a datagram. */
-  #isOldNeighbour(peer: PeerId): boolean {
-    const { overlay, peers } = this.#options;
-    return overlay !== undefined && !peers.understands(peer, READS_SUMMARIES);
+    this.#summaries.begin(peer, context.now, context);
   }
 
   #sweep(context: RepairContext): void {

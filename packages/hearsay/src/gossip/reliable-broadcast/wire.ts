@@ -10,8 +10,7 @@
  *     08 id ea [ticket, confirmed, has all]                                      receipt
  *
  * A row is `[origin, epoch, ranges, stamp, [[first, last, first stamp, last stamp], …]]`. Only a summary can
- * be a datagram. A node of 0.5 closes a link at an unknown message, so the others go only to peers
- * that advertise `READS_SUMMARIES`.
+ * be a datagram.
  * @module
  */
 import {
@@ -43,8 +42,8 @@ import { HASHES } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
 /**
- * The capability of gossip nodes since 0.6. All capability letters are taken, so it reuses a letter
- * that gossip nodes of 0.5 never advertise.
+ * Peers take a gossip node without this capability for a node of 0.5. All capability letters are
+ * taken, so it reuses a letter that those nodes never advertise.
  */
 export const READS_SUMMARIES: Channel = /* @__PURE__ */ registeredChannel("addressed");
 

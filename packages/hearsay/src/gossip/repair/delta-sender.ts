@@ -63,15 +63,13 @@ const MAX_RECENT_BYTES: number = 1 << 20;
 /** Bytes of a delta or digest without its contents. Rounded up from the wire format. */
 export const OVERHEAD_BYTES = 16;
 
-type Log = Pick<RecentLog, "get" | "delta">;
-
 export class DeltaSender {
-  readonly #log: Log;
+  readonly #log: RecentLog;
   /** Bytes of the publications in one packet. */
   readonly #room: number;
   private readonly queued = new LazyMap<PeerId, readonly PublicationId[]>();
 
-  constructor(log: Log, packetBytes: number) {
+  constructor(log: RecentLog, packetBytes: number) {
     this.#log = log;
     this.#room = packetBytes - OVERHEAD_BYTES;
   }

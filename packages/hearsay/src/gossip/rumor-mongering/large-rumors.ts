@@ -8,7 +8,7 @@
  * A node spreads a large rumor only when it has the payload, and normally receives the payload once.
  *
  * If many more rumors are hot than fit into a packet, a contact also announces the ids of the rest.
- * The two answers are the paper's feedback. Nodes of 0.5 ignore an announcement.
+ * The two answers are the paper's feedback.
  *
  *     08 72 08 [[block, …]]     announce   in a datagram, like its answers
  *     08 72 09 [[block, …]]     needless   the receiver has these rumors

@@ -2,7 +2,7 @@
  * Connects the aggregates of a gossip node to `AggregateRelay`.
  * @module
  */
-import { HearsayError, nameWithoutRun, optionError } from "../../../core/kernel/index.ts";
+import { HearsayError, optionError } from "../../../core/kernel/index.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import { EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
 import type { Troubles } from "../../../runtime/events/troubles.ts";
@@ -55,10 +55,6 @@ export class GossipAggregates {
       case "aggregateSkipped": {
         const message = `this node has no room for aggregate ${JSON.stringify(event.aggregate)}, so its results may be incomplete. Use at most ${MAX_AGGREGATES} aggregates in a cluster`;
         return this.#warn(new HearsayError("ERR_QUEUE_FULL", message));
-      }
-      case "peerTooOld": {
-        const message = `the peer ${nameWithoutRun(event.name)} runs hearsay 0.5 or older, which takes no part in aggregates, so results may be incomplete. Finish the upgrade of all nodes first`;
-        return this.#warn(new HearsayError("ERR_OLD_VERSION", message));
       }
       default:
         this.#defined.deliver(event);

@@ -54,7 +54,7 @@ import {
   PeerSampling,
   resolvePeerSamplingConfig,
 } from "../../peer-sampling/index.ts";
-import { MemberNodes, PeerInquiries } from "../../overlay/index.ts";
+import { MemberNodes, PeerInquiries, RefusalOf05 } from "../../overlay/index.ts";
 import type { HyParViewConfig } from "../../hyparview/index.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
 import type { PeerSamplingConfig } from "../../peer-sampling/index.ts";
@@ -110,6 +110,7 @@ type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "remembered" | "ove
 export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
   readonly table: PeerTable;
+  readonly refusal: RefusalOf05;
   /** `undefined` if one of the application's protocols has taken its letter. */
   readonly maps: MapRelay | undefined;
   /** Like `maps`. */
@@ -191,13 +192,12 @@ export function makeGossipMachine(
   };
   const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
   const { overlay, broadcast, view, remembered, reliable, isInZone } = protocols;
-  const inquiries = new PeerInquiries((inquiry, now) => ({
-    type: "inquiryReply",
+  const refusal = new RefusalOf05(overlay, datagramBytes - ADDRESSEE_BYTES);
+  const inquiries = new PeerInquiries(refusal, (now) => ({
     ...self,
     overlay: overlay.name,
-    hasAll: reliable.confirmRange(inquiry, now),
     time: reliable.clock.stampAt(now),
-    maps: inquiry.readsMaps ? relay.advertise(now) : [],
+    maps: relay.advertise(now),
   }));
   const own = options.tenants({
     name: options.name ?? address,
@@ -235,9 +235,10 @@ export function makeGossipMachine(
   const machine = new NodeMachine({
     ...self,
     peers,
-    tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...relays, ...own],
+    tenants: [overlay, broadcast, inquiries, refusal, new MemberNodes(own), ...relays, ...own],
     own,
     overlay,
+    admission: refusal,
     meter: isInZone && meter,
     envelopeBytes: wire.envelope.overheadBytes,
     hasHandshake: hasHandshake(wire.sealing),
@@ -247,6 +248,7 @@ export function makeGossipMachine(
     ...protocols,
     machine,
     table: peers,
+    refusal,
     maps,
     aggregates,
     repair,

@@ -3,7 +3,7 @@
  * promises or become `trouble` events.
  * @module
  */
-import { HearsayError, Latch, nameWithoutRun } from "../../../core/kernel/index.ts";
+import { HearsayError, Latch } from "../../../core/kernel/index.ts";
 import { optionError, SECOND_MS } from "../../../core/kernel/index.ts";
 import type { ErrorCode } from "../../../core/kernel/index.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
@@ -134,10 +134,6 @@ export class GossipMaps {
       case "mapSkipped":
         this.#open.storeOpened(event.map, tooManyMaps(event.map));
         return this.#warn("maps", tooManyMaps(event.map));
-      case "peerTooOld": {
-        const message = `the peer ${nameWithoutRun(event.name)} runs hearsay 0.5 or older, which neither holds nor relays maps, so maps may be incomplete. Finish the upgrade of all nodes first`;
-        return this.#warn("old maps", new HearsayError("ERR_OLD_VERSION", message));
-      }
       case "mapsHandedOver":
         return this.#handedOver.resolve();
       default:

@@ -35,13 +35,29 @@ const POLL_MS = 20;
 const ATTEMPT_MS = 2 * RESPONSE_MS;
 /** The time from a seed's answer to the first peer, including the fallback to TCP. */
 const JOIN_MS = 2 * CONVERGENCE_MS;
+/** The longest pause between attempts beside a node of 0.5, so that a few lost attempts end no halt. */
+const OLD_NODE_RETRY_MS = 5 * RESPONSE_MS;
+/** Readiness waits this long for the first attempt, so that a new seed does not outrun a seed of 0.5. */
+const FIRST_ANSWERS_MS = 2 * ROUND_TRIP_MS;
+const OLD_NODE = "runs hearsay 0.5";
 
 type Failures = JoinResult["failed"];
+
+export function oldVersion(addresses: readonly string[], isHalted: boolean): HearsayError {
+  const peer = addresses.length > 0 ? `the gossip node at ${addresses[0]}` : "a gossip node";
+  const halt = isHalted
+    ? ", and this node will not be ready until a minute after such nodes are gone"
+    : "";
+  const message = `${peer} ${OLD_NODE}, so it was refused${halt}. Upgrade every node to 0.6 first, and then to this version; see docs/upgrading.md`;
+  return new HearsayError("ERR_OLD_VERSION", message, { received: addresses });
+}
 
 export class GossipSeeds {
   readonly list: SeedList;
   /** Whether the node is closing after it has joined. Its seeds may then be closing too. */
   isLeaving = false;
+  /** Whether the seeds have yet to show their versions. */
+  awaitsFirstAnswers = true;
   readonly #node: RunningGossip;
   readonly #onChange: () => void;
   /** By the seed's address, which may differ from the address that the seed advertises. */
@@ -63,7 +79,16 @@ export class GossipSeeds {
 
   /** Whether the seeds name no other node, so that this node waits to be joined. */
   get isFirst(): boolean {
-    return this.#hasFoundNobody && this.#openJoins === 0;
+    return this.#hasFoundNobody && this.#openJoins === 0 && !this.isHalted;
+  }
+
+  /** Whether the node must not finish its start, because it has met a node of 0.5. */
+  get isHalted(): boolean {
+    return this.#node.refusal.isHalted(this.#node.ports.clock.now());
+  }
+
+  get #hasOldNode(): boolean {
+    return this.#node.refusal.hasOldNode(this.#node.ports.clock.now());
   }
 
   /** Rejects when the node stops. */
@@ -72,14 +97,20 @@ export class GossipSeeds {
     const { options, troubles, ports, view, signal } = node;
     const startedAt = ports.clock.now();
     if (options.discovery !== undefined) this.#noteSilentSeeds();
+    const cancelWait = ports.clock.wake(later(startedAt, FIRST_ANSWERS_MS), () => {
+      this.awaitsFirstAnswers = false;
+      this.#onChange();
+    });
     for (let tries = 1; ; tries++) {
-      const failed = await within(this.#contactAll(), { signal });
+      const failed = await within(this.#contactAll(), { signal }).finally(cancelWait);
+      this.awaitsFirstAnswers = false;
       const hasContact = this.#contacts().length > 0;
       this.#hasFoundNobody = !hasContact && failed.every((one) => this.#isAbsent(one));
       this.#noteSilentSeeds();
       this.#onChange();
-      const waitMs = seedDelayMs(options.seedRetryMs, tries, ports.rng);
-      if (!hasContact && !this.#hasFoundNobody && !this.isLeaving) {
+      const delayMs = seedDelayMs(options.seedRetryMs, tries, ports.rng);
+      const waitMs = this.#hasOldNode ? Math.min(delayMs, OLD_NODE_RETRY_MS) : delayMs;
+      if (!hasContact && !this.#hasFoundNobody && !this.isLeaving && !this.isHalted) {
         const describe = (): HearsayError => noSeedAnswered(failed, waitMs);
         // A new reason is reported at once, such as that of a seed which has started meanwhile.
         const reasons = [...new Set(failed.map(({ reason }) => reason))].sort().join();
@@ -104,10 +135,12 @@ export class GossipSeeds {
       const result = await within(this.#contactTargets(targets), { signal: node.signal });
       const hasAnswer = result.contacted.length > 0;
       const waitMs = hasAnswer ? JOIN_MS : 0;
-      for (let ms = 0; ms < waitMs; ms += POLL_MS) {
+      for (let ms = 0; ms < waitMs && !this.isHalted; ms += POLL_MS) {
         if (node.view.size > 0) return result;
         await pause(node, POLL_MS);
       }
+      const old = result.failed.flatMap((one) => (one.reason === OLD_NODE ? one.address : []));
+      if (this.isHalted || (!hasAnswer && old.length > 0)) throw oldVersion(old, this.isHalted);
       const reasons = result.failed.slice(0, MAX_GOSSIP_SEEDS).map(describeFailure).join("; ");
       const message = hasAnswer
         ? `${result.contacted[0]} answered, but this node has no peer after ${JOIN_MS / 1000} s. Check the firewall, and the address that the other node advertises`
@@ -129,7 +162,18 @@ export class GossipSeeds {
     this.#replaced.resolve();
   }
 
-  /** Returns whether the pause has ended early, because a contact was replaced. */
+  /** Called when the node has refused a node of 0.5. A halted node stops dialing its contacts. */
+  onOldNode(): void {
+    const { driver, overlay } = this.#node;
+    this.#noteSilentSeeds();
+    if (!this.isHalted) return;
+    this.#answers.clear();
+    const join = { type: "join", contacts: [] };
+    driver.command(overlay.name, join);
+    this.#replaced.resolve();
+  }
+
+  /** Returns whether the pause has ended early, because a contact was replaced or dropped. */
   async #rest(ms: number): Promise<boolean> {
     const { clock } = this.#node.ports;
     const deadline = { clock, at: later(clock.now(), ms), onTimeout: noop };
@@ -229,6 +273,7 @@ export class GossipSeeds {
     }
     if (name === machine.name) return [{ address, reason: "has the same name as this node" }];
     if (reply.overlay !== overlay.name) return [{ address, reason: "uses another protocol" }];
+    if (this.isHalted) return [{ address, reason: "answered while a node of 0.5 was running" }];
     onAnswer();
     this.#hasFoundNobody = false;
     // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
@@ -251,6 +296,7 @@ export class GossipSeeds {
 
   /** A node with a member list ends an inquiry without an answer. */
   async #explain(failure: Extract<Inquired["result"], string>, seed: Address): Promise<string> {
+    if (failure === "oldNode") return OLD_NODE;
     if (failure !== "reset" && failure !== "malformed") return failure;
     if ((await this.#node.inquire(seed, "memberNodes")) !== "memberNode") return failure;
     return "is a node of createNode, an agent or Serf, which a node of createGossip cannot join";
@@ -269,7 +315,7 @@ export class GossipSeeds {
     try {
       for (let ms = 0; ms < JOIN_MS && view.size === 0; ms += RESPONSE_MS)
         await pause(node, RESPONSE_MS);
-      if (view.size > 0) return;
+      if (view.size > 0 || this.isHalted) return;
       const deadline = { clock, at: later(clock.now(), ATTEMPT_MS), onTimeout: () => "no answer" };
       const reply = await within<Inquired["result"] | string>(inquire(address), {
         deadline,
@@ -298,7 +344,8 @@ export class GossipSeeds {
     const hasResult =
       this.#hasFoundNobody || this.#answers.size > 0 || reliable.handOver.hasHadPeer;
     const isLooking = this.#openJoins > 0 || (options.discovery !== undefined && !hasResult);
-    const hasSilentSeed = isLooking || this.#silent.size > 0;
+    // A refused node has not exited, so `close()` must report what no peer has confirmed.
+    const hasSilentSeed = isLooking || this.#silent.size > 0 || this.#hasOldNode;
     commandBroadcast(this.#node, { type: "seedsTried", hasSilentSeed });
   }
 

@@ -24,12 +24,13 @@ import type { AggregateRelayEvent } from "../../aggregate-relay/index.ts";
 import type { Aggregate } from "../../aggregation/api/aggregate.ts";
 import type { AggregateOptions, AggregateValue } from "../../aggregation/api/aggregates.ts";
 import type { Delivered } from "../../broadcast/index.ts";
-import type { InquiryWanted, MessagesMissed } from "../../reliable-broadcast/index.ts";
+import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
 import type {
   ContactReplaced,
   InquireCommand,
   Inquired,
   NeighbourEvent,
+  OldNodeRefused,
   PeerEntry,
 } from "../../overlay/index.ts";
 import { Calls } from "../../../runtime/calls/calls.ts";
@@ -69,10 +70,9 @@ import { GossipMaps } from "./gossip-maps.ts";
 import { checkGossipOptions } from "./gossip-options.ts";
 import type { CheckedGossipOptions, GossipOptions } from "./gossip-options.ts";
 import { GossipPublications } from "./gossip-publications.ts";
-import { GossipSeeds } from "./gossip-seeds.ts";
+import { GossipSeeds, oldVersion } from "./gossip-seeds.ts";
 import { GossipTopics } from "./gossip-topics.ts";
 import type { GossipTopicOptions } from "./gossip-topics.ts";
-import { commandBroadcast } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 /** The events of a gossip node, including the events of your own protocols. */
@@ -210,6 +210,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
 
   /**
    * Resolves when the node has a peer, or has found that its seeds or its discovery name no other node.
+   * A node that has met a node of 0.5 waits until such nodes are gone.
    * @throws HearsayError `ERR_STATE` if the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
@@ -222,7 +223,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
    * answered count as seeds.
    * @param targets addresses as `host[:port]`, which the node tries eight at a time
    * @param options a `signal` cancels the wait, but the join continues
-   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OPTION`; `ERR_STATE`
+   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OLD_VERSION`; `ERR_OPTION`; `ERR_STATE`
    */
   join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
     return this.#calls.abortable(async () => {
@@ -403,14 +404,14 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
     guard.start(address, bound, options.advertise !== undefined);
     const made = makeGossipMachine(options, this.#wire, address, ports);
-    const inquire: Running["inquire"] = (to, tenant) => this.#inquire({ to }, tenant);
+    const inquire: Running["inquire"] = (to, tenant) => this.#inquire(to, tenant);
     this.#begin({ ...made, options, ports, driver, troubles, signal, inquire });
     reportStart(options, ports, { name: options.name ?? address, address }, bound);
   }
 
   #begin(node: RunningGossip): void {
     const seeds = new GossipSeeds(node, () => {
-      if (seeds.isFirst || node.view.size > 0) this.#ready.resolve();
+      if (seeds.isFirst || node.view.size > 0) this.#becomeReady();
       this.#maps.onSeeds(seeds.isFirst);
     });
     const publications = new GossipPublications(
@@ -429,14 +430,11 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /** Never rejects. */
-  async #inquire(
-    question: Pick<InquireCommand, "to" | "range">,
-    tenant = "inquiries",
-  ): Promise<Inquired["result"]> {
+  async #inquire(to: Address, tenant = "inquiries"): Promise<Inquired["result"]> {
     try {
       const { driver } = this.#need();
       return await this.#inquiries.start((id) => {
-        const command: InquireCommand = { type: "inquire", id, ...question };
+        const command: InquireCommand = { type: "inquire", id, to };
         driver.command(tenant, command);
       });
     } catch {
@@ -444,11 +442,11 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     }
   }
 
-  /** A peer of 0.5 confirms messages in its reply to an inquiry. */
-  async #relayInquiry(node: Running, { ticket, to, ...range }: InquiryWanted): Promise<void> {
-    const reply = await this.#inquire({ to, range });
-    const isConfirmed = typeof reply !== "string" && reply.hasAll;
-    commandBroadcast(node, { type: "receipt", ticket, isConfirmed, hasAll: isConfirmed });
+  #becomeReady(): void {
+    const { seeds, driver, refusal } = this.#running as Running;
+    if (this.#ready.isSettled || seeds.awaitsFirstAnswers || seeds.isHalted) return;
+    this.#ready.resolve();
+    driver.command(refusal.name, { type: "ready" });
   }
 
   #onEvent(event: NodeEvent): void {
@@ -474,9 +472,9 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       case "linksDrained":
         node.publications.release();
         break;
-      case "inquiryWanted":
-        void this.#relayInquiry(node, event as InquiryWanted);
-        break;
+      case "oldNodeRefused":
+        node.seeds.onOldNode();
+        return this.#warn(oldVersion([(event as OldNodeRefused).address], node.seeds.isHalted));
       case "inquired":
         this.#inquiries.resolve((event as Inquired).id, (event as Inquired).result);
         break;
@@ -486,7 +484,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       case "neighbourUp":
       case "neighbourDown":
       case "contactAnswered": {
-        if (this.peers().length > 0) this.#ready.resolve();
+        if (this.peers().length > 0) this.#becomeReady();
         const { name } = event as NeighbourEvent;
         if (typeof name !== "string") break;
         return this.#emitter.emit({ ...event, name: nameWithoutRun(name) } as NodeEvent);
