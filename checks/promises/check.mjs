@@ -54,14 +54,14 @@ const STAGES = [
   { width: 1, jobs: [["programs", checkPrograms]] },
   // These run nodes on real sockets, and mostly wait.
   {
-    width: 3,
+    width: 4,
     jobs: [
       ["cluster", checkCluster],
       ["rolling", checkRolling],
       ["nodes", checkNodes],
       ["jobs", checkJobs],
       ["adapters", checkAdapters],
-      ...BASELINES.map(storedBy),
+      ...BASELINES.toReversed().map(storedBy),
       ["http", checkHttp],
     ],
   },
