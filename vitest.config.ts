@@ -47,7 +47,7 @@ const SOCKETS = [
   "packages/hearsay/src/**/platform/**/*",
   "packages/agent/src/cli",
   "packages/agent/src/{agent,client,commands,http,serf}/**/*",
-  "packages/adapters/src/{moleculer,node-cron,rate-limit,socket.io}/*",
+  "packages/adapters/src/{effect-cluster,moleculer,node-cron,rate-limit,socket.io}/*",
   "packages/lab/src/{replay/replay,worlds/worlds}",
   "checks/{examples,gate,guides,leftover-processes,own-network}",
 ].map((name) => `${name}.test.ts`);
@@ -60,12 +60,15 @@ const PROCESSES = [
   "packages/agent/src/**/*",
   `packages/adapters/src/!(${SIMULATED})/**/*`,
   "packages/hearsay/src/**/platform/**/*",
+  "packages/hearsay/src/runtime/host/*",
+  "checks/promises/{nodes,snapshot-logs}",
 ].map((name) => `${name}.slow.test.ts`);
 
 /** They keep the processor busy, and wait in real time for a browser or another process. */
 const BUSY = [
   ...["browser", "playground", "queue"].map((name) => `interop/${name}.test.ts`),
   "packages/lab/src/**/*.process.slow.test.ts",
+  "packages/lab/src/sim/sim-commands.slow.test.ts",
 ];
 
 /** They count the traffic of every simulated network in their process, so each gets a process of its own. */
