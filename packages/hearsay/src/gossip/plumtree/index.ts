@@ -7,3 +7,4 @@ export type { PlumtreeConfig } from "./config.ts";
 export { Plumtree } from "./plumtree.ts";
 export type { HeldPublication } from "./payloads.ts";
 export type { PlumtreeOptions } from "./plumtree.ts";
+export { PlumtreeSink } from "./sink.ts";

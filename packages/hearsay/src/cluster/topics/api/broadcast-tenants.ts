@@ -15,6 +15,7 @@
 import { DirectMail, MAIL_CHANNEL } from "../../../gossip/direct-mail/index.ts";
 import { Flood } from "../../../gossip/flood/index.ts";
 import { maxLinkedPayload } from "../../../gossip/broadcast/index.ts";
+import { PlumtreeSink } from "../../../gossip/plumtree/index.ts";
 import { RUMOR_CHANNEL, RumorMongering } from "../../../gossip/rumor-mongering/index.ts";
 import { NO_PEER, registeredChannel } from "../../../core/kernel/index.ts";
 import type {
@@ -96,6 +97,7 @@ export class BroadcastTenants {
     this.overlay = new OnDemandOverlay(this.#links, directory);
     this.all = [
       this.overlay,
+      new PlumtreeSink(),
       new Flood({ name, epoch, overlay, frameBytes }),
       new RumorMongering({ name, epoch, sampler: readers(RUMOR_CHANNEL), config: rumor }),
       new DirectMail({ name, epoch, sampler: readers(MAIL_CHANNEL), config: mail }),

@@ -61,7 +61,7 @@ import { headNumber, isRelay, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
 import type { LogLimits, TopicRow } from "./streams.ts";
-import { CHANNEL, notKept, PUB_SUB_MESSAGES } from "./wire.ts";
+import { notKept, PUB_SUB_MESSAGES } from "./wire.ts";
 import type {
   Edge,
   GapEnd,
@@ -92,7 +92,6 @@ const FREE: PubSubProgress = { type: "subscribersFree" };
 export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly name = "hearsay.topics";
   readonly wire: TenantWire<PubSubMessage> = wiring({
-    channel: CHANNEL,
     messages: PUB_SUB_MESSAGES,
     sessions: { fullBytes: SEND_QUEUE_BYTES, acksLate: true },
   });

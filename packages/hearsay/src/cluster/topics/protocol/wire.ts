@@ -1,6 +1,6 @@
 /**
- * Messages of topics in sessions, each `08 62 kind [fields]`. They use the channel id of Plumtree,
- * with other kinds.
+ * Messages of topics in sessions, each `08 62 kind [fields]`. They share the channel id of Plumtree
+ * on the overlay.
  *
  *     run ──▶       messages of a stream, in its order
  *     have ──▶      the stream has reached this position             Plumtree's IHAVE
@@ -31,7 +31,6 @@ import {
   Slab,
 } from "../../../core/kernel/index.ts";
 import type {
-  Channel,
   DirectoryEffects,
   Instant,
   MessageType,
@@ -130,7 +129,7 @@ export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamM
 
 export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamAckMessage;
 
-export const CHANNEL: Channel = registeredChannel("plumtree");
+const CHANNEL = registeredChannel("plumtree");
 /** `MAX_TOPIC_BYTES` of broadcast. */
 const TOPIC_BYTES = 128;
 

@@ -1,0 +1,51 @@
+/**
+ * Drops the messages that a hand-composed `Plumtree` sends to a member of `createNode`.
+ *
+ * It sends them to every member with Plumtree's channel letter, which topics also use. A message
+ * that no tenant reads would close its link, and the link may carry membership and votes.
+ * The tenant's name and the reason of the drop are public, in `stats()` and in the metrics.
+ * @module
+ */
+import { NEVER, restoreState, saveState } from "../../core/kernel/index.ts";
+import type { Instant, Rng, Saved, Tenant } from "../../core/kernel/index.ts";
+import type { TenantEffects, TenantInput, TenantWire } from "../../core/kernel/index.ts";
+import { repairWire } from "../repair/wire.ts";
+import type { RepairMessage } from "../repair/wire.ts";
+import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES } from "./wire.ts";
+import type { PlumtreeMessage } from "./wire.ts";
+
+type Message = PlumtreeMessage | RepairMessage;
+
+const REPAIR = repairWire(PLUMTREE_CHANNEL);
+
+/** Without the capability `plumtreeRuns`, peers send neither batches nor ranges. */
+const WIRE: TenantWire<Message> = {
+  channel: PLUMTREE_CHANNEL,
+  messages: [...PLUMTREE_MESSAGES, REPAIR.digest, REPAIR.delta],
+};
+
+export class PlumtreeSink implements Tenant<Message> {
+  readonly name = "plumtree";
+  readonly deadline: Instant = NEVER;
+
+  get wire(): TenantWire<Message> {
+    return WIRE;
+  }
+
+  handle(
+    input: TenantInput<Message>,
+    _now: Instant,
+    _rng: Rng,
+    effects: TenantEffects<Message>,
+  ): void {
+    if (input.type === "message") effects.drop("oldVersion");
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+}
