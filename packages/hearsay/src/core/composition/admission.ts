@@ -1,5 +1,5 @@
 /**
- * How a node without membership refuses peers, before any tenant hears of them.
+ * How a node refuses peers, before its tenants hear of them.
  * @module
  */
 import type { Address, Instant, Message, Tenant } from "../kernel/index.ts";
@@ -13,9 +13,12 @@ export interface AdmissionContext {
 }
 
 export interface Admission {
-  /** Whether the node refuses every peer. A link that is already up closes at its next message. */
-  isHalted(now: Instant): boolean;
-  admitsLink(hello: Hello, context: AdmissionContext): boolean;
+  /** Called for each hello, before `admitsLink`. */
+  admitsHello(hello: Hello, context: AdmissionContext): boolean;
+  /** Called when a link opens and for each of its frames, because the answer can change. */
+  admitsLink(name: string, context: AdmissionContext): boolean;
+  /** A stream does not name its sender, and nodes of different versions can share a host. */
+  admitsStream?(to: Tenant): boolean;
   /** Called for each message of a datagram, in order. */
   admitsMessage(to: Tenant, message: Message, from: Address, context: AdmissionContext): boolean;
 }

@@ -6,6 +6,7 @@ import { BURST_SLAB_BYTES, MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
 import type { Address, DirectoryEffects, DirectoryInput, ExchangeId } from "../kernel/index.ts";
 import type {
   Instant,
+  InternalSignal,
   Message,
   NodeEvent,
   NodeSignal,
@@ -169,8 +170,10 @@ export class BoundEffects implements DirectoryEffects {
     this.#parts.sessions.handleSignal(signal);
     this.#parts.fallback.handleSignal(signal);
     this.#parts.outbox.handleSignal(signal);
+    const isInternal = (signal as InternalSignal).type === "oldPeersChanged";
     for (let other = 0; other < this.#parts.tenants.length; other++) {
-      if (other !== this.#tenant) this.#parts.call.deliver(other, { type: "signal", signal });
+      if (other === this.#tenant || (isInternal && this.#parts.call.isOwn(other))) continue;
+      this.#parts.call.deliver(other, { type: "signal", signal });
     }
   }
 

@@ -48,11 +48,10 @@ export class Exchanges implements StreamOwner {
     this.#streams.write(stream, opener);
   }
 
-  /** Gives an accepted stream to `tenant`. @throws DecodeError if the node refuses the sender */
+  /** Gives an accepted stream to `tenant`. @throws DecodeError if the node refuses it */
   accept(stream: StreamId, tenant: number, from: Address): void {
-    const { gatekeeper } = this.#call;
-    if (this.#tenants[tenant] !== gatekeeper && gatekeeper?.refusesStream(from) === true) {
-      throw new DecodeError("misplacedType", `streams from ${from} are refused`);
+    if (this.#call.admission?.admitsStream?.(this.#tenants[tenant] as Tenant) === false) {
+      throw new DecodeError("unsupported", `streams from ${from} are refused`);
     }
     // Accepted streams have negative ids, so they never collide with a tenant's own.
     const id = stream as number as ExchangeId;

@@ -13,7 +13,6 @@ import { DEFAULT_LAYER_LIMITS, readLayers } from "../codec/index.ts";
 import type { LayerSink } from "../codec/index.ts";
 import { DecodeError, NO_PEER } from "../kernel/index.ts";
 import type { Address, Message, PeerId, SessionUse, Tenant } from "../kernel/index.ts";
-import type { Admission } from "./admission.ts";
 import type { NodeCall } from "./node-call.ts";
 import type { Outgoing, Packet } from "./packet.ts";
 import type { PeerTable } from "./peer-table.ts";
@@ -40,7 +39,6 @@ export class Inbox {
   readonly #registry: WireRegistry;
   readonly #fallback: TcpFallback;
   readonly #call: NodeCall;
-  readonly #admission: Admission | undefined;
   /** Reused for every datagram. */
   readonly #layers: LayerSink = {
     message: (bytes, start, end) => this.#readMessage(bytes, start, end),
@@ -59,14 +57,12 @@ export class Inbox {
     registry: WireRegistry,
     fallback: TcpFallback,
     call: NodeCall,
-    admission?: Admission,
   ) {
     this.#tenants = tenants;
     this.#peers = peers;
     this.#registry = registry;
     this.#fallback = fallback;
     this.#call = call;
-    this.#admission = admission;
   }
 
   datagram(from: Address, bytes: Uint8Array): void {
@@ -93,8 +89,6 @@ export class Inbox {
    * @throws DecodeError for a message that cannot be read
    */
   frame(peer: PeerId, bytes: Uint8Array): void {
-    if (this.#admission?.isHalted(this.#call.now))
-      throw new DecodeError("unsupported", "a refused peer's message");
     if (bytes[0] !== PACKET_FRAME) return this.#readLinked(peer, bytes);
     this.#linkSender = peer;
     this.#fallback.bytesReceived += bytes.length - 1;
@@ -188,14 +182,9 @@ export class Inbox {
     if (this.#tenants[tenant]?.isForAnother?.(message) === true) this.#isForAnother = true;
     const isOnLink = this.#linkSender !== NO_PEER;
     const to = this.#tenants[tenant] as Tenant;
-    if (!isOnLink && this.#admission?.admitsMessage(to, message, from, this.#call) === false)
+    if (!isOnLink && this.#call.admission?.admitsMessage(to, message, from, this.#call) === false)
       return this.#call.drop("refusedPeer");
     const peer = isOnLink ? this.#linkSender : this.#peers.at(from);
-    const { gatekeeper } = this.#call;
-    const isGuarded = peer !== NO_PEER && this.#tenants[tenant] !== gatekeeper;
-    if (isGuarded && gatekeeper?.refuses(this.#peers.nameOf(peer)) === true) {
-      return this.#call.drop("stranger");
-    }
     this.#fallback.setRequester(peer, isOnLink);
     const carrier = isOnLink ? "link" : "datagram";
     this.#call.deliver(tenant, { type: "message", message, from, peer, carrier });

@@ -23,7 +23,6 @@
  */
 import {
   channelBit,
-  HAS_DIRECTORY,
   HAS_HANDSHAKE,
   includesChannels,
   LazyMap,
@@ -56,7 +55,6 @@ export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDo
 
 /** Reports of links to the node machine. */
 export interface LinkEvents {
-  admits(hello: Hello): boolean;
   up(peer: PeerId): void;
   down(peer: PeerId, reason: StreamFailure | "closed"): void;
   /** Reports to one holder of a link: a tenant, the TCP fallback or the sessions. */
@@ -312,14 +310,18 @@ export class Links implements StreamOwner {
 
   /** @throws DecodeError, which closes the link, if the node refuses this peer */
   checkPeer(name: string): void {
-    if (this.#call.gatekeeper?.refuses(name) !== true) return;
-    throw new DecodeError("misplacedType", `links with ${name} are refused`);
+    if (this.#call.admission?.admitsLink(name, this.#call) !== false) return;
+    throw new DecodeError("unsupported", `links with ${name} are refused`);
   }
 
   opened(stream: StreamId): void {
     const peer = this.byStream.get(stream)?.peer;
-    if (peer !== undefined && this.#call.gatekeeper?.refuses(this.#peers.nameOf(peer)) === true) {
-      return this.close(peer);
+    if (
+      peer !== undefined &&
+      this.#call.admission?.admitsLink(this.#peers.nameOf(peer), this.#call) === false
+    ) {
+      // After an orderly close, an overlay would dial the peer again.
+      return this.drop(peer);
     }
     this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
     this.#sendHello(stream, peer === undefined ? undefined : this.#events.opening(peer));
@@ -376,12 +378,6 @@ export class Links implements StreamOwner {
   }
 
   #onHello(link: Link, hello: Hello): void {
-    this.checkPeer(hello.name);
-    // A node of 0.3 sends its writes at once, before membership can know its version.
-    const hasDirectory = includesChannels(hello.channels, channelBit(HAS_DIRECTORY));
-    if (this.#call.gatekeeper !== undefined && hasDirectory && hello.identity === undefined) {
-      throw new DecodeError("malformed", `a hello of hearsay 0.3 from ${hello.name}`);
-    }
     link.channels = hello.channels;
     link.identity = hello.identity;
     if (hasHandshake(hello.channels)) {
@@ -392,7 +388,10 @@ export class Links implements StreamOwner {
     if (!hello.hasSessions) {
       throw new DecodeError("unsupported", `${hello.name} runs hearsay 0.1 or 0.2`);
     }
-    if (!this.#events.admits(hello)) throw new DecodeError("unsupported", "a refused peer's hello");
+    if (this.#call.admission?.admitsHello(hello, this.#call) === false) {
+      throw new DecodeError("unsupported", `${hello.name} runs an old version of hearsay`);
+    }
+    this.checkPeer(hello.name);
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;

@@ -10,8 +10,9 @@
  */
 import { describeThrown, HearsayError, invariant, NEVER } from "../kernel/index.ts";
 import type { DirectoryEffects, DirectoryInput, Instant, PeerId, Rng } from "../kernel/index.ts";
-import type { Address, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
+import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
+import type { Admission } from "./admission.ts";
 import type { NodeEffects } from "./host.ts";
 import type { Drops } from "./stats.ts";
 
@@ -33,12 +34,6 @@ interface Pending {
   readonly input: Input;
 }
 
-/** The tenant that decides with which peers the other tenants may talk. @internal */
-export interface Gatekeeper extends Tenant {
-  refuses(name: string): boolean;
-  refusesStream(from: Address): boolean;
-}
-
 /** One object is reused for all calls. */
 export class NodeCall {
   now: Instant = NEVER;
@@ -51,7 +46,7 @@ export class NodeCall {
   /** The tenants of the application, whose mistakes are reported with their names. */
   readonly own: readonly Tenant[] | undefined;
   /** @internal */
-  gatekeeper: Gatekeeper | undefined;
+  admission: Admission | undefined;
   readonly #drops: Drops;
   readonly #tenants: readonly Tenant[];
   readonly #upper: UpperTenant | undefined;

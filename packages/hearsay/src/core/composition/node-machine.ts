@@ -35,7 +35,6 @@ import { Inbox } from "./inbox.ts";
 import { Links } from "./links.ts";
 import type { LinkInput } from "./links.ts";
 import { NodeCall } from "./node-call.ts";
-import type { Gatekeeper } from "./node-call.ts";
 import { Outbox } from "./outbox.ts";
 import type { PeerTable } from "./peer-table.ts";
 import { SESSIONS } from "./sessions/link-pool.ts";
@@ -63,10 +62,8 @@ export interface NodeMachineOptions {
   readonly own?: readonly Tenant[];
   /** In a node without membership: the tenant whose datagrams are answered wherever UDP works. @internal */
   readonly overlay?: Tenant & { heartbeatMs?(peer: PeerId): number };
-  /** The member of `tenants` that can refuse peers. @internal */
-  readonly gatekeeper?: Gatekeeper;
-  /** In a node without membership: decides which peers are refused. @internal */
-  readonly admission?: Admission;
+  /** Decides which peers are refused. @internal */
+  readonly admission?: Admission | undefined;
   /** Counts the bytes that are sent, by destination. @internal */
   readonly meter?: TrafficMeter | undefined;
   /** Bytes that the envelope adds to each datagram. @default 0 */
@@ -112,7 +109,7 @@ export class NodeMachine {
     const { streamsOnly, maxFrameBytes, maxLinks } = config;
     const channels = advertisedChannels(registry.channels, streamsOnly, hasHandshake);
     const call = new NodeCall(tenants, this.drops, options.own);
-    call.gatekeeper = options.gatekeeper;
+    call.admission = options.admission;
     const streams = new Streams(config, registry, call, {
       meter,
       expectedLinks: () => Math.min(this.sessions.routes.members.size, maxLinks),
@@ -123,7 +120,6 @@ export class NodeMachine {
     this.#watcher = tenants.findIndex(({ wire }) => wire.watchesProcesses === true);
     const self = { name, address, channels, identity: () => tenants[this.#watcher]?.identity };
     const links = new Links(config, self, peers, streams, call, {
-      admits: (hello) => options.admission?.admitsLink(hello, call) ?? true,
       up: (peer) => this.#onLink({ type: "linkUp", peer }),
       down: (peer, reason) => this.#onLink({ type: "linkDown", peer, reason }),
       notifyHolder: (holder, input) => this.#notifyHolder(holder, input),
@@ -140,7 +136,7 @@ export class NodeMachine {
     const fallback = new TcpFallback(streamsOnly, peers, links, call, monitor);
     const queueing = { packetBytes, queue: config.queue, meter };
     const outbox = new Outbox(queueing, tenants, registry, peers, fallback, call);
-    const inbox = new Inbox(tenants, peers, registry, fallback, call, options.admission);
+    const inbox = new Inbox(tenants, peers, registry, fallback, call);
     const sessions = new Sessions(tenants, peers, links, inbox, call, maxFrameBytes, streams);
     const parts = { tenants, peers, registry, outbox, exchanges, links, fallback, sessions, call };
     for (const i of tenants.keys()) call.effects.push(new BoundEffects(i, parts));

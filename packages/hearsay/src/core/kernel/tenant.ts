@@ -355,6 +355,12 @@ export interface RouteEffects {
   postWithin?(peer: PeerId, message: Message, delayMs: number): void;
 }
 
+/** Adds the signals that the application's tenants never get, because they may switch over all of `NodeSignal`. @internal */
+export type InternalSignal =
+  | NodeSignal
+  /** `peer` runs hearsay before 0.5, and has come or gone. `names` has all such peers that live. */
+  | { readonly type: "oldPeersChanged"; readonly peer: PeerId; readonly names: readonly string[] };
+
 /** Signals between tenants. */
 export type NodeSignal =
   | { readonly type: "peerUp"; readonly peer: PeerId }
@@ -367,8 +373,6 @@ export type NodeSignal =
   | { readonly type: "peerSuspected"; readonly peer: PeerId }
   /** The set of degraded members has changed. `peer` is this node. */
   | { readonly type: "degradedChanged"; readonly peer: PeerId }
-  /** `peer` runs hearsay before 0.5, and has come or gone. `names` has all such peers that live. */
-  | { readonly type: "oldPeersChanged"; readonly peer: PeerId; readonly names: readonly string[] }
   /** This node has a new incarnation. `peer` is this node. */
   | { readonly type: "incarnationRaised"; readonly peer: PeerId }
   | { readonly type: "channelsLearnt"; readonly peer: PeerId }

@@ -5,7 +5,9 @@
  *
  *     an inquiry without `readsMaps`, or a reply without `time`    inquiries.ts
  *     the hello of a link without the letter of `addressed`
- *     a probe without `target`
+ *
+ * Datagrams identify nothing, because a hand-composed overlay sends the same probes and requests as
+ * 0.5. They are ignored only while a node of 0.5 is known to be running.
  *
  * A halted node refuses all peers, because new nodes would otherwise form a second cluster.
  * @see docs/protocols/reliable-broadcast.md, Nodes of 0.5
@@ -40,7 +42,7 @@ interface ReadyCommand {
   readonly type: "ready";
 }
 
-/** Longer than the pauses between the probes of a node of 0.5, and between its attempts to join. */
+/** Longer than the pauses between the attempts of a node of 0.5 to join. */
 const QUIET_MS = MINUTE_MS;
 /** Senders of probes that a gossip node remembers as 0.6 or later. Beyond the limit, the oldest is forgotten. */
 const MAX_PROBERS = 64;
@@ -84,7 +86,11 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
     host.notify(event);
   }
 
-  admitsLink(
+  admitsLink(_name: string, { now }: AdmissionContext): boolean {
+    return !this.isHalted(now);
+  }
+
+  admitsHello(
     hello: { address: Address; channels: ChannelSet },
     context: AdmissionContext,
   ): boolean {
@@ -93,24 +99,22 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
     // Every gossip node advertises the first letter, which is the channel of inquiries.
     const isOld = has("serfMulticast") && !has("addressed");
     if (isOld) this.onOldNode(hello.address, context);
-    return !isOld && !this.isHalted(context.now);
+    return !isOld;
   }
 
   admitsMessage(to: Tenant, message: Message, from: Address, context: AdmissionContext): boolean {
     const isAddressed = this.followsAddressee;
     this.followsAddressee = message.type === "addressee" && to.isForAnother?.(message) === false;
-    if (to !== this.#overlay) return !this.isHalted(context.now);
+    if (this.isHalted(context.now)) return false;
+    if (to !== this.#overlay || !this.hasOldNode(context.now)) return true;
     const probe = message as ContactMessage;
     if (probe.type === "probe") {
       this.probers = this.probers.filter((address) => address !== from);
-      if (probe.target === undefined) {
-        this.onOldNode(probe.sender.address, context);
-        return false;
-      }
+      if (probe.target === undefined) return false;
       this.probers = [...this.probers, from].slice(-MAX_PROBERS);
     }
     const mayBeOld = message.type === "sampleRequest" && !isAddressed;
-    return !this.isHalted(context.now) && (!mayBeOld || this.#mayOmitAddressee(message, from));
+    return !mayBeOld || this.#mayOmitAddressee(message, from);
   }
 
   /**
@@ -121,6 +125,6 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
   #mayOmitAddressee(request: Message, from: Address): boolean {
     const codec = this.#overlay.wire.messages.find(({ type }) => type === request.type);
     const isFull = (codec?.sizeOf(request) ?? 0) > this.#addressedBytes;
-    return this.probers.includes(from) || (isFull && this.isReady);
+    return this.probers.includes(from) || isFull;
   }
 }

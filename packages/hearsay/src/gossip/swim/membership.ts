@@ -40,10 +40,9 @@
  * @see docs/protocols/swim.md
  * @module
  */
+import type { Admission } from "../../core/composition/index.ts";
 import {
-  addressHost,
   assertNever,
-  channelBit,
   earlier,
   HearsayError,
   later,
@@ -108,17 +107,17 @@ import { checkIncarnation, checkName, LocalMember, ownMeta } from "./members/loc
 import { aliveClaimAt, viewOf } from "./members/member.ts";
 import type { Member, MemberState, MemberView, StateMember } from "./members/member.ts";
 import { MemberTable } from "./members/member-table.ts";
-import { OldPeers } from "./members/old-peers.ts";
+import { OldPeers, START_HALTED } from "./members/old-peers.ts";
 import { LocalHealth, SelfDistrust } from "./probing/local-health.ts";
 import { PathTrials } from "./probing/path-trials.ts";
 import { Pinger, UNUSED_SEQ } from "./probing/pinger.ts";
 import { Pings } from "./probing/pings.ts";
 import { Prober } from "./probing/prober.ts";
-import { channelsIn, FORMING, isOldVersion, namesTwoClusters, UPGRADE_PATH } from "./tags.ts";
+import { channelsIn, FORMING, isOldVersion, namesTwoClusters } from "./tags.ts";
 import type { DegradedReason, DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
-import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS, NODE_STATE } from "./wire.ts";
+import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
 import type { MembershipMessage, Alive, Dead, Suspect } from "./wire.ts";
 import type { ProbeRound } from "./probing/prober.ts";
 
@@ -210,8 +209,6 @@ const WIRE: TenantWire<ReceivedMessage> = /* @__PURE__ */ wiring({
   newsFor: "present",
 });
 
-const START_HALTED = "has met a hearsay version before 0.5 at its start, and must be restarted";
-
 const NOBODY_DEGRADED: DegradedMembers = { names: /* @__PURE__ */ new Set() };
 
 /** The SWIM membership protocol of one node, as a pure state machine. */
@@ -249,8 +246,6 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   /** The reason in this node's metadata. */
   private declared: DegradedReason | undefined;
   private readonly old: OldPeers | undefined;
-  /** Whether this node's metadata lacks its channels, for the sake of old peers. */
-  private hidesChannels = false;
   readonly #config: MembershipConfig;
   readonly #cluster: string | undefined;
   readonly #ownName: string;
@@ -292,7 +287,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     const symptoms = init.mayDegrade === true ? new Symptoms(config.probeIntervalMs) : undefined;
     this.declarations = declarations;
     this.symptoms = symptoms;
-    this.old = init.refusesOldPeers === true ? new OldPeers(call) : undefined;
+    this.old = init.refusesOldPeers === true ? new OldPeers(call, table, self) : undefined;
 
     const health = (this.health = new LocalHealth(config.awarenessMaxMultiplier));
     const pinger = new Pinger(config, init, call, table, self, (target, round) => {
@@ -349,7 +344,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
           (isJoin ? undefined : checkAddressee(state.rows, meant)) ??
           checkCluster(state.rows, cluster) ??
           mergeVeto(state, from, init) ??
-          this.#refuseOldPeers(state.rows, from, isJoin)
+          this.old?.checkState(state.rows, isJoin, (rows) => mergeRows(rows, from, table, claims))
         );
       },
       merge: (rows, from) => mergeRows(rows, from, table, claims),
@@ -395,7 +390,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       this.claims.hasSentOwnClaim = false;
       const { incarnation } = this;
       this.#dispatch(input, now, rng);
-      if (this.old !== undefined) this.#settleHiding(this.old);
+      if (this.old?.settleHiding() === true) this.claims.updateSelf(this.#ownMeta(this.tags));
       if (this.incarnation !== incarnation) {
         effects.signal({ type: "incarnationRaised", peer: this.self.member.peer });
       }
@@ -657,35 +652,6 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   // Peers that run hearsay before 0.5.
 
-  /**
-   * Fails a join whose state lists a live old peer. The rows are merged all the same, so that this
-   * node learns when that peer has gone. Old rows come first, because any other row can make a
-   * starting node ready.
-   */
-  #refuseOldPeers(
-    rows: RemoteState["rows"],
-    from: Address,
-    isJoin: boolean,
-  ): ExchangeFailure | undefined {
-    const { old, table, claims } = this;
-    if (old === undefined) return undefined;
-    // A halted node proves no cluster, and after its leave it would list exited old peers as alive.
-    if (old.isStartHalted && (isJoin || this.self.isLeaving)) {
-      return { reason: "incompatible", detail: `${this.#ownName} ${START_HALTED}` };
-    }
-    const oldRows = rows.filter(({ name, state, meta, incarnation }) => {
-      if (state !== NODE_STATE.alive || name === this.#ownName) return false;
-      // Most rows are known, and their tags need not be decoded again.
-      return table.get(name)?.incarnation === incarnation ? old.has(name) : isOldVersion(meta);
-    });
-    mergeRows(oldRows, from, table, claims);
-    const refused = oldRows.find(({ name }) => old.live.includes(name));
-    if (!isJoin || refused === undefined) return undefined;
-    mergeRows(rows, from, table, claims);
-    const detail = `${refused.name} runs a hearsay version before 0.5. ${UPGRADE_PATH}`;
-    return { reason: "incompatible", detail };
-  }
-
   #haltStart(leaves: boolean): void {
     if (this.old === undefined) return;
     this.old.isStartHalted = true;
@@ -693,29 +659,14 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     if (leaves && !this.self.isLeaving) this.#beginLeave();
   }
 
-  /** Removes the channels from this node's metadata, or restores them. */
-  #settleHiding(old: OldPeers): void {
-    const hides = old.hidesChannels(() => this.table.hasReaders(channelBit(ADDRESSED)));
-    if (hides === this.hidesChannels || this.self.isLeaving) return;
-    this.hidesChannels = hides;
-    this.claims.updateSelf(this.#ownMeta(this.tags));
-  }
-
   /** The names of the live peers that are refused for their version. @internal */
   get oldPeers(): readonly string[] {
     return this.old?.live ?? [];
   }
 
-  /** Whether only membership may talk to this node. @internal */
-  refuses(name: string): boolean {
-    return this.old !== undefined && (this.old.isStartHalted || this.old.has(name));
-  }
-
-  /** A stream does not name its sender, so all streams from the host of an old peer are refused. @internal */
-  refusesStream(from: Address): boolean {
-    const isAtHost = (name: string): boolean =>
-      addressHost((this.table.get(name) as Member).address) === addressHost(from);
-    return this.old?.isStartHalted === true || this.oldPeers.some(isAtHost);
+  /** Keeps old peers away from the node's other tenants. @internal */
+  admission(peers: Peers): Admission | undefined {
+    return this.old?.admission(this, peers);
   }
 
   // Signals from the node's other protocols.
@@ -867,7 +818,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   }
 
   #ownMeta(tags: Tags): Uint8Array {
-    const channels = this.hidesChannels ? NO_CHANNELS : this.channels;
+    const channels = this.old?.hidesChannels === true ? NO_CHANNELS : this.channels;
     return ownMeta(tags, channels, this.#cluster, this.drainState, this.declared);
   }
 

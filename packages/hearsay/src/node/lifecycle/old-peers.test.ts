@@ -5,8 +5,8 @@ import { DRAWS_PER_MS } from "../../coordination/agreement/protocol/ring-state.t
 import { TYPE_BYTE } from "../../core/codec/index.ts";
 import { SESSION_FRAME } from "../../core/composition/sessions/wire.ts";
 import { LINK_OPENER } from "../../core/composition/streams.ts";
-import { encode } from "../../core/kernel/index.ts";
-import type { Incarnation } from "../../core/kernel/index.ts";
+import { encode, NEVER } from "../../core/kernel/index.ts";
+import type { Incarnation, Tenant } from "../../core/kernel/index.ts";
 import { nodePorts } from "../../entry/node.ts";
 import { HearsayNode, resolveNodeOptions } from "../../entry/runtime.ts";
 import { DIRECT } from "../../gossip/messaging/wire.ts";
@@ -133,20 +133,18 @@ describe.each(["0.1", "0.2", "0.3", "0.4", "0.4.1"] as const)("beside %s", (vers
     await cluster.until(() => next.seen.includes("job"));
   });
 
-  test("a ready node refuses joins, links, streams and messages", async () => {
+  test("a ready node refuses joins, links and datagrams", async () => {
     const { cluster, old, address, start } = await scene(version);
     const { node, seen, reports } = await start({});
     await cluster.sleep("5s");
     seen.length = 0;
     const join = old.dial(node.address, old.state);
     await cluster.sleep("1s");
-    const others = [linkOf(version), Uint8Array.of(TYPE_BYTE.user)].map((bytes) =>
-      old.dial(node.address, bytes),
-    );
+    const link = old.dial(node.address, linkOf(version));
     old.transport.send(node.address, USER_MESSAGE);
     await cluster.sleep("1s");
     expect(join.answer).toContain("then to 0.5, then to 0.6");
-    for (const dial of others) expect(dial).toMatchObject({ answer: "", isClosed: true });
+    expect(link).toMatchObject({ answer: "", isClosed: true });
     await expect(cluster.run(() => node.join([address]))).rejects.toThrow("before 0.5");
     expect([node.readyBy, seen, reports()]).toEqual(["first", [], [REPORT]]);
     expect([node.members().length, node.member("old")]).toEqual([1, undefined]);
@@ -233,10 +231,10 @@ test("a link ends as soon as the peer's version is known", async () => {
   expect([first.answer, first.isClosed, second.isClosed]).toEqual(["", true, false]);
   old.dial(node.address, old.state);
   await cluster.sleep(100);
-  const before = node.stats().drops["misplacedType"] ?? 0;
+  const before = node.stats().drops["unsupported"] ?? 0;
   second.stream.write(Uint8Array.of(0, 0, 0, 1, SESSION_FRAME));
   await cluster.sleep(100);
-  expect([second.isClosed, node.stats().drops["misplacedType"]]).toEqual([true, before + 1]);
+  expect([second.isClosed, node.stats().drops["unsupported"]]).toEqual([true, before + 1]);
 });
 
 test("a member that restarts unnoticed is judged by its new version", async () => {
@@ -297,4 +295,35 @@ test("the next token of an idle ring exceeds those that an old peer took from th
   await cluster.kill("old");
   await cluster.sleep("15s");
   expect((await nextToken()) - first).toBeGreaterThan(25_000 * DRAWS_PER_MS);
+});
+
+test("a member on the host of an old peer can still send on streams", async () => {
+  const { cluster, serf } = await scene("0.4.1");
+  const [a, b] = await cluster.form(["a", "b"], { seeds: ["a"] });
+  const troubles = troublesOf(a);
+  const carriers: string[] = [];
+  a.on("message", ({ carrier }) => void carriers.push(carrier));
+  const addr = Uint8Array.from(b.address.split(/[.:]/u, 4), Number);
+  serf.transport.send(a.address, encode(ALIVE, { ...claimOf("0.4.1"), addr, port: 7947 }));
+  await cluster.sleep(100);
+  await cluster.run(() => b.send("a", Uint8Array.of(1), { reliable: true }));
+  await cluster.sleep(100);
+  expect([troubles, carriers]).toEqual([[REPORT], ["stream"]]);
+});
+
+test("the application's protocols get no signal about an old peer", async () => {
+  const { cluster, old, start } = await scene("0.4.1");
+  const signals: string[] = [];
+  const tenant: Tenant = {
+    name: "own",
+    wire: { messages: [] },
+    deadline: NEVER,
+    handle: (input) => void (input.type === "signal" && signals.push(input.signal.type)),
+  };
+  const { node, reports } = await start({ tenants: () => [tenant] });
+  await cluster.sleep("5s");
+  signals.length = 0;
+  old.dial(node.address, old.state);
+  await cluster.sleep(100);
+  expect([reports(), signals]).toEqual([[REPORT], ["incarnationRaised"]]);
 });

@@ -204,7 +204,7 @@ export function makeNode(
     peers,
     tenants: all,
     own,
-    gatekeeper: membership,
+    admission: membership.admission(peers),
     envelopeBytes,
     hasHandshake,
     config,

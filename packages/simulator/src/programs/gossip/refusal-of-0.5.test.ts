@@ -104,12 +104,14 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
     await cluster.until(() => gossip.state === "ready", { within: "70s" });
   });
 
-  describe.each(["inquiry", "hello", "probe"] as const)("the %s of a node of 0.5", (kind) => {
+  describe.each(["inquiry", "hello"] as const)("the %s of a node of 0.5", (kind) => {
     test("gets no answer from a ready node, which stays ready and reports once", async () => {
       const { cluster, old, start } = await stage(protocol);
       const a = await start("a");
       await cluster.run(() => a.gossip.ready());
       for (let i = 0; i < 5; i++) old[kind](a.gossip.address);
+      await cluster.sleep("1s");
+      old.probe(a.gossip.address);
       await cluster.sleep("1s");
       const b = await start("b", { seeds: ["a"] });
       await cluster.run(() => a.news.publish(1));
@@ -154,13 +156,16 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
   });
 });
 
-test("a request without an addressee is ignored until a probe shows a later version", async () => {
+test("beside 0.5, a request without an addressee is ignored until a probe shows a later version", async () => {
   const { cluster, old, start } = await stage("pushpull");
   const { gossip, codes } = await start("a");
+  await cluster.run(() => gossip.ready());
+  old.inquiry(gossip.address);
+  await cluster.sleep(100);
   old.send(gossip.address, SAMPLE_REQUEST);
   await cluster.sleep(10);
   expect([gossip.peers(), old.answers]).toEqual([[], 0]);
   for (const hex of [LATER_PROBE, SAMPLE_REQUEST]) old.send(gossip.address, hex);
   await cluster.sleep(10);
-  expect([gossip.peers(), codes()]).toEqual([[{ name: "old", address: OLD }], []]);
+  expect([gossip.peers(), codes()]).toEqual([[{ name: "old", address: OLD }], ["ERR_OLD_VERSION"]]);
 });

@@ -24,7 +24,7 @@ import type {
   DegradedMembers,
   InstanceListing,
   Instant,
-  NodeSignal,
+  InternalSignal,
   PeerId,
   Peers,
   Rng,
@@ -387,7 +387,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     });
   }
 
-  #onSignal(signal: NodeSignal, context: Context): void {
+  #onSignal(signal: InternalSignal, context: Context): void {
     if (signal.type === "degradedChanged") return this.#eachRing(context, onDegradedChanged);
     if (signal.type === "oldPeersChanged") {
       this.cluster.oldMembers = signal.names;

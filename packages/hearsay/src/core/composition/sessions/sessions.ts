@@ -25,7 +25,7 @@ import {
   NO_PEER,
   RESPONSE_MS,
 } from "../../kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
+import type { Instant, InternalSignal, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
 import type { SessionUse, Tenant } from "../../kernel/index.ts";
 import type { Inbox } from "../inbox.ts";
 import type { LinkInput, Links } from "../links.ts";
@@ -224,7 +224,7 @@ export class Sessions {
     this.#deferred.push(() => this.routes.hurry(peer));
   }
 
-  handleSignal(signal: NodeSignal): void {
+  handleSignal(signal: InternalSignal): void {
     if (!this.#isUsed) return;
     const { peer } = signal;
     if (signal.type === "peerUp") this.routes.members.add(peer);

@@ -32,7 +32,7 @@ export interface HostedMapsOptions extends HostedMapOptions {
   readonly maxJoinMs?: number;
   /** Whether the node has stopped waiting for its cluster. An overloaded node may just not have read the answer yet. @default false */
   readonly hasNodeGivenUp?: () => boolean;
-  /** Whether the node will never be ready, so that `maxJoinMs` does not apply. @default false */
+  /** Whether the node will never be ready, so that `maxJoinMs` does not apply. @default false @internal */
   readonly isStartHalted?: () => boolean;
 }
 

@@ -6,10 +6,30 @@
  * @see docs/protocols/swim.md#old-peers
  * @module
  */
-import { LazySet, NO_CHANNELS } from "../../../core/kernel/index.ts";
+import type { Admission } from "../../../core/composition/index.ts";
+import {
+  channelBit,
+  HAS_DIRECTORY,
+  includesChannels,
+  LazySet,
+  NO_CHANNELS,
+  NO_PEER,
+} from "../../../core/kernel/index.ts";
+import type { InternalSignal, Peers, Tenant } from "../../../core/kernel/index.ts";
+import { ADDRESSED } from "../addressee.ts";
 import type { CurrentCall } from "../current-call.ts";
-import { channelsIn, isOldVersion } from "../tags.ts";
+import type { ExchangeFailure } from "../exchange/state-check.ts";
+import type { RemoteState } from "../exchange/state-stream.ts";
+import { channelsIn, isOldVersion, UPGRADE_PATH } from "../tags.ts";
+import { NODE_STATE } from "../wire.ts";
+import type { LocalMember } from "./local-member.ts";
 import type { Member } from "./member.ts";
+import type { MemberTable } from "./member-table.ts";
+
+type Rows = RemoteState["rows"];
+
+export const START_HALTED =
+  "has met a hearsay version before 0.5 at its start, and must be restarted";
 
 /** The live old peers have changed. @internal */
 export interface OldPeersChanged {
@@ -22,13 +42,19 @@ export class OldPeers {
   live: readonly string[] = [];
   /** The node has met an old peer while it was starting, and runs only membership from then on. */
   isStartHalted = false;
+  /** Whether this node looks like a plain memberlist node, so that old peers do not wait for its answers. */
+  hidesChannels = false;
   /** All old peers in the member table. */
   private readonly names = new LazySet<string>();
   /** Whether this node has been in a cluster with other hearsay nodes, and without old peers. */
   private hasHadCluster = false;
   readonly #call: CurrentCall;
+  readonly #table: MemberTable;
+  readonly #self: LocalMember;
 
-  constructor(call: CurrentCall) {
+  constructor(call: CurrentCall, table: MemberTable, self: LocalMember) {
+    this.#table = table;
+    this.#self = self;
     this.#call = call;
   }
 
@@ -46,7 +72,8 @@ export class OldPeers {
     if (isLive === this.live.includes(name)) return;
     const others = this.live.filter((other) => other !== name);
     const names = (this.live = isLive ? [...others, name].toSorted() : others);
-    this.#call.effects.signal({ type: "oldPeersChanged", peer, names });
+    const effects: { signal(signal: InternalSignal): void } = this.#call.effects;
+    effects.signal({ type: "oldPeersChanged", peer, names });
     this.#call.effects.notify<OldPeersChanged>({ type: "oldPeersChanged", names });
   }
 
@@ -54,12 +81,63 @@ export class OldPeers {
     this.names.delete(name);
   }
 
+  /** Updates `hidesChannels`, and returns whether it has changed. */
+  settleHiding(): boolean {
+    // A node that works with other hearsay nodes needs its channels for them.
+    const hides =
+      this.isStartHalted ||
+      (this.live.length > 0 &&
+        !this.hasHadCluster &&
+        !this.#table.hasReaders(channelBit(ADDRESSED)));
+    if (hides === this.hidesChannels || this.#self.isLeaving) return false;
+    this.hidesChannels = hides;
+    return true;
+  }
+
   /**
-   * Whether this node should look like a plain memberlist node, so that old peers do not wait for
-   * its answers. A node that works with other hearsay nodes needs its channels for them.
+   * Fails a join whose state lists a live old peer. The rows are merged all the same, so that this
+   * node learns when that peer has gone. Old rows come first, because any other row can make a
+   * starting node ready.
    */
-  hidesChannels(hasHearsayMember: () => boolean): boolean {
-    if (this.isStartHalted) return true;
-    return this.live.length > 0 && !this.hasHadCluster && !hasHearsayMember();
+  checkState(
+    rows: Rows,
+    isJoin: boolean,
+    merge: (rows: Rows) => void,
+  ): ExchangeFailure | undefined {
+    const ownName = this.#self.member.name;
+    // A halted node proves no cluster, and after its leave it would list exited old peers as alive.
+    if (this.isStartHalted && (isJoin || this.#self.isLeaving)) {
+      return { reason: "incompatible", detail: `${ownName} ${START_HALTED}` };
+    }
+    const oldRows = rows.filter(({ name, state, meta, incarnation }) => {
+      if (state !== NODE_STATE.alive || name === ownName) return false;
+      // Most rows are known, and their tags need not be decoded again.
+      return this.#table.get(name)?.incarnation === incarnation
+        ? this.has(name)
+        : isOldVersion(meta);
+    });
+    merge(oldRows);
+    const refused = oldRows.find(({ name }) => this.live.includes(name));
+    if (!isJoin || refused === undefined) return undefined;
+    merge(rows);
+    const detail = `${refused.name} runs a hearsay version before 0.5. ${UPGRADE_PATH}`;
+    return { reason: "incompatible", detail };
+  }
+
+  /** Only `membership` may talk to old peers, or to any peer once the start is halted. */
+  admission(membership: Tenant, peers: Peers): Admission {
+    const admits = (name: string): boolean => !this.isStartHalted && !this.has(name);
+    return {
+      // A node of 0.3 sends its writes at once, before membership can know its version.
+      admitsHello: ({ channels, identity }) =>
+        identity !== undefined || !includesChannels(channels, channelBit(HAS_DIRECTORY)),
+      admitsLink: admits,
+      admitsStream: (to) => to === membership || !this.isStartHalted,
+      admitsMessage: (to, _message, from) => {
+        if (to === membership) return true;
+        const peer = peers.at(from);
+        return peer === NO_PEER || admits(peers.nameOf(peer));
+      },
+    };
   }
 }
