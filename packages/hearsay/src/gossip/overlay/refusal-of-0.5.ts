@@ -51,6 +51,8 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
   readonly name = "hearsay.refusal";
   readonly wire: TenantWire = { messages: [] };
   readonly deadline: Instant = NEVER;
+  /** Only a restart ends a halt, because a silent old node may be paused or partitioned. */
+  isHalted = false;
   readonly #overlay: Tenant;
   readonly #addressedBytes: number;
   private isReady = false;
@@ -74,11 +76,8 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
     return now < this.quietAt;
   }
 
-  isHalted(now: Instant): boolean {
-    return !this.isReady && this.hasOldNode(now);
-  }
-
   onOldNode(address: Address, { now, host }: AdmissionContext): void {
+    this.isHalted ||= !this.isReady;
     this.quietAt = later(now, QUIET_MS);
     if (now < this.reportAt) return;
     this.reportAt = this.quietAt;
@@ -86,8 +85,8 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
     host.notify(event);
   }
 
-  admitsLink(_name: string, { now }: AdmissionContext): boolean {
-    return !this.isHalted(now);
+  admitsLink(): boolean {
+    return !this.isHalted;
   }
 
   admitsHello(
@@ -105,7 +104,7 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
   admitsMessage(to: Tenant, message: Message, from: Address, context: AdmissionContext): boolean {
     const isAddressed = this.followsAddressee;
     this.followsAddressee = message.type === "addressee" && to.isForAnother?.(message) === false;
-    if (this.isHalted(context.now)) return false;
+    if (this.isHalted) return false;
     if (to !== this.#overlay || !this.hasOldNode(context.now)) return true;
     const probe = message as ContactMessage;
     if (probe.type === "probe") {

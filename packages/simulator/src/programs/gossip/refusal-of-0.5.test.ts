@@ -74,9 +74,9 @@ async function stage(protocol: keyof typeof SAMPLES) {
 }
 
 describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
-  test("starting nodes halt beside a seed of 0.5, and continue when it is gone", async () => {
+  test("starting nodes halt beside a seed of 0.5, also after it has gone", async () => {
     const { cluster, old, start } = await stage(protocol);
-    const a = await start("a", { seeds: ["old", "b"], seedRetryMs: 600_000 });
+    const a = await start("a", { seeds: ["old", "b"] });
     await cluster.sleep("1s");
     const b = await start("b", { seeds: ["a"] });
     a.gossip.map("m");
@@ -89,20 +89,29 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
     expect(a.errors).toMatchObject([report, report]);
     await old.exit();
     await cluster.sleep("75s");
-    expect([a.gossip.state, b.gossip.state, b.got]).toEqual(["ready", "ready", ["early"]]);
-    expect(a.gossip.stats().maps.loading).toBe(0);
+    expect([a.gossip.state, b.gossip.state, b.got]).toEqual(["joining", "joining", []]);
+    expect(a.gossip.stats().maps.loading).toBe(1);
+    await cluster.run(() => a.gossip.close());
+    expect(a.codes().at(-1)).toBe("ERR_TIMEOUT");
   });
 
-  test.each([false, true])("a ready seed ends no halt (without UDP: %s)", async (streamsOnly) => {
-    const { cluster, old, start } = await stage(protocol);
-    const composition = { streamsOnly };
-    await start("a", { composition });
-    const { gossip } = await start("b", { seeds: ["old", "a"], composition });
-    await cluster.sleep("20s");
-    expect([gossip.state, gossip.peers()]).toEqual(["joining", []]);
-    await old.exit();
-    await cluster.until(() => gossip.state === "ready", { within: "70s" });
-  });
+  test.each([false, true])(
+    "only a restart ends a halt beside a ready seed (without UDP: %s)",
+    async (streamsOnly) => {
+      const { cluster, old, start } = await stage(protocol);
+      const composition = { streamsOnly };
+      await start("a", { composition });
+      const { gossip } = await start("b", { seeds: ["old", "a"], composition });
+      await cluster.sleep("20s");
+      expect([gossip.state, gossip.peers()]).toEqual(["joining", []]);
+      await old.exit();
+      await cluster.sleep("90s");
+      expect(gossip.state).toBe("joining");
+      await cluster.run(() => gossip.close());
+      const restarted = await start("b", { seeds: ["old", "a"], composition });
+      await cluster.run(() => restarted.gossip.ready());
+    },
+  );
 
   describe.each(["inquiry", "hello"] as const)("the %s of a node of 0.5", (kind) => {
     test("gets no answer from a ready node, which stays ready and reports once", async () => {
@@ -119,17 +128,16 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
       expect([a.gossip.state, a.codes(), old.answers]).toEqual(["ready", ["ERR_OLD_VERSION"], 0]);
     });
 
-    test("keeps a starting node from becoming the first for a minute", async () => {
+    test("keeps a starting node from becoming the first", async () => {
       const { cluster, old, start } = await stage(protocol);
       const seeds = () =>
         new Promise<string[]>((resolve) => void cluster.setTimeout(() => resolve([]), "1s"));
       const { gossip, codes } = await start("a", { seeds });
       gossip.map("m");
       old[kind](gossip.address);
-      await cluster.sleep("55s");
+      await cluster.sleep("90s");
       expect([gossip.state, gossip.stats().maps.loading]).toEqual(["joining", 1]);
-      await cluster.sleep("15s");
-      expect([gossip.state, codes()]).toEqual(["ready", ["ERR_OLD_VERSION"]]);
+      expect(codes()).toEqual(["ERR_OLD_VERSION"]);
     });
   });
 

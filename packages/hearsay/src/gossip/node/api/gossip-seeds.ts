@@ -35,8 +35,6 @@ const POLL_MS = 20;
 const ATTEMPT_MS = 2 * RESPONSE_MS;
 /** The time from a seed's answer to the first peer, including the fallback to TCP. */
 const JOIN_MS = 2 * CONVERGENCE_MS;
-/** The longest pause between attempts beside a node of 0.5, so that a few lost attempts end no halt. */
-const OLD_NODE_RETRY_MS = 5 * RESPONSE_MS;
 /** Readiness waits this long for the first attempt, so that a new seed does not outrun a seed of 0.5. */
 const FIRST_ANSWERS_MS = 2 * ROUND_TRIP_MS;
 const OLD_NODE = "runs hearsay 0.5";
@@ -45,9 +43,7 @@ type Failures = JoinResult["failed"];
 
 export function oldVersion(addresses: readonly string[], isHalted: boolean): HearsayError {
   const peer = addresses.length > 0 ? `the gossip node at ${addresses[0]}` : "a gossip node";
-  const halt = isHalted
-    ? ", and this node will not be ready until a minute after such nodes are gone"
-    : "";
+  const halt = isHalted ? ", and this node will not be ready until it restarts" : "";
   const message = `${peer} ${OLD_NODE}, so it was refused${halt}. Upgrade every node to 0.6 first, and then to this version; see docs/upgrading.md`;
   return new HearsayError("ERR_OLD_VERSION", message, { received: addresses });
 }
@@ -84,11 +80,11 @@ export class GossipSeeds {
 
   /** Whether the node must not finish its start, because it has met a node of 0.5. */
   get isHalted(): boolean {
-    return this.#node.refusal.isHalted(this.#node.ports.clock.now());
+    return this.#node.refusal.isHalted;
   }
 
   get #hasOldNode(): boolean {
-    return this.#node.refusal.hasOldNode(this.#node.ports.clock.now());
+    return this.isHalted || this.#node.refusal.hasOldNode(this.#node.ports.clock.now());
   }
 
   /** Rejects when the node stops. */
@@ -108,8 +104,7 @@ export class GossipSeeds {
       this.#hasFoundNobody = !hasContact && failed.every((one) => this.#isAbsent(one));
       this.#noteSilentSeeds();
       this.#onChange();
-      const delayMs = seedDelayMs(options.seedRetryMs, tries, ports.rng);
-      const waitMs = this.#hasOldNode ? Math.min(delayMs, OLD_NODE_RETRY_MS) : delayMs;
+      const waitMs = seedDelayMs(options.seedRetryMs, tries, ports.rng);
       if (!hasContact && !this.#hasFoundNobody && !this.isLeaving && !this.isHalted) {
         const describe = (): HearsayError => noSeedAnswered(failed, waitMs);
         // A new reason is reported at once, such as that of a seed which has started meanwhile.
@@ -170,10 +165,9 @@ export class GossipSeeds {
     this.#answers.clear();
     const join = { type: "join", contacts: [] };
     driver.command(overlay.name, join);
-    this.#replaced.resolve();
   }
 
-  /** Returns whether the pause has ended early, because a contact was replaced or dropped. */
+  /** Returns whether the pause has ended early, because a contact was replaced. */
   async #rest(ms: number): Promise<boolean> {
     const { clock } = this.#node.ports;
     const deadline = { clock, at: later(clock.now(), ms), onTimeout: noop };
@@ -273,7 +267,7 @@ export class GossipSeeds {
     }
     if (name === machine.name) return [{ address, reason: "has the same name as this node" }];
     if (reply.overlay !== overlay.name) return [{ address, reason: "uses another protocol" }];
-    if (this.isHalted) return [{ address, reason: "answered while a node of 0.5 was running" }];
+    if (this.isHalted) return [{ address, reason: "answered after this node had met 0.5" }];
     onAnswer();
     this.#hasFoundNobody = false;
     // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
