@@ -130,6 +130,9 @@ const quick = [
   }),
 ];
 
+/** Each of these files uses about a quarter of a core. */
+const interop = realTime(4, sized(4, 2));
+
 const slow = [
   onSources("slow", {
     ...computing(2),
@@ -146,22 +149,22 @@ const slow = [
   onSources("metered", { ...computing(2), ...longBound, include: METERED, isolate: true }),
   onSources("processes", { ...realTime(3), include: PROCESSES }),
   onBuild("interop", {
-    ...realTime(3),
+    ...interop,
     include: ["interop/**/*.test.ts"],
     exclude: [...exclude, ...BUSY, DRIVERS],
   }),
   onBuild("drivers", {
-    ...realTime(3),
+    ...interop,
     include: [DRIVERS],
     globalSetup: "./interop/test/install-drivers.mjs",
   }),
-  onBuild("interop-busy", { ...realTime(4, 1), include: BUSY }),
+  onBuild("interop-busy", { ...realTime(5, 1), include: BUSY }),
 ];
 
 if (isNightly) {
   slow.push(
     onBuild("nightly", {
-      ...realTime(5, 1),
+      ...realTime(6, 1),
       ...longBound,
       include: [NIGHTLY],
       exclude: NOT_SOURCES,

@@ -12,7 +12,7 @@ import { pathToFileURL } from "node:url";
 import { isNightly } from "../scripts/gate.mjs";
 import { compile } from "../scripts/source-hooks.mjs";
 import { isGuide } from "./guides.mjs";
-import { describe, each, run } from "./programs.mjs";
+import { describe, run } from "./programs.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
@@ -26,10 +26,10 @@ const FLAGS = isNightly ? [] : [`--import=${new URL("own-clock.mjs", import.meta
  * @param {string} top The repository's root, or a test's stand-in for it.
  * @param {Assertions} assertions
  * @param {number} [timeoutMs]
- * @param {number} [width] How many run at the same time.
  */
-export async function checkExamples(top, assertions, timeoutMs = HANGS_MS, width = 1) {
-  await each(programs(top), width, async ({ name, args, stdin, expected }) => {
+export async function checkExamples(top, assertions, timeoutMs = HANGS_MS) {
+  // One at a time, because some examples compute and others run real clusters.
+  for (const { name, args, stdin, expected } of programs(top)) {
     const outcome = await run(process.execPath, [...FLAGS, ...args], {
       cwd: top,
       timeoutMs,
@@ -37,14 +37,14 @@ export async function checkExamples(top, assertions, timeoutMs = HANGS_MS, width
     });
     const claim = `${name} runs to its end`;
     assertions.that(outcome.code === 0 && !outcome.timedOut, claim, describe(outcome));
-    if (expected === undefined) return;
+    if (expected === undefined) continue;
     const seen = outcome.stdout;
     assertions.that(
       lines(seen).join("\n") === lines(expected).join("\n"),
       `${name} prints what its .out file says`,
       `expected:\n${expected}\nprinted:\n${seen}`,
     );
-  });
+  }
 }
 
 /**
@@ -109,6 +109,6 @@ function lines(text) {
 
 if (runsAs(import.meta.url)) {
   const assertions = new Assertions();
-  await checkExamples(root, assertions, undefined, 2);
+  await checkExamples(root, assertions);
   assertions.conclude("examples");
 }
