@@ -21,6 +21,12 @@ export interface DiscoveryQuery {
   readonly ttlMs: number;
   /** Set if the node needs only this many instances, and no reports of exits. @internal */
   readonly enough?: number;
+  /**
+   * With `enough`: the provider lists the instances from the cursor `from`, or from the start. If
+   * more may follow, it sets `next` to their cursor. A cursor does not expire.
+   * @internal
+   */
+  readonly page?: { readonly from: string | undefined; next?: string | undefined };
   /** Aborts when the node stops waiting for the answer. */
   readonly signal: AbortSignalLike;
 }

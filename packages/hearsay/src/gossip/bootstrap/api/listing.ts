@@ -60,6 +60,23 @@ export async function askProvider(
   return { addresses, overdue, malformed, unresolved };
 }
 
+/**
+ * Reads one page, which may be empty. `next` is the `from` of the following page, or `undefined` at
+ * the end of the list. A provider without pages returns its whole list.
+ * @throws HearsayError `ERR_DISCOVERY`
+ */
+export async function askPage(
+  provider: Discovery,
+  query: DiscoveryQuery,
+  resolver: Resolver,
+  defaultPort: number,
+  from: string | undefined,
+): Promise<Listing & { readonly next: string | undefined }> {
+  const page: DiscoveryQuery["page"] = { from };
+  const listing = await askProvider(provider, { ...query, page }, resolver, defaultPort);
+  return { ...listing, next: page.next };
+}
+
 async function entriesOf(provider: Discovery, ask: () => unknown): Promise<unknown[]> {
   let answer: unknown;
   try {

@@ -1,10 +1,10 @@
 import { createSocket } from "node:dgram";
 import dns from "node:dns/promises";
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import fs from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseIp } from "../../../core/kernel/index.ts";
-import { queryOf } from "../test/discovery-query.ts";
+import { queryOf, readPage } from "../test/discovery-query.ts";
 import { dnsDiscovery } from "./dns.ts";
 import { searchedNames } from "./search-domains.ts";
 
@@ -65,6 +65,47 @@ test("each SRV record has its own port, and the target . is no instance", async 
   });
   const found = await dnsDiscovery("app.test", { servers, srv: true }).find(queryOf());
   expect(found.toSorted()).toEqual(["192.0.2.1:7001", "192.0.2.2:7002"]);
+});
+
+/** A service whose name server changes the order of its SRV records. Returns the spy on lookups of targets. */
+function serveTargets(length: number, onLookup = () => {}) {
+  onTestFinished(() => void vi.restoreAllMocks());
+  let records = Array.from({ length }, (_, i) => ({
+    name: `p${i}.test`,
+    port: 7000 + i,
+    priority: 0,
+    weight: 1,
+  }));
+  vi.spyOn(dns.Resolver.prototype, "resolveSrv").mockImplementation(
+    async () => (records = records.toReversed()),
+  );
+  return vi.spyOn(dns, "lookup").mockImplementation((async () => {
+    onLookup();
+    return [{ address: "192.0.2.1" }];
+  }) as never);
+}
+
+test("a gossip node resolves 16 SRV targets at a time, and its pages cover every target once", async () => {
+  const lookups = serveTargets(100);
+  const provider = dnsDiscovery("app.test.", { srv: true });
+  let page = await readPage(provider);
+  expect(lookups).toHaveBeenCalledTimes(16);
+  const ofOtherNode = await readPage(provider, undefined, { address: "192.0.2.2:7946" });
+  expect(new Set(ofOtherNode.found)).not.toEqual(new Set(page.found));
+  const all = [...page.found];
+  while (page.next !== undefined) {
+    page = await readPage(provider, page.next);
+    all.push(...page.found);
+  }
+  expect([all.length, new Set(all).size]).toEqual([100, 100]);
+});
+
+test("a full SRV lookup adds no abort listener for each target, which would cause a warning", async () => {
+  const { signal } = new AbortController();
+  const listeners: number[] = [];
+  serveTargets(30, () => void listeners.push(getEventListeners(signal, "abort").length));
+  expect(await dnsDiscovery("app.test.", { srv: true }).find(queryOf({ signal }))).toHaveLength(30);
+  expect(Math.max(...listeners)).toBeLessThan(3);
 });
 
 test("a name without records has no instances, but a server that fails is an error", async () => {

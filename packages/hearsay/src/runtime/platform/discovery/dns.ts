@@ -2,11 +2,18 @@
  * A provider that asks DNS: for A and AAAA records, or for SRV records.
  * @module
  */
+import crypto from "node:crypto";
 import { ADDRCONFIG } from "node:dns";
+import type { SrvRecord } from "node:dns";
 import dns from "node:dns/promises";
 import { option, optionError, optionTable, splitHostPort } from "../../../core/kernel/index.ts";
 import { later, RESPONSE_MS, within } from "../../../core/kernel/index.ts";
-import type { AbortSignalLike, Discovery, OptionTable } from "../../../core/kernel/index.ts";
+import type {
+  AbortSignalLike,
+  Discovery,
+  DiscoveryQuery,
+  OptionTable,
+} from "../../../core/kernel/index.ts";
 import { isHostPort } from "../../options/discovery-options.ts";
 import { NodeClock } from "../clock.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
@@ -53,7 +60,8 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
   }
   if (servers !== undefined) resolverOf(servers);
   const { host, port } = split;
-  const find = async (signal: AbortSignalLike): Promise<string[]> => {
+  const find = async (query: DiscoveryQuery): Promise<string[]> => {
+    const { signal } = query;
     if (!srv && servers === undefined) return withPort(await bySearch(host, signal), port);
     const resolver = resolverOf(servers);
     signal.addEventListener("abort", () => resolver.cancel());
@@ -61,7 +69,7 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
     const names = servers ? [host] : searchedNames(host);
     const records = await firstFound(names, (name) => orNone(resolver.resolveSrv(name)), signal);
     const clock = new NodeClock();
-    const found = records.map(async ({ name, port: its }) => {
+    const found = pageOf(records, query).map(async ({ name, port: its }) => {
       // RFC 2782: the target "." says that there is no such service.
       if (name === "" || name === ".") return [];
       // A target that fails or hangs is listed by name. The node then uses the other targets, and
@@ -69,11 +77,29 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
       const byName = (): string[] => [name];
       const deadline = { clock, at: later(clock.now(), RESPONSE_MS), onTimeout: byName };
       const hosts = servers ? byServers(resolver, name) : within(bySystem(name), { deadline });
-      return withPort(await within(hosts.catch(byName), { signal }), its);
+      return withPort(await hosts.catch(byName), its);
     });
-    return (await Promise.all(found)).flat();
+    return (await within(Promise.all(found), { signal })).flat();
   };
-  return { name: `the DNS name ${target}`, listsAll: true, find: ({ signal }) => find(signal) };
+  return { name: `the DNS name ${target}`, listsAll: true, find };
+}
+
+/**
+ * Each target costs a lookup, so a gossip node resolves a few at a time. Name servers shuffle their
+ * records. A hash gives each node a stable order of its own, which also spreads the nodes over the
+ * targets.
+ */
+function pageOf(records: readonly SrvRecord[], query: DiscoveryQuery): readonly SrvRecord[] {
+  const { enough, address, page } = query;
+  if (enough === undefined) return records;
+  const keyOf = ({ name, port }: SrvRecord): string =>
+    crypto.createHash("sha256").update(`${address} ${name.toLowerCase()} ${port}`).digest("hex");
+  const rest = records
+    .map((record) => ({ record, key: keyOf(record) }))
+    .filter(({ key }) => key >= (page?.from ?? ""))
+    .sort((a, b) => (a.key < b.key ? -1 : 1));
+  if (page !== undefined) page.next = rest[enough]?.key;
+  return rest.slice(0, enough).map(({ record }) => record);
 }
 
 /**

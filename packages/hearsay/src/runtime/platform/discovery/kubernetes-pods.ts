@@ -2,7 +2,7 @@
  * Reads and watches the pods of one namespace.
  * @module
  */
-import { cutText, MINUTE_MS } from "../../../core/kernel/index.ts";
+import { cutText, MINUTE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import { KubernetesApi, OversizedAnswer } from "../services/kubernetes-api.ts";
 import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
@@ -24,12 +24,16 @@ interface ApiObject {
 const PAGE_PODS = 50;
 /** A watch is renewed after this time, because a proxy may have dropped it silently. A refused watch is retried then. */
 const WATCH_MS = 5 * MINUTE_MS;
+/** The longest `Retry-After` that is obeyed, so that a wrong header cannot turn discovery off. */
+const MAX_RETRY_AFTER_MS = 5 * MINUTE_MS;
 
 export class Pods {
   readonly #api: KubernetesApi;
   readonly #namespace: string;
   readonly #observe: (pod: Pod) => void;
   #pagePods = PAGE_PODS;
+  /** After a 429, reads fail without a request until its `Retry-After` has passed. */
+  #throttled: { readonly until: number; readonly failure: ServiceFailure } | undefined;
   /** The latest list, while its pods are to be watched. */
   #listed: { readonly labelSelector: string; readonly version: string } | undefined;
   /** Where the next watch continues. A new list cannot replace the events since then, because it omits deleted pods. */
@@ -70,22 +74,28 @@ export class Pods {
     }
   }
 
-  /** Reads pages only until `count` pods are usable, and watches nothing. */
-  async first(
-    count: number,
-    isUsable: (pod: Pod) => boolean,
+  /**
+   * Reads one page, and watches nothing. A continue token expires within minutes. The server then
+   * answers 410 with a token for the same position in the current list. Without such a token, or
+   * if the server does not recognize the old one (400), the list starts again.
+   * @see https://kubernetes.io/docs/reference/kubernetes-api/common-parameters/common-parameters/#continue
+   */
+  async pageAt(
+    token: string | undefined,
     labelSelector: string,
     abort: AbortOptions,
-  ): Promise<Pod[]> {
-    const pods: Pod[] = [];
-    const query = new URLSearchParams({ labelSelector });
-    for (;;) {
-      const { items, metadata } = await this.#page(query, abort);
-      if (!Array.isArray(items)) throw this.#failure(200, "no list");
-      pods.push(...(items as readonly Pod[]).filter(isUsable));
-      if (pods.length >= count || !metadata?.continue) return pods;
-      query.set("continue", metadata.continue);
-    }
+  ): Promise<{ readonly pods: readonly Pod[]; readonly next: string | undefined }> {
+    const read = (at: string | undefined, accepted?: readonly number[]): Promise<ApiObject> =>
+      this.#page(
+        new URLSearchParams({ labelSelector, ...(at && { continue: at }) }),
+        abort,
+        accepted,
+      );
+    let answer = await read(token, token === undefined ? [] : [400, 410]);
+    if (token !== undefined && answer.items === undefined)
+      answer = await read(answer.metadata?.continue);
+    if (!Array.isArray(answer.items)) throw this.#failure(200, "no list");
+    return { pods: answer.items as readonly Pod[], next: answer.metadata?.continue || undefined };
   }
 
   async get(name: string, abort: AbortOptions): Promise<Pod> {
@@ -96,7 +106,7 @@ export class Pods {
 
   /** Reads a pod that may have been deleted, and resumes a watch that has ended. */
   async refresh(name: string, abort: AbortOptions): Promise<void> {
-    this.#observe((await this.#get(`/${encodeURIComponent(name)}`, abort, true)) as Pod);
+    this.#observe((await this.#get(`/${encodeURIComponent(name)}`, abort, [404])) as Pod);
     this.#keepWatching();
   }
 
@@ -141,11 +151,15 @@ export class Pods {
   }
 
   /** Halves the size of this page and all later ones until the answer fits. */
-  async #page(query: URLSearchParams, abort: AbortOptions): Promise<ApiObject> {
+  async #page(
+    query: URLSearchParams,
+    abort: AbortOptions,
+    accepted?: readonly number[],
+  ): Promise<ApiObject> {
     for (;;) {
       query.set("limit", `${this.#pagePods}`);
       try {
-        return await this.#get(`?${query}`, abort);
+        return await this.#get(`?${query}`, abort, accepted);
       } catch (error) {
         if (!(error instanceof OversizedAnswer) || this.#pagePods === 1) throw error;
         this.#pagePods = Math.ceil(this.#pagePods / 2);
@@ -157,15 +171,27 @@ export class Pods {
     return `/api/v1/namespaces/${this.#namespace}/pods`;
   }
 
-  async #get(rest: string, abort: AbortOptions, mayBeMissing = false): Promise<ApiObject> {
-    const { status, text } = await this.#api.send(
+  /** For an `accepted` failure, returns only the metadata of the Status. */
+  async #get(
+    rest: string,
+    abort: AbortOptions,
+    accepted: readonly number[] = [],
+  ): Promise<ApiObject> {
+    if (this.#throttled !== undefined && realTime.now() < this.#throttled.until)
+      throw this.#throttled.failure;
+    const { status, text, retryAfter } = await this.#api.send(
       { method: "GET", path: this.#path + rest },
       abort,
     );
     const answer = parse(text);
     if (status === 200 && answer !== undefined) return answer;
-    if (status === 404 && mayBeMissing) return {};
-    throw this.#failure(status, String(answer?.message ?? text));
+    if (accepted.includes(status)) return { metadata: answer?.metadata ?? {} };
+    const failure = this.#failure(status, String(answer?.message ?? text));
+    if (status === 429) {
+      const waitMs = Math.min((Number(retryAfter) || 1) * SECOND_MS, MAX_RETRY_AFTER_MS);
+      this.#throttled = { until: realTime.now() + waitMs, failure };
+    }
+    throw failure;
   }
 
   #failure(status: number, detail: string): ServiceFailure {
@@ -174,6 +200,7 @@ export class Pods {
       401: "check that the service account exists, and that its token has not expired",
       403: `bind a Role in the namespace ${this.#namespace} to the service account, with the verbs watch, get and list on pods; or set HEARSAY_DISCOVERY=dns:NAME for a headless service`,
       404: "set POD_NAME to the name of this pod, or HEARSAY_DISCOVERY=kubernetes:SELECTOR",
+      429: "the API server is limiting requests, so check its load and its API Priority and Fairness settings",
     };
     return new ServiceFailure({
       expected: `pods of the namespace ${this.#namespace}`,

@@ -1,6 +1,7 @@
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { realTime } from "../real-time.ts";
 import { apiServer } from "../test/api-server.ts";
-import { queryOf } from "../test/discovery-query.ts";
+import { queryOf, readPage } from "../test/discovery-query.ts";
 import { kubernetesDiscovery } from "./kubernetes.ts";
 
 afterEach(() => void vi.unstubAllEnvs());
@@ -44,6 +45,64 @@ test("for a gossip node, it reads only the pages that it needs", async () => {
   const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
   expect(await provider.find({ ...queryOf(), enough: 60 })).toHaveLength(100);
   expect(calls).toHaveLength(2);
+});
+
+test("a gossip node reads further pages on demand, with one request for each", async () => {
+  const { options, calls } = await serveLargePods(110, 0);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  const first = await readPage(provider);
+  const second = await readPage(provider, first.next);
+  const third = await readPage(provider, second.next);
+  expect(new Set([first, second, third].flatMap(({ found }) => found)).size).toBe(110);
+  expect([third.next, calls.length]).toEqual([undefined, 3]);
+});
+
+test("a lookup among many pending pods ends after four requests, and says that more follow", async () => {
+  const { options, calls } = await apiServer(() => [
+    200,
+    { items: [pod("Pending")], metadata: { continue: "more" } },
+  ]);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  expect(await readPage(provider)).toEqual({ found: [], next: "more" });
+  expect(calls).toHaveLength(4);
+});
+
+test.each([
+  [410, { continue: "renewed" }, "renewed"],
+  [410, {}, null],
+  [400, {}, null],
+])(
+  "if a continue token gets status %d with %j, the list continues at %s",
+  async (status, metadata, token) => {
+    const { options, calls } = await apiServer(({ url }) =>
+      url.searchParams.get("continue") === "old"
+        ? [status, { kind: "Status", metadata }]
+        : [200, { items: [pod("Running", "192.0.2.1")] }],
+    );
+    const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+    expect(await readPage(provider, "old")).toEqual({ found: ["192.0.2.1"], next: undefined });
+    expect(calls.map(({ url }) => url.searchParams.get("continue"))).toEqual(["old", token]);
+  },
+);
+
+test.each([
+  ["8", 8000],
+  ["soon", 1000],
+  ["86400", 300_000],
+])("after a 429 with Retry-After: %s, no request is sent for %d ms", async (header, ms) => {
+  const now = vi.spyOn(realTime, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  let requests = 0;
+  const { options } = await apiServer(() =>
+    ++requests === 1 ? [429, "Too many requests", { "retry-after": header }] : [200, { items: [] }],
+  );
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  await expect(readPage(provider)).rejects.toThrow("the API server is limiting requests");
+  now.mockReturnValue(ms - 1);
+  await expect(provider.find(queryOf())).rejects.toThrow("status 429");
+  expect(requests).toBe(1);
+  now.mockReturnValue(ms);
+  expect((await readPage(provider)).found).toEqual([]);
 });
 
 test("a single pod that fits no answer is a failure that names the size", async () => {

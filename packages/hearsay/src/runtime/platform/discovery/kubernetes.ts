@@ -64,6 +64,9 @@ const PART_LABELS = ["app.kubernetes.io/instance", COMPONENT_LABEL];
 const UNSTABLE_LABELS =
   /hash$|generation$|pod-name$|pod-index$|version$|^topology\.|controller-uid$/u;
 
+/** Pages that a gossip node reads in one lookup. Thousands of pods can be pending or evicted. */
+const MAX_PAGES_A_LOOKUP = 4;
+
 /** Without a watch, the pod of a missing process is read at most once in this time. */
 const POLL_MS = 200;
 
@@ -93,13 +96,22 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
     name: `the Kubernetes API (${given ?? "pods with this pod's labels"})`,
     listsAll: true,
     isExact: true,
-    async find({ signal, address, enough }) {
+    async find({ signal, address, enough, page = { from: undefined } }) {
       pods ??= new Pods(target, (pod) => history.observe(pod));
       selector ??= selectorOf(await pods.get(podName(), { signal }));
       if (enough !== undefined) {
         const isUsable = (pod: Pod): boolean =>
           Boolean(pod.status?.podIP) && !hasEnded(pod) && mayRun(pod, container) && !isOverdue(pod);
-        return addressesOf(await pods.first(enough, isUsable, selector, { signal }));
+        const usable: Pod[] = [];
+        let next = page.from;
+        for (let i = 0; i < MAX_PAGES_A_LOOKUP && usable.length < enough; i++) {
+          const read = await pods.pageAt(next, selector, { signal });
+          usable.push(...read.pods.filter(isUsable));
+          next = read.next;
+          if (next === undefined) break;
+        }
+        page.next = next;
+        return addressesOf(usable);
       }
       const all = await pods.list(selector, { signal });
       uid ??= all.find((pod) => isOwn(pod, address))?.metadata?.uid;

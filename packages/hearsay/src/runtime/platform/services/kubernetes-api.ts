@@ -23,6 +23,8 @@ export interface ApiRequest {
 export interface ApiAnswer {
   readonly status: number;
   readonly text: string;
+  /** The header `Retry-After`, which Kubernetes gives in seconds. */
+  readonly retryAfter?: string | undefined;
 }
 
 export interface WatchListener {
@@ -160,7 +162,12 @@ function answerTo(request: ClientRequest, server: string): Promise<ApiAnswer> {
     request.on("error", reject);
     request.once("response", (response: IncomingMessage) => {
       textOf(response, server).then(
-        (text) => resolve({ status: response.statusCode ?? 0, text }),
+        (text) =>
+          resolve({
+            status: response.statusCode ?? 0,
+            text,
+            retryAfter: response.headers["retry-after"],
+          }),
         reject,
       );
     });

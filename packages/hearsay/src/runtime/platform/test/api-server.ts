@@ -19,7 +19,9 @@ export interface ApiCall {
 }
 
 /** A body that is no text is sent as JSON. `undefined`: the server never answers. */
-export type ApiReply = readonly [status: number, body: unknown] | undefined;
+export type ApiReply =
+  | readonly [status: number, body: unknown, headers?: Record<string, string>]
+  | undefined;
 
 const TLS = join(import.meta.dirname, "../../../../../agent/src/test/tls");
 
@@ -39,10 +41,10 @@ export async function apiServer(reply: (call: ApiCall) => ApiReply) {
         body,
       };
       calls.push(call);
-      const [status, content] = reply(call) ?? [];
+      const [status, content, replyHeaders] = reply(call) ?? [];
       if (status === undefined) return;
       response
-        .writeHead(status)
+        .writeHead(status, replyHeaders)
         .end(typeof content === "string" ? content : JSON.stringify(content));
     };
     text(request).then(answer, () => response.destroy());
