@@ -12,7 +12,7 @@
  * @module
  */
 import { checkInteger, optionError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { distributionOf } from "./distributions.ts";
 import type { Distribution, Latency } from "./distributions.ts";
 import { LinkQueues } from "./link-queues.ts";
@@ -44,6 +44,8 @@ const MAX_RETRANSMITS = 10;
 const OF_STREAMS = 1;
 
 export class Network {
+  /** See `WorldLinks.answerUnreachable`. @internal */
+  unreachableAfterMs: ((to: Address) => number | undefined) | undefined;
   readonly mischief: DatagramFaults;
   readonly #clock: { readonly now: number };
   readonly #latencyRng: Rng;

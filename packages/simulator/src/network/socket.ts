@@ -34,6 +34,8 @@ export type Segment = Uint8Array | StreamPart | "syn" | "synAck" | "ack" | "refu
 export class Socket {
   readonly host: TcpHost;
   readonly id: StreamId;
+  /** The system's code, if the network has answered that the dial cannot get through. @internal */
+  dialError: string | undefined;
   /**
    * The host at the other end. For a dialer, the host that has the address when the SYN arrives.
    */

@@ -204,7 +204,9 @@ export class VirtualTcp implements SegmentReceiver {
     if (socket.held.length > 1) return;
     this.#held.add(socket);
     socket.heldSince = this.#timeline.now;
-    const timeoutMs = segment === "syn" ? DIAL_TIMEOUT_MS : SEND_TIMEOUT_MS;
+    const answerMs = segment === "syn" ? this.#network.unreachableAfterMs?.(socket.to) : undefined;
+    socket.dialError = answerMs === undefined ? undefined : "EHOSTUNREACH";
+    const timeoutMs = answerMs ?? (segment === "syn" ? DIAL_TIMEOUT_MS : SEND_TIMEOUT_MS);
     this.#timeline.after(timeoutMs, new GiveUp(this, socket, socket.heldSince));
   }
 

@@ -104,11 +104,11 @@ export class VirtualTransport implements Transport, Guest {
 
   onStream(socket: Socket, input: StreamInput): void {
     if (this.#listener !== undefined && this.#around.tcp.consume(socket, input)) {
-      this.#deliver(input, this.#listener);
+      this.#deliver(socket, input, this.#listener);
     }
   }
 
-  #deliver(input: StreamInput, acceptor: TransportListener): void {
+  #deliver(socket: Socket, input: StreamInput, acceptor: TransportListener): void {
     const { stream } = input;
     if (input.type === "accepted") {
       this.#streams.set(stream, acceptor.accept(this.#streamOf(stream), input.from));
@@ -131,7 +131,10 @@ export class VirtualTransport implements Transport, Guest {
         break;
       case "failed":
         this.#streams.delete(stream);
-        return listener?.failed(input.reason);
+        return listener?.failed(
+          input.reason,
+          input.reason === "timedOut" ? socket.dialError : undefined,
+        );
     }
     if (!this.#around.host.sockets.has(stream)) this.#streams.delete(stream);
   }

@@ -10,6 +10,7 @@
  * @module
  */
 import { checkInteger, optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Latency } from "../network/distributions.ts";
 import { EVERY_WAY } from "../network/network.ts";
 import type { Network } from "../network/network.ts";
@@ -102,6 +103,15 @@ export class WorldLinks {
     const ways = new WayMap<true>();
     for (const way of this.#ways(place)) ways.set(way, true);
     this.#around.silence(ways);
+  }
+
+  /**
+   * Makes a dial that cannot get through fail with "host unreachable" after the returned time: a
+   * router answers at once, and ARP gives up after 3 s. For `undefined`, the dial gets no answer.
+   * @internal
+   */
+  answerUnreachable(afterMs: (to: Address) => number | undefined): void {
+    this.#network.unreachableAfterMs = afterMs;
   }
 
   /**

@@ -175,8 +175,10 @@ export type Carrier = "datagram" | "link";
 
 /** Why a stream or link ended early. */
 export type StreamFailure =
+  /** No process listens at the address. No other reason is evidence that a peer has exited. */
   | "refused"
   | "reset"
+  /** The peer did not answer, or the network cannot reach it. The latter can be known at once. */
   | "timedOut"
   | "overLimit"
   | "malformed"

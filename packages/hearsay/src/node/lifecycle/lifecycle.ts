@@ -195,7 +195,17 @@ export class Lifecycle implements ShutdownNode {
 
   async #exchange(addresses: readonly Address[]): Promise<JoinResult> {
     if (addresses.length === 0) return { contacted: [], failed: [] };
-    return this.request<JoinResult>("membership", (id) => ({ type: "join", addresses, id }));
+    const result = await this.request<JoinResult>("membership", (id) => ({
+      type: "join",
+      addresses,
+      id,
+    }));
+    const withCode = (failure: JoinResult["failed"][number]): typeof failure => {
+      const code = this.#running?.driver.dialErrorOf(failure.address as Address);
+      if (failure.reason !== "timedOut" || code === undefined) return failure;
+      return { ...failure, detail: `unreachable (${code})` };
+    };
+    return { ...result, failed: result.failed.map(withCode) };
   }
 
   describe(): string {

@@ -103,7 +103,7 @@ export class MemberLists {
           opened: noop,
           writable: noop,
           ended: () => this.#pacer.run(fail, () => fail("closed")),
-          failed: (reason) => this.#pacer.run(fail, () => fail(reason)),
+          failed: (reason, code) => this.#pacer.run(fail, () => fail(code ?? reason)),
           chunk: (bytes) =>
             attempt(() => {
               const plain = dial.wrapped.open(bytes);

@@ -66,7 +66,7 @@ export class DialedStream implements Connection {
         this.stream.abort();
         listener.failed("reset");
       },
-      failed: (reason) => listener.failed(reason),
+      failed: (reason, code) => listener.failed(reason, code),
     };
   }
 

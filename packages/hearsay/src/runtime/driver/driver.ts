@@ -84,6 +84,9 @@ function failureOf({ reason }: DecodeError): StreamFailure {
 /** The receiver of inputs: the machine, or a recorder in front of the machine. */
 export type InputHandler = Pick<NodeMachine, "handle">;
 
+/** Unreachable addresses whose error codes a node remembers. Beyond the limit, it forgets them all. */
+const MAX_DIAL_ERRORS = 1024;
+
 /** Options of `Driver`. */
 export interface DriverOptions<T extends Tenant = Tenant> {
   /** The sockets, or a custom transport. */
@@ -132,6 +135,7 @@ export class MachineDriver<T extends Tenant = Tenant> implements TransportListen
   #warning: Error | undefined;
   readonly #effects: HostEffects;
   readonly #pacer: Pacer;
+  readonly #dialErrors = new LazyMap<Address, string>();
   /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
   /** For connections that bypass the machine. They end in a callback of `onStop`. @internal */
@@ -317,7 +321,10 @@ export class MachineDriver<T extends Tenant = Tenant> implements TransportListen
         const stream = transport.open(address, {
           ...DEAF_LISTENER,
           opened: () => resolve("open"),
-          failed: (reason) => resolve(reason === "refused" ? reason : undefined),
+          failed: (reason) => {
+            if (reason === "timedOut") resolve("silent");
+            else resolve(reason === "refused" ? reason : undefined);
+          },
         });
         this.#onStop.add(giveUp);
         return () => {
@@ -329,8 +336,14 @@ export class MachineDriver<T extends Tenant = Tenant> implements TransportListen
     );
   }
 
+  /** The system's code, such as `EHOSTUNREACH`, if the latest dial could not reach the address. @internal */
+  dialErrorOf(address: Address): string | undefined {
+    return this.#dialErrors.get(address);
+  }
+
   /** Removes the envelopes of a stream, and turns its events into inputs of the machine. */
   #listenerOf(stream: StreamId, other: Address): StreamListener {
+    this.#dialErrors.delete(other);
     const take = (piece: Uint8Array): void => {
       this.#read(stream, piece);
       if (this.#catchingUp === undefined) this.#endReading();
@@ -360,8 +373,12 @@ export class MachineDriver<T extends Tenant = Tenant> implements TransportListen
           this.#effects.ended(stream);
           this.#handle({ type: "ended", stream });
         }),
-      failed: (reason) =>
+      failed: (reason, code) =>
         this.#pace(stream, () => {
+          if (code !== undefined) {
+            if (this.#dialErrors.size >= MAX_DIAL_ERRORS) this.#dialErrors.clear();
+            this.#dialErrors.set(other, code);
+          }
           this.#effects.release(stream);
           this.#handle({ type: "failed", stream, reason });
         }),

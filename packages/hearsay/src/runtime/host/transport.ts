@@ -65,8 +65,12 @@ export interface StreamListener {
   writable(): void;
   /** The other side has finished writing, and all its data was delivered. */
   ended(): void;
-  /** The stream is gone: `refused` before it was opened, `reset` when the other side aborted. */
-  failed(reason: StreamFailure): void;
+  /**
+   * The stream is gone: `refused` if no process listens at the address, `timedOut` if the address
+   * cannot be reached, and `reset` if the other side aborted.
+   * @param code the system's reason for a failed dial, such as `EHOSTUNREACH`, for error messages
+   */
+  failed(reason: StreamFailure, code?: string): void;
 }
 
 /** The local end of a stream. Calls after `finish` or on a closed stream do nothing. */

@@ -83,6 +83,23 @@ describe("sockets", () => {
     expect(tcp.troubles.get("EMFILE")).toBe(1);
   });
 
+  test.each([
+    ["ECONNREFUSED", ["refused", undefined]],
+    ["ECONNRESET", ["reset", undefined]],
+    ...["EHOSTUNREACH", "ENETUNREACH", "EACCES", "EPERM", "EINVAL", "EADDRNOTAVAIL", "EAGAIN"].map(
+      (code): [string, unknown[]] => [code, ["timedOut", code]],
+    ),
+  ])("a dial that fails with %s is reported as %j", async (code, expected) => {
+    const tcp = new TcpStreams({ bind });
+    const { address } = await bound(tcp);
+    const dials = vi.spyOn(net, "connect");
+    const failure = new Promise((resolve) => {
+      tcp.open(address, { ...DEAF_LISTENER, failed: (...why) => resolve(why) });
+    });
+    dials.mock.results[0]?.value.destroy(systemError(code));
+    expect(await failure).toEqual(expected);
+  });
+
   test("a process without descriptors blames itself, and not the peer", async () => {
     const tcp = new TcpStreams({ bind });
     const { troubles, address } = await bound(tcp);

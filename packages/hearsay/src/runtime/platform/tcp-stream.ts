@@ -38,6 +38,9 @@ const BUSY_WRITES = 4;
 /** What libuv asks a socket for in one read. A shorter chunk has emptied the socket. */
 export const READ_BYTES = 65_536;
 
+/** This host lacks descriptors or memory, which says nothing about the peer. */
+const EXHAUSTED = /^(?:EMFILE|ENFILE|ENOBUFS|ENOMEM)$/u;
+
 export class TcpStream implements TransportStream {
   /** The streams that have written since the last flush. They share one tick. */
   static readonly #written: TcpStream[] = [];
@@ -91,7 +94,7 @@ export class TcpStream implements TransportStream {
     });
     socket.on("end", () => this.#probeEnd());
     // This listener is never removed: an 'error' event without a listener would end the process.
-    socket.on("error", (error) => this.#fail(this.#failureOf(error)));
+    socket.on("error", (error) => this.#onError(error));
     socket.on("close", () => this.#fail(this.#failure ?? "reset"));
   }
 
@@ -260,30 +263,25 @@ export class TcpStream implements TransportStream {
     this.#socket.setTimeout(this.#owner.limits.lingerMs, () => this.#reset());
   }
 
-  #fail(reason: StreamFailure): void {
+  #fail(reason: StreamFailure, code?: string): void {
     if (this.#silent) return;
     this.#silent = true;
-    this.#listener.failed(reason);
+    this.#listener.failed(reason, code);
   }
 
-  #failureOf(error: Error): StreamFailure {
-    switch (systemCode(error)) {
-      case "ETIMEDOUT":
-        return "timedOut";
-      case "EMFILE":
-      case "ENFILE":
-      case "ENOBUFS":
-      case "ENOMEM":
-        this.#owner.starved(error);
-        return "overLimit";
-      default:
-        // The host has lost the bound address, or has no free port. That says nothing about the peer.
-        if ((error as NodeJS.ErrnoException).syscall === "bind") {
-          this.#owner.starved(error);
-          return "overLimit";
-        }
-        return this.#connected ? "reset" : "refused";
+  #onError(error: NodeJS.ErrnoException): void {
+    const code = systemCode(error);
+    // `bind` fails if the host has lost the bound address, or has no free port.
+    if (EXHAUSTED.test(code) || error.syscall === "bind") {
+      this.#owner.starved(error);
+      return this.#fail("overLimit");
     }
+    if (code === "ETIMEDOUT") return this.#fail("timedOut");
+    // A peer can accept and reset a connection before this process sees that it was open.
+    if (this.#connected || code === "ECONNRESET") return this.#fail("reset");
+    if (code === "ECONNREFUSED") return this.#fail("refused");
+    // A router, a firewall or this host has stopped the dial, so the peer may be running.
+    this.#fail("timedOut", code);
   }
 
   /** Sends RST where there is a connection that we have not ended, and drops the socket in any case. */

@@ -182,15 +182,12 @@ describe("what the network does is heard, never thrown", () => {
     expect(door.accepted[0]?.events).toEqual(["reset"]);
   });
 
-  test.each(["127.0.0.1:0", "255.255.255.255:1", "[::ffff:127.0.0.1]:1"])(
-    "a dial to %s is refused",
-    async (to) => {
-      const { transport } = await bound();
-      const near = dial(transport, parseAddress(to));
-      await vi.waitFor(() => expect(near.events).toEqual(["refused"]));
-      expect(transport.openStreams).toBe(0);
-    },
-  );
+  test.each(["127.0.0.1:0", "[::ffff:127.0.0.1]:1"])("a dial to %s is refused", async (to) => {
+    const { transport } = await bound();
+    const near = dial(transport, parseAddress(to));
+    await vi.waitFor(() => expect(near.events).toEqual(["refused"]));
+    expect(transport.openStreams).toBe(0);
+  });
 
   test("a dial that the system connects to itself is refused, and frees the port", async () => {
     const { transport } = await bound();
