@@ -83,6 +83,10 @@ export class GossipSeeds {
     return this.#node.refusal.isHalted;
   }
 
+  get silentCount(): number {
+    return this.#silent.size;
+  }
+
   get #hasOldNode(): boolean {
     return this.isHalted || this.#node.refusal.hasOldNode(this.#node.ports.clock.now());
   }

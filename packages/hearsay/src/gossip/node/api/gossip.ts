@@ -87,6 +87,8 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly peers: number;
   /** The number of peers whose addresses the node holds in memory, including passive peers. */
   readonly knownPeers: number;
+  /** The number of seeds and listed instances that have answered before, have not closed, and are now silent. */
+  readonly silentSeeds: number;
   /** The part of `totalBytesSent` for peers that are not known to share the node's `zone`; 0 without a zone. */
   readonly crossZoneBytesSent: number;
   /** The number of messages that this node has published. */
@@ -312,6 +314,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       ...(running ? { ...running.machine.stats(), ...running.driver.stats() } : NO_TRAFFIC),
       peers: this.peers().length,
       knownPeers: running?.table.size ?? 0,
+      silentSeeds: running?.seeds.silentCount ?? 0,
       crossZoneBytesSent: running?.crossZoneBytesSent() ?? 0,
       published: running?.publications.count ?? 0,
       delivered: this.#topics.delivered,
