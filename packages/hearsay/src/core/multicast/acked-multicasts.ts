@@ -34,7 +34,7 @@ export const PROBE_TICKET = 0;
 
 interface MulticastContext {
   readonly now: Instant;
-  readonly effects: Pick<SessionEffects, "flush"> & RouteEffects;
+  readonly effects: Partial<Pick<SessionEffects, "flush">> & RouteEffects;
 }
 
 /** What multicasts ask of their tenant. `T` is the context of an input: its effects and the time. */
@@ -235,7 +235,7 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     // Or the multicast would pass over a member behind a broken link before its session finds a relay.
     // Before the flush: a receiver that has acknowledged the multicast only waits for its own part.
     effects.hurry?.(peer);
-    effects.flush(peer, PROBE_TICKET);
+    effects.flush?.(peer, PROBE_TICKET);
   }
 
   #receiverOf(peer: PeerId): Receiver {

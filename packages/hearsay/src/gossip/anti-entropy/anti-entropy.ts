@@ -35,6 +35,7 @@
  * were composed without a directory are not replicas, and their messages are dropped. In a machine
  * without a directory, all members are _unlisted_: each may have any store, changes spread as
  * rumors, and each round starts comparisons with a random member instead of sending a checksum.
+ * A gossip node has no members, and runs this machine among its neighbours (neighbours.ts).
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance
  * @see docs/protocols/anti-entropy.md
  * @module
@@ -79,11 +80,13 @@ import { ClusterTime } from "./cluster-time.ts";
 import type { InputContext } from "./input-context.ts";
 import { ListedReplicas, LostReplicas } from "./replicas.ts";
 import type { AntiEntropyMessage, Seek, Sought, TalkPart, Talk } from "./messages.ts";
+import type { NeighbourInput, Neighbours } from "./neighbours.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
 import { Summaries } from "./summaries.ts";
 import { ThrottledSender } from "./throttled-sender.ts";
+import type { ComparisonHandler } from "./throttled-sender.ts";
 import {
   ANTI_ENTROPY_CHANNEL,
   ANTI_ENTROPY_MESSAGES,
@@ -120,6 +123,8 @@ export interface AntiEntropyOptions {
   readonly capabilities?: readonly Channel[];
   /** Lists the replicas of each store. @default each member may hold any store @internal */
   readonly directory?: DirectoryView | undefined;
+  /** Set if `sampler` has only neighbours. Inputs then go to `handleNeighbours`. @internal */
+  readonly neighbours?: Neighbours | undefined;
   /** The maximum difference between wall clocks, in milliseconds. @default no limit @internal */
   readonly maxDriftMs?: number;
 }
@@ -140,6 +145,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   readonly #sampler: PeerSampler;
   readonly #unlisted: PeerSampler;
   readonly #directory: DirectoryView | undefined;
+  readonly #neighbours: Neighbours | undefined;
   readonly #replicas: ListedReplicas;
   readonly #epoch: number;
   private readonly hosted: HostedStores;
@@ -162,7 +168,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: AntiEntropyOptions) {
-    const { peers, sampler, make, epoch, capabilities, directory } = options;
+    const { peers, sampler, make, epoch, capabilities, directory, neighbours } = options;
     const config = resolveAntiEntropyConfig(options.config);
     const [channel, messages] = [ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES];
     const sessions = { fullBytes: MAX_POSTED_BYTES };
@@ -172,6 +178,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#sampler = sampler;
     this.#unlisted = directory === undefined ? sampler : NO_MEMBERS;
     this.#directory = directory;
+    this.#neighbours = neighbours;
     this.#replicas = new ListedReplicas(directory, peers);
     this.#epoch = epoch;
     this.hosted = new HostedStores(make, config.maxStores);
@@ -179,11 +186,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       const listed = this.stores.flatMap((store) => this.listedHolders(store));
       return new Set([...listed, ...this.unlistedMembers]);
     });
-    this.throttled = new ThrottledSender(config, peers, {
+    const handler: ComparisonHandler = {
       answer: (part, count, poster, context) => this.#answersTo(part, context, poster, count),
       streamed: (store, isOpen, hasCome, now) =>
         this.store(store)?.streamed?.(isOpen, hasCome, now),
-    });
+    };
+    this.throttled = new ThrottledSender(config, peers, handler, neighbours !== undefined);
     const parts: AntiEntropyParts = {
       name: options.name ?? `${epoch}`,
       config,
@@ -191,6 +199,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       replicas: this.#replicas,
       lost: this.lost,
       unlisted: this.#unlisted,
+      neighbours,
       stores: this.hosted,
       throttled: this.throttled,
       members: () => this.#members(),
@@ -228,13 +237,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         }
         return this.#onMessage(input.message, input.peer, input.isPosted === true, context);
       case "timeout":
-        if (now >= this.roundAt) this.#round(context);
-        if (now >= this.tendAt) this.#tendNext(context);
-        if (now >= this.throttled.deadline) this.throttled.step(context);
-        this.searches.timeout(context);
-        this.handOvers.timeout(context);
-        this.handOverAnswers.timeout(context);
-        return this.changes.timeout(context);
+        return this.#onTimeout(context);
       case "command":
         return this.#onCommand(input.command, context);
       case "accepted":
@@ -253,6 +256,34 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       default:
         return;
     }
+  }
+
+  /** Replaces `handle` in a machine with the option `neighbours`. @internal */
+  handleNeighbours(input: NeighbourInput, context: InputContext): void {
+    this.wallOrigin ??= 1000 * this.#epoch - context.now;
+    switch (input.type) {
+      case "neighbour":
+        return this.changes.onPeer(input.peer, input.isUp, context);
+      case "message":
+        return this.#onMessage(input.message, input.peer, true, context);
+      case "command":
+        return this.#onCommand(input.command, context);
+      case "timeout":
+        return this.#onTimeout(context);
+      default:
+        assertNever(input);
+    }
+  }
+
+  #onTimeout(context: InputContext): void {
+    const { now } = context;
+    if (now >= this.roundAt) this.#round(context);
+    if (now >= this.tendAt) this.#tendNext(context);
+    if (now >= this.throttled.deadline) this.throttled.step(context);
+    this.searches.timeout(context);
+    this.handOvers.timeout(context);
+    this.handOverAnswers.timeout(context);
+    this.changes.timeout(context);
   }
 
   #onMessage(
@@ -414,6 +445,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     for (const store of stores) {
       const isStreamed = !isPosted && this.throttled.isComparing(store, peer);
       if (isStreamed || this.searches.isTooEarly(store)) continue;
+      if (this.#neighbours?.mayCompare(store, peer) === false) continue;
       const room = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
       const turn = this.#turn(store, context, room);
       const { comparison } = this.hosted.find(store);
@@ -562,8 +594,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       drop: (reason) => effects.drop(reason),
       spread: (delta, wanted, isOneOfMany = false) => {
         // If every member gets the change from this node, no member needs to relay it.
+        // Neighbours ignore the hops.
         const { newsFanout, newsHops } = this.#config;
-        const hops = this.#sampler.size <= newsFanout ? 0 : newsHops;
+        const hops =
+          this.#neighbours !== undefined || this.#sampler.size <= newsFanout ? 0 : newsHops;
         this.changes.start(store, delta, hops, wanted, isOneOfMany, context);
       },
     };

@@ -45,8 +45,9 @@ export class ChangeSender {
 
   /** The number of unlisted members to which a change is pushed immediately. */
   get fanout(): number {
-    const { config, unlisted } = this.#parts;
-    return config.newsFanout === Infinity ? unlisted.size : config.newsFanout;
+    const { config, unlisted, neighbours } = this.#parts;
+    const isFlooding = neighbours !== undefined || config.newsFanout === Infinity;
+    return isFlooding ? unlisted.size : config.newsFanout;
   }
 
   /** All unlisted members, the partners of this node first. */

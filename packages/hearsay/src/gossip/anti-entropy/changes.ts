@@ -149,9 +149,10 @@ export class Changes {
     this.multicasts.onMulticast(multicast, from, isRefused, context);
   }
 
-  /** Merges a change, and relays it if it was new and has hops left. */
+  /** Merges a change, and relays it if it was new and has hops left. Neighbours count no hops. */
   onUpdate({ store, hops, delta }: News | Offer, from: PeerId, context: InputContext): void {
-    const hopsLeft = Math.min(hops, this.#parts.config.newsHops) - 1;
+    const { config, neighbours } = this.#parts;
+    const hopsLeft = neighbours === undefined ? Math.min(hops, config.newsHops) - 1 : 0;
     if (!this.#merge(store, delta, context) || hopsLeft < 0) return;
     const update: News = { type: "news", store, hops: hopsLeft, delta };
     this.sender.gossip(update, this.sender.fanout, from, false, context);
@@ -163,8 +164,9 @@ export class Changes {
    */
   onOffer(offer: Offer, from: PeerId, isPosted: boolean, context: InputContext): void {
     const { store } = offer;
-    const { stores, throttled } = this.#parts;
+    const { stores, throttled, neighbours } = this.#parts;
     this.onUpdate(offer, from, context);
+    if (neighbours?.mayConfirm() === false) return;
     const isOpen = stores.get(store) !== undefined;
     if (!isOpen && !this.declined.some(([name, peer]) => name === store && peer === from)) {
       this.declined = [...this.declined.slice(1 - MAX_DECLINED), [store, from]];
@@ -220,9 +222,14 @@ export class Changes {
 
   onSignal({ type, peer }: NodeSignal, context: InputContext): void {
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
+    this.onPeer(peer, type !== "peerDown", context);
+  }
+
+  /** A member or a neighbour has become available, or is gone. */
+  onPeer(peer: PeerId, isUp: boolean, context: InputContext): void {
     const { stores } = this.#parts;
     this.sender.renewPartners();
-    if (type === "peerDown") {
+    if (!isUp) {
       this.sender.forget(peer);
       this.tree.forget(peer);
       this.multicasts.onGone(peer, context);

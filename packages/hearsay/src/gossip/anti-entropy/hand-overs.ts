@@ -329,7 +329,7 @@ export class HandOvers {
     // If only the way back is broken, the answer is stuck until the replica gets something new through the relay.
     const [waiting] = [...answers].find(([, answer]) => answer === "waiting") ?? [];
     if (waiting !== undefined && context.effects.isRelayed?.(waiting) === true) {
-      context.effects.flush(waiting, PROBE_TICKET);
+      context.effects.flush?.(waiting, PROBE_TICKET);
     }
     // Candidates can appear at any time.
     const reviewAt = later(now, MULTICAST_MS);

@@ -57,6 +57,7 @@ export type {
   Talk,
   TalkPart,
 } from "./messages.ts";
+export type { NeighbourInput, Neighbours } from "./neighbours.ts";
 export { RangeBacklog } from "./range-answer.ts";
 export { LARGE_STORE_ITEMS } from "./table-copy.ts";
 export { RangeComparison } from "./range-comparison.ts";

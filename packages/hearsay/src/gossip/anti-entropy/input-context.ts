@@ -4,6 +4,7 @@
  */
 import { DecodeError } from "../../core/kernel/index.ts";
 import type { Instant, Rng, RouteEffects, SessionEffects } from "../../core/kernel/index.ts";
+import type { TenantEffects } from "../../core/kernel/index.ts";
 import type { AntiEntropyEvent } from "./store.ts";
 import type { AntiEntropyMessage } from "./messages.ts";
 
@@ -11,7 +12,11 @@ import type { AntiEntropyMessage } from "./messages.ts";
 export interface InputContext {
   readonly now: Instant;
   readonly rng: Rng;
-  readonly effects: SessionEffects<AntiEntropyMessage> & RouteEffects;
+  /** The links between neighbours (neighbours.ts) have no `flush`. */
+  readonly effects: TenantEffects<AntiEntropyMessage> &
+    Pick<SessionEffects<AntiEntropyMessage>, "post"> &
+    Partial<Pick<SessionEffects, "flush">> &
+    RouteEffects;
 }
 
 /** Runs `act`, which decodes bytes from the network. A `DecodeError` is counted as a drop. */

@@ -7,6 +7,7 @@ import type { PeerId, Peers, PeerSampler } from "../../core/kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { InputContext } from "./input-context.ts";
+import type { Neighbours } from "./neighbours.ts";
 import type { ListedReplicas, LostReplicas } from "./replicas.ts";
 import type { StoreTurn } from "./store.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
@@ -20,6 +21,8 @@ export interface AntiEntropyParts {
   readonly lost: LostReplicas;
   /** The members that may hold any store: all in a machine without a directory, otherwise none. */
   readonly unlisted: PeerSampler;
+  /** Set if the unlisted members are only the neighbours of this node. */
+  readonly neighbours?: Neighbours | undefined;
   readonly stores: HostedStores;
   readonly throttled: ThrottledSender;
   /** All members, except suspects, with which this node can exchange data. */

@@ -102,6 +102,8 @@ export class ThrottledSender {
   readonly #handler: ComparisonHandler;
   readonly #config: AntiEntropyConfig;
   readonly #peers: Peers;
+  /** Whether every message is posted, as between neighbours. */
+  readonly #onlyPosts: boolean;
   readonly #maxFrame: number;
   readonly #readFrame: (reader: Reader) => AntiEntropyMessage;
   /** What this round has used of its budget. */
@@ -116,7 +118,13 @@ export class ThrottledSender {
   /** The work of the sessions' current step. Each message is an input of its own, so only a timeout starts a new step. */
   private sessionStepBytes = 0;
 
-  constructor(config: AntiEntropyConfig, peers: Peers, handler: ComparisonHandler) {
+  constructor(
+    config: AntiEntropyConfig,
+    peers: Peers,
+    handler: ComparisonHandler,
+    onlyPosts = false,
+  ) {
+    this.#onlyPosts = onlyPosts;
     this.#handler = handler;
     this.#config = config;
     this.#peers = peers;
@@ -186,6 +194,7 @@ export class ThrottledSender {
 
   /** Sends a datagram, or opens a stream for a large comparison. Returns whether it was sent. */
   send(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
+    if (this.#onlyPosts) return this.post(message, peer, effects);
     const isComparison = message.type === "talk" || message.type === "summary";
     if (isComparison && effects.isRelayed?.(peer) === true) {
       return this.post(message, peer, effects, COMPARISON_FLOW);

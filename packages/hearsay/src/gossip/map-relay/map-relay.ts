@@ -1,7 +1,7 @@
 /**
  * Replicates maps without a member list. Every node holds every map, so the replicas that a node
  * needs to know are simply its neighbours (neighbours.ts). `AntiEntropy` runs among them, and this
- * machine carries its messages on their links.
+ * machine carries its messages on their links (anti-entropy/neighbours.ts).
  *
  * 1. Writes flood: a node forwards each write that is new to it. The map itself detects duplicates,
  *    so writes need no log and no tree for each writer.
@@ -16,15 +16,15 @@
  * @module
  */
 import { earlier, later, MINUTE_MS, NEVER, RESPONSE_MS, wiring } from "../../core/kernel/index.ts";
-import type { Instant, NodeEvent, PeerId, Rng, SessionEffects } from "../../core/kernel/index.ts";
+import type { Instant, NodeEvent, PeerId, Rng } from "../../core/kernel/index.ts";
 import type { Tenant, TenantInput, TenantWire } from "../../core/kernel/index.ts";
 import { ANTI_ENTROPY_DEFAULTS } from "../anti-entropy/index.ts";
 import type {
   AntiEntropy,
   AntiEntropyCommand,
   AntiEntropyMessage,
-  News,
-  Offer,
+  NeighbourInput,
+  Neighbours,
   Talk,
 } from "../anti-entropy/index.ts";
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
@@ -107,13 +107,17 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const { name, peers, epoch, config } = options;
     this.#options = options;
     this.neighbours = new MapNeighbours(options, (peer, isUp) => this.#onNeighbour(peer, isUp));
+    const neighbours: Neighbours = {
+      mayCompare: (store, peer) => this.#mayCompare(store, peer),
+      mayConfirm: () => this.handOver === undefined,
+    };
     this.antiEntropy = mapMachine(
-      { name, peers, epoch, sampler: this.neighbours },
-      { ...config, antiEntropy: { ...config.antiEntropy, newsFanout: Infinity } },
+      { name, peers, epoch, sampler: this.neighbours, neighbours },
+      config,
       ANTI_ENTROPY_DEFAULTS.packetBytes,
     );
     this.#innerEffects = new LinkEffects(
-      (peer, message) => this.#send(peer, message),
+      (peer, message) => this.neighbours.send(peer, message, this.#context),
       (event) => this.#onInnerEvent(event as MapRelayEvent["event"]),
     );
   }
@@ -215,7 +219,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     switch (message.type) {
       case "news":
       case "offer":
-        return this.#onWrite(message, peer);
+        if (this.#hold(message.store) !== undefined) this.#deliver(message, peer);
+        return;
       case "talk":
         return this.#onComparison(message, peer);
       case "status":
@@ -242,10 +247,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     if (isUp) for (const replica of this.replicas.values()) this.#share(replica, peer);
     if (isUp) this.distances.greet(peer, this.#context);
     else this.distances.forget(peer);
-    this.#toInner({
-      type: "signal",
-      signal: isUp ? { type: "peerUp", peer } : { type: "peerDown", peer, reason: "left" },
-    });
+    this.#toInner({ type: "neighbour", peer, isUp });
     this.#reviewSoon();
   }
 
@@ -277,16 +279,6 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     this.reviewAt = replicas.size === 0 ? NEVER : later(context.now, pauseMs);
     if (handOver !== undefined) this.#reviewHandOver(handOver);
     if (replicas.size === 0 || this.isClosed) neighbours.removeAll(context);
-  }
-
-  // 1. Writes
-
-  /** A write always has one more hop. A closing node does not count among a write's `copies`. */
-  #onWrite(write: News | Offer, peer: PeerId): void {
-    const { store, delta } = write;
-    if (this.#hold(store) === undefined) return;
-    const confirms = write.type === "offer" && this.handOver === undefined;
-    this.#deliver(confirms ? { ...write, hops: 1 } : { type: "news", store, hops: 1, delta }, peer);
   }
 
   // 2. Repair
@@ -322,19 +314,11 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   /**
-   * Omits comparisons between two replicas that are both not ready. If one side became ready
+   * Two replicas that are both not ready do not compare. If one side became ready
    * meanwhile, the other side would take the end of the comparison for a complete copy.
-   * A pull makes no replica ready, so it is always allowed.
    */
-  #comparable(message: Talk, peer: PeerId): Talk {
-    const parts = message.parts.filter(({ store: name, step, words }) => {
-      const store = this.replicas.get(name)?.store;
-      if (store === undefined) return false;
-      if (step > 0 || this.distances.isEitherReady(peer, name)) return true;
-      const pull = store.transfer.pulls.get(this.#options.peers.nameOf(peer));
-      return words !== undefined && store.codec.readRowMessage(words).comparisonId === pull;
-    });
-    return { ...message, parts };
+  #mayCompare(store: string, peer: PeerId): boolean {
+    return this.distances.isEitherReady(peer, store);
   }
 
   // 3. New replicas
@@ -436,19 +420,12 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   #deliver(message: AntiEntropyMessage, peer: PeerId): void {
-    const from = this.#options.peers.addressOf(peer);
-    this.#toInner({ type: "message", message, from, peer, carrier: "link", isPosted: true });
+    this.#toInner({ type: "message", message, peer });
   }
 
-  #toInner(input: TenantInput<AntiEntropyMessage, AntiEntropyCommand>): void {
+  #toInner(input: NeighbourInput): void {
     const { now, rng, effects } = this.#context;
-    this.antiEntropy.handle(input, now, rng, this.#innerEffects.to(effects));
-  }
-
-  #send(peer: PeerId, message: AntiEntropyMessage): void {
-    const sent = message.type === "talk" ? this.#comparable(message, peer) : message;
-    if (sent.type === "talk" && sent.parts.length === 0) return;
-    this.neighbours.send(peer, sent, this.#context);
+    this.antiEntropy.handleNeighbours(input, { now, rng, effects: this.#innerEffects.to(effects) });
   }
 
   #onInnerEvent(event: MapRelayEvent["event"]): void {
@@ -464,29 +441,12 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 }
 
-/** Sends anti-entropy's datagrams and session messages on the links of the neighbours. */
-class LinkEffects
-  extends InterceptedEffects<AntiEntropyMessage>
-  implements SessionEffects<AntiEntropyMessage>
-{
+/** Sends anti-entropy's messages on the links of the neighbours. */
+class LinkEffects extends InterceptedEffects<AntiEntropyMessage> {
   readonly post: (peer: PeerId, message: AntiEntropyMessage) => void;
 
   constructor(post: LinkEffects["post"], onEvent: (event: NodeEvent) => void) {
     super(onEvent);
     this.post = post;
   }
-
-  override send(peer: PeerId, message: AntiEntropyMessage): void {
-    this.post(peer, message);
-  }
-
-  /** Keeps large comparisons from opening connections of their own. */
-  isRelayed(): boolean {
-    return true;
-  }
-
-  // Only the multicasts between listed replicas use the other effects of sessions.
-  recall(): void {}
-  flush(): void {}
-  expect(): void {}
 }

@@ -43,8 +43,6 @@ const SWEEPS = { perHeartbeat: 2, untilSilent: 6 } as const;
 const DIAL_MS = 2 * ROUND_TRIP_MS;
 
 export class MapNeighbours implements PeerSampler {
-  /** Neighbours read anti-entropy's messages under another letter, so no sampler may filter them. */
-  readonly hasUnknownChannels = true;
   deadline: Instant = NEVER;
   readonly #options: NeighbourOptions;
   readonly #onChange: ChangeListener;

@@ -3,7 +3,7 @@
  * @module
  */
 import { ANTI_ENTROPY_CHANNEL, AntiEntropy, ROW_RANGES } from "../../anti-entropy/index.ts";
-import type { AntiEntropyConfig, StoreMaker } from "../../anti-entropy/index.ts";
+import type { AntiEntropyConfig, Neighbours, StoreMaker } from "../../anti-entropy/index.ts";
 import type { DirectoryView, Peers, PeerSampler, Rng } from "../../../core/kernel/index.ts";
 import { HYBRID_CLOCK_OPTIONS } from "../../crdt/index.ts";
 import { Speakers } from "../../overlay/index.ts";
@@ -25,6 +25,8 @@ export interface MapMachineContext {
   readonly peers: Peers;
   /** The live members. */
   readonly sampler: PeerSampler;
+  /** Set if `sampler` has only neighbours, which all run maps. @internal */
+  readonly neighbours?: Neighbours;
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
   /** Lists the replicas of each map. @default each member may hold any map @internal */
@@ -45,12 +47,13 @@ export function mapMachine(
   { antiEntropy, maxDriftMs }: Partial<Pick<MapsConfig, "antiEntropy" | "maxDriftMs">>,
   packetBytes: number,
 ): AntiEntropy {
-  const { name, peers, sampler, epoch, directory } = context;
+  const { name, peers, sampler, epoch, directory, neighbours } = context;
   return new AntiEntropy({
     directory,
+    neighbours,
     name,
     peers,
-    sampler: new Speakers(ANTI_ENTROPY_CHANNEL, peers, sampler),
+    sampler: neighbours ? sampler : new Speakers(ANTI_ENTROPY_CHANNEL, peers, sampler),
     make: mapMaker(name),
     epoch,
     ...HYBRID_CLOCK_OPTIONS.resolve({ maxDriftMs }),
