@@ -91,36 +91,61 @@ test("an answer to no request is ignored", () => {
   ).toBe(false);
 });
 
-describe("rows that another replica has too", () => {
+describe("rows that another replica once had", () => {
   function reader() {
     const node = new ScriptedRelay().create().join("a");
     return node.receive("a", node.news("k")).shutDown();
   }
 
-  test("delay the exit by a second if nobody confirms", () => {
-    expect(reader().run(2000).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 1025"]);
+  test("need a confirmation, however late it comes", () => {
+    const node = reader().run(7000);
+    expect(answer(node, "a", "complete").run(25).timeline("mapsHandedOver")).toEqual([
+      "mapsHandedOver at 7050",
+    ]);
   });
 
   test("include this node's writes after a comparison", () => {
     const node = writer().run(4000).join("a").status("a", READY);
     node.serve(node.replica("a")).shutDown();
-    expect(node.run(2000).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 5025"]);
+    expect(mayExit(node.run(7000))).toBe(false);
   });
 
-  test.for(["searching", "comparing"] as const)(
-    "delay the exit as long as a neighbour is %s",
+  test.for(["searching", "comparing", "refused", "full"] as const)(
+    "are not handed over by the answer %s",
     (state) => {
-      const node = answer(reader().join("b"), "a", state).run(3000).lose("a");
-      expect(node.run(25).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 3050"]);
+      expect(mayExit(answer(reader(), "a", state).run(7000))).toBe(false);
     },
   );
 
-  test.for(["refused", "full"] as const)(
-    "do not wait for a neighbour that has answered %s",
-    (state) => {
-      expect(mayExit(answer(reader(), "a", state).run(1100))).toBe(true);
-    },
-  );
+  test("need no second confirmation when further writes arrive", () => {
+    const node = reader().join("b");
+    const [request] = node.sent("handOver", "a");
+    node.receive("b", node.news("l")).receive("b", { ...node.news("m"), type: "offer", ticket: 7 });
+    expect(mayExit(answer(node.run(100), "a", "complete", request).run(25))).toBe(true);
+  });
+
+  test("do not delay a node whose peers have all exited", () => {
+    const node = new ScriptedRelay({ remembered: "a" }).create().join("a");
+    node.receive("a", node.news("k")).lose("a").shutDown();
+    expect(mayExit(node.linkDown("a", "refused").run(25))).toBe(true);
+  });
+});
+
+describe("a confirmation", () => {
+  test.for(["crashes", "leaves"])("is void if its sender %s while another map waits", (how) => {
+    const node = writer().create("other").set("k", {}, "other").join("a").shutDown();
+    answer(node, "a", "complete").run(100);
+    if (how === "crashes") node.lose("a");
+    else node.receive("a", { type: "leave" });
+    const [first, second] = node.join("b").run(25).sent("handOver", "b");
+    expect(mayExit(answer(node, "b", "complete", first).run(2000))).toBe(false);
+    expect(mayExit(answer(node, "b", "complete", second).run(25))).toBe(true);
+  });
+
+  test("of the last map counts although its sender leaves at once", () => {
+    const node = answer(closing("z"), "z", "complete").receive("z", { type: "leave" });
+    expect(node.take("mapsHandedOver", "unlink")).toEqual(["mapsHandedOver", "unlink z"]);
+  });
 });
 
 describe("the request of another node", () => {

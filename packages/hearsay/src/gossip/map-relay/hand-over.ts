@@ -2,13 +2,15 @@
  * Before a node exits, it finds a neighbour that has all rows of each of its maps. That neighbour
  * hands the rows over in turn when it closes. anti-entropy/hand-over-answers.ts is the other side.
  *
+ * That another node once had the rows is no proof that it still has them. So every map with rows needs
+ * a confirmation, whoever wrote them, and a confirmation counts only while its sender is a neighbour.
+ *
  * Nodes that close together could confirm to each other and then all exit. So a confirmation counts
  * only if this node has given none since its request, and a closing node answers only nodes with a
  * lower name. The rows move to the highest node, which needs a neighbour that stays.
  * @module
  */
-import { later, RESPONSE_MS } from "../../core/kernel/index.ts";
-import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import type { PeerId } from "../../core/kernel/index.ts";
 import type { AntiEntropyMessage, HandOverAnswer } from "../anti-entropy/index.ts";
 import type { MapStore } from "../maps/protocol/index.ts";
 import type { RelayContext } from "./context.ts";
@@ -29,23 +31,19 @@ interface Request {
   /** The version of the store's unreplicated writes, which also serves as the ticket. */
   readonly version: number;
   readonly answers: Map<PeerId, HandOverAnswer["state"] | "asked">;
-  isConfirmed: boolean;
 }
 
 export class MapHandOver {
   readonly #neighbours: MapNeighbours;
   private readonly requests = new Map<string, Request>();
-  /** Until when the node waits for an answer about rows that another replica was seen to have. */
-  private readonly sharedUntil: Instant;
 
-  constructor(neighbours: MapNeighbours, now: Instant) {
+  constructor(neighbours: MapNeighbours) {
     this.#neighbours = neighbours;
-    this.sharedUntil = later(now, RESPONSE_MS);
   }
 
   /** Asks the neighbours that were not asked yet. Returns whether the node may exit. */
   advance(stores: readonly MapStore[], context: RelayContext): boolean {
-    const pending = stores.filter((store) => this.#isPending(store, context.now));
+    const pending = stores.filter((store) => this.#isPending(store));
     for (const store of pending) {
       const { version, answers } = this.#requestOf(store);
       for (const peer of this.#neighbours.members) {
@@ -59,28 +57,23 @@ export class MapHandOver {
 
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId): void {
     const request = this.requests.get(store);
-    if (request?.version !== ticket) return;
-    request.answers.set(peer, state);
-    request.isConfirmed ||= state === "complete";
+    if (request?.version === ticket) request.answers.set(peer, state);
   }
 
   forget(peer: PeerId): void {
     for (const { answers } of this.requests.values()) answers.delete(peer);
   }
 
-  #isPending(store: MapStore, now: Instant): boolean {
-    const { version, answers, isConfirmed } = this.#requestOf(store);
-    if (isConfirmed || store.index.tree.size === 0) return false;
-    if (version > 0 && !store.copies.unreplicated.isShared) return true;
-    const states = new Set(answers.values());
-    return now < this.sharedUntil || states.has("searching") || states.has("comparing");
+  #isPending(store: MapStore): boolean {
+    const { answers } = this.#requestOf(store);
+    return store.index.tree.size > 0 && ![...answers.values()].includes("complete");
   }
 
   #requestOf({ name, copies }: MapStore): Request {
     const { version } = copies.unreplicated;
     let request = this.requests.get(name);
     if (request?.version !== version) {
-      request = { version, answers: new Map(), isConfirmed: false };
+      request = { version, answers: new Map() };
       this.requests.set(name, request);
     }
     return request;

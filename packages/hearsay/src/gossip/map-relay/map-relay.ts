@@ -196,7 +196,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
         this.isFirst = command.isFirst;
         return this.#reviewSoon();
       case "shutDown":
-        this.handOver = new MapHandOver(this.neighbours, this.#context.now);
+        this.handOver = new MapHandOver(this.neighbours);
         this.neighbours.retryAll();
         return this.#review();
       default:
@@ -233,6 +233,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
         this.handOver?.onAnswer(message, peer);
         return this.#reviewSoon();
       case "leave":
+        // A neighbour that closes too can confirm and leave between two reviews.
+        if (this.handOver !== undefined) this.#review();
         return neighbours.onLost(peer, "closed", context);
       case "confirmed":
       case "declined":

@@ -112,7 +112,7 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
   );
 
   test(
-    "close() reports writes behind a partition, and only those",
+    "close() reports maps behind a partition, whether the node has written or only read them",
     simulated(async (cluster) => {
       const nodes = await form(cluster, 3, { protocol });
       const [a, b] = nodes;
@@ -122,9 +122,9 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
       await b.map.set("stranded", 1);
       await Promise.all(nodes.map(({ gossip }) => gossip.close()));
       expect(nodes.map(({ troubles }) => troubles.includes("ERR_TIMEOUT"))).toEqual([
-        false,
         true,
-        false,
+        true,
+        true,
       ]);
     }),
   );
