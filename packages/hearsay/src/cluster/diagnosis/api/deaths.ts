@@ -32,7 +32,7 @@ interface Lost extends ReportedMember {
 const EVIDENCE: Readonly<Record<TriedPort | "none", readonly [string, string]>> = {
   refused: [
     "are refused",
-    "The process has exited, unless a firewall or router rejects the connections: start it again.",
+    "The process has exited, unless a firewall rejects the connections: start it again.",
   ],
   silent: [
     "get no answer",
