@@ -225,3 +225,21 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 12m
         exp_samples: []
+  - name: lasting silence is a split, but not brief silences on one gossip node after another
+    interval: 1m
+    input_series:
+      - series: 'hearsay_gossip_silent_seeds{job="app", cluster="split", instance="a"}'
+        values: "0 2+0x7 0+0x3"
+      - series: 'hearsay_gossip_silent_seeds{job="app", cluster="rollout", instance="b"}'
+        values: "1 1 1 1 0 1 1 1 1 0"
+      - series: 'hearsay_gossip_silent_seeds{job="app", cluster="rollout", instance="c"}'
+        values: "_ _ _ 1 1 1 1 0 0 0"
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[1h]) > bool 0
+        eval_time: 12m
+        exp_samples:
+          - labels: '{alertname="HearsayGossipSplit", alertstate="firing", cluster="split", job="app", severity="critical"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 9m
+        exp_samples: []

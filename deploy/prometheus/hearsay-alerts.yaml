@@ -125,6 +125,15 @@ groups:
         annotations:
           summary: "The gossip node {{ $labels.instance }} has no peer"
           description: "The node receives no messages and no writes. Check its network, its discovery or seeds, and its secret. Its trouble events name the addresses that do not answer."
+      - alert: HearsayGossipSplit
+        # A killed instance is silent until discovery stops listing it, so one node must see silence for five minutes without a gap.
+        # One alert for a cluster, because a partition can affect thousands of nodes.
+        expr: count by (job, namespace, cluster) (hearsay_gossip_silent_seeds and min_over_time(hearsay_gossip_silent_seeds[5m]) > 0 and hearsay_gossip_silent_seeds offset 5m > 0)
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} gossip node(s) cannot reach instances that have not closed"
+          description: "The network may be partitioned, so that each side misses the other side's messages and writes. Compare hearsay_gossip_silent_seeds by zone, and check routes and firewalls. If a machine is gone for good, remove it from the seeds or from discovery."
       - alert: HearsayGossipMessagesLost
         # One alert for a cluster, because a loss can affect thousands of nodes.
         expr: count by (job, namespace, cluster) (increase(hearsay_gossip_missed_total[5m]) > 0)

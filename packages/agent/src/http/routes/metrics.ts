@@ -117,6 +117,11 @@ export function gossipFamilies(gossip: GossipFigures): readonly Family[] {
   return [
     gauge("hearsay_gossip_peers", "Peers in the partial view.", stats.peers),
     gauge("hearsay_gossip_known_peers", "Peers whose addresses are known.", stats.knownPeers),
+    gauge(
+      "hearsay_gossip_silent_seeds",
+      "Seeds and listed instances that have answered before, have not closed, and are now silent.",
+      stats.silentSeeds,
+    ),
     counter("hearsay_gossip_published_total", "Messages published.", stats.published),
     counter("hearsay_gossip_delivered_total", "Messages delivered.", stats.delivered),
     counter("hearsay_gossip_missed_total", "Messages lost for this node.", stats.missed),
