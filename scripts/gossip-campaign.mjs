@@ -3,6 +3,7 @@
  *
  *     npm run campaign:gossip -- 1..2000
  *     npm run campaign:gossip -- 17 52 --print          also prints the failing histories
+ *     npm run campaign:gossip -- 252 --basic            runs the basic plan of a seed
  *     npm run campaign:gossip -- 1..200 --create-node   runs the aged scenes on `createNode`
  * @see docs/campaigns.md
  * @module
@@ -12,20 +13,28 @@ import { checkGossip } from "../packages/simulator/src/test/gossip-campaign/chec
 import { planGossip } from "../packages/simulator/src/test/gossip-campaign/plan.ts";
 import { describeGossip } from "../packages/simulator/src/test/gossip-campaign/report.ts";
 import { runGossip } from "../packages/simulator/src/test/gossip-campaign/run.ts";
+import { planWideGossip } from "../packages/simulator/src/test/gossip-campaign/wide-plan.ts";
 import { runSeeds } from "./campaign-seeds.mjs";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { print: { type: "boolean" }, "create-node": { type: "boolean" } },
+  options: {
+    print: { type: "boolean" },
+    basic: { type: "boolean" },
+    "create-node": { type: "boolean" },
+  },
 });
 
+const examined = new Map();
 await runSeeds(positionals, async (seed) => {
-  const plan = planGossip(seed, values["create-node"] ? "createNode" : "createGossip");
+  const api = values["create-node"] ? "createNode" : "createGossip";
+  const plan = values.basic || api === "createNode" ? planGossip(seed, api) : planWideGossip(seed);
   const history = await runGossip(plan);
-  const violations = Object.entries(checkGossip(history));
+  const violations = Object.entries(checkGossip(history, examined));
   for (const violation of violations) {
     console.log(`seed ${seed} (${plan.options.protocol ?? plan.api}): ${violation.join(": ")}`);
   }
   if (values.print && violations.length > 0) console.log(describeGossip(history));
   return violations.map(([checker]) => checker);
 });
+console.log(`examined: ${[...examined].map((entry) => entry.join(" ")).join(", ")}`);

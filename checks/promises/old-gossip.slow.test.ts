@@ -3,6 +3,14 @@ import { GossipNode } from "hearsay/gossip";
 import type { GossipOptions } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
+import { checkGossip } from "../../packages/simulator/src/test/gossip-campaign/checkers.ts";
+import { planGossip } from "../../packages/simulator/src/test/gossip-campaign/plan.ts";
+import type {
+  GossipPlan,
+  StepKind,
+} from "../../packages/simulator/src/test/gossip-campaign/plan.ts";
+import { runGossip } from "../../packages/simulator/src/test/gossip-campaign/run.ts";
+import { PagedList } from "../../packages/simulator/src/test/paged-list.ts";
 import { seeds } from "../../scripts/gate.mjs";
 import { PREVIOUS } from "./baseline.mjs";
 import { gossipOf } from "./simulated.mjs";
@@ -206,6 +214,52 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
   });
 });
 
+test.each([
+  ["plumtree", true, "a"],
+  ["plumtree", false, "z"],
+  ["pushpull", true, "z"],
+  ["pushpull", false, "a"],
+] as const)(
+  "an upgrade to new pods with a lagging list loses nothing (%s, named: %s, from m to %s)",
+  async (protocol, isNamed, prefix) => {
+    const { cluster, start, publish, all, reports } = stage(
+      1,
+      { protocol, seeds: [] },
+      { isNamed },
+    );
+    const list = new PagedList(cluster, { pageSize: 3, lagMs: 30_000 });
+    const open = async (name: string, isOld: boolean) => {
+      const node = await start(name, isOld, { discovery: list.provider });
+      const map = node.gossip.map("m");
+      await map.ready();
+      return { ...node, map };
+    };
+    await cluster.run(async () => {
+      const names = ["m0", "m1", "m2", "m3", "m4"];
+      for (const name of names) list.add(name);
+      await cluster.sleep("30s");
+      const nodes = await Promise.all(names.map((name) => open(name, true)));
+      for (const [i, old] of nodes.entries()) {
+        list.add(`${prefix}${i}`);
+        const node = await open(`${prefix}${i}`, false);
+        nodes[i] = node;
+        expect(node.map.size).toBe(2 * i);
+        await Promise.all([node.map.set(`new ${i}`, i), publish(node)]);
+        await Promise.all([old.map.set(`old ${i}`, i), publish(old)]);
+        list.remove(`m${i}`);
+        await old.gossip.close();
+        await cluster.sleep("2s");
+        cluster.links.isolate([`m${i}`]);
+        await cluster.sleep("8s");
+      }
+      await cluster.sleep("30s");
+      expect(nodes.map(({ map }) => map.size)).toEqual(nodes.map(() => 10));
+      expect(nodes.map(sorted)).toEqual(nodes.map(all));
+      expect(reports).toEqual([]);
+    });
+  },
+);
+
 test.each([256, 1400])(
   "older peers whose full packets name no receiver stay peers (own packets: %i bytes)",
   async (packetBytes) => {
@@ -251,4 +305,41 @@ test("nodes with zones keep their links to older nodes without a zone", async ()
     const drops = nodes.flatMap(({ gossip }) => Object.keys(gossip.stats().drops));
     for (const reason of ["unknownType", "malformed"]) expect(drops).not.toContain(reason);
   });
+});
+
+const listed = (pageSize: number, lagMs: number) => ({
+  discovery: { pageSize, lagMs },
+  seedCount: Infinity,
+});
+
+test.each<[string, string, StepKind[], Partial<GossipPlan>]>([
+  [
+    "vanished",
+    "closes beside a restarted seed",
+    ["seed returns"],
+    { isNamed: false, seedCount: 1, usesMaps: false },
+  ],
+  ["errors", "waits for peers that have closed", ["scale down"], { formerAddresses: "silent" }],
+  ["writeVanished", "closes with the last copy", ["last copy"], {}],
+  ["readyEarly", "reads only the first page", ["rollout"], { ...listed(2, 0), staleEntries: 3 }],
+  ["readyEarly", "trusts a stale list", ["rollout", "rollout"], listed(50, 30_000)],
+  [
+    "lost",
+    "never merges two halves",
+    ["publish"],
+    { size: 28, seedCount: 28, splitStartMs: 1_800_000, usesMaps: false },
+  ],
+])("the campaign's checker %s fails only on 0.6, which %s", async (checker, _, kinds, setup) => {
+  const plan: GossipPlan = {
+    ...planGossip(4),
+    options: { protocol: "plumtree" },
+    size: 3,
+    pastRuns: 0,
+    usesMaps: true,
+    usesAggregates: false,
+    steps: kinds.map((kind) => ({ kind, afterMs: 5000, count: 1, bytes: 16, forMs: 0 })),
+    ...setup,
+  };
+  expect(checkGossip(await runGossip(plan, OldGossipNode))).toHaveProperty(checker);
+  expect(checkGossip(await runGossip(plan))).toEqual({});
 });

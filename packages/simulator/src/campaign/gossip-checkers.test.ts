@@ -10,7 +10,7 @@ import type { Fault, LossReport, Run, SeenCall, SeenMap } from "../test/gossip-c
 import { planGossip } from "../test/gossip-campaign/plan.ts";
 import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
 
-/** A job publishes three messages after 100 s, and closes. `a`, `b` and the newcomer `c` receive them. */
+/** A job publishes three messages after 100 s, and closes. `a`, `b` and the newcomer `c` receive them. `a` and `b` are the seeds. */
 class Scene extends GossipHistory {
   readonly a = this.start("a", 0);
   readonly b = this.start("b", 0);
@@ -29,7 +29,15 @@ class Scene extends GossipHistory {
   }
 
   start(name: string, startMs: number): Run {
-    const times = { startMs, readyMs: startMs + 10, closeMs: Infinity, exitMs: Infinity };
+    const listedMs = name === "a" || name === "b" ? startMs : Infinity;
+    const times = {
+      startMs,
+      listedMs,
+      silentMs: Infinity,
+      readyMs: startMs + 10,
+      closeMs: Infinity,
+      exitMs: Infinity,
+    };
     const seen = { calls: [], receipts: [], reports: [], troubles: [], wasKilled: false };
     const run = { name, wantsHistory: true, topics: ["news"], ...times, ...seen };
     this.runs.push(run);
@@ -58,8 +66,8 @@ class Scene extends GossipHistory {
     return this;
   }
 
-  fault(kind: Fault["kind"], fromMs: number, toMs: number): this {
-    this.faults.push({ kind, fromMs, toMs, side: new Set() });
+  fault(kind: Fault["kind"], fromMs: number, toMs: number, ...side: Run[]): this {
+    this.faults.push({ kind, fromMs, toMs, side: new Set(side) });
     return this;
   }
 
@@ -78,8 +86,8 @@ class Scene extends GossipHistory {
     return this.fault("kill", exitMs, exitMs);
   }
 
-  trouble(run: Run, code: string | undefined): this {
-    run.troubles.push({ atMs: 105_000, code, message: "" });
+  trouble(run: Run, code: string | undefined, atMs = 105_000): this {
+    run.troubles.push({ atMs, code, message: "" });
     return this;
   }
 
@@ -111,6 +119,38 @@ class Scene extends GossipHistory {
     this.maps.push({ run, name: "m", ready, changes: [...atEnd], atEnd, ...more });
     this.readMs = 300_000;
     return this;
+  }
+
+  /** The last write has waited for copies. */
+  copies(count: number, code?: string): this {
+    const write = this.writes.at(-1)!;
+    const call: SeenCall = { ...write.call, method: "copies" };
+    if (code !== undefined) call.error = { atMs: call.settledMs, code, message: "" };
+    write.writer.calls.push(call);
+    Object.assign(write, { copies: { count, call } });
+    return this;
+  }
+
+  step(atMs: number, byMs = -600_000): this {
+    this.clockSteps.push({ run: this.a, atMs, byMs });
+    return this;
+  }
+
+  /** `c` is ready without a write of `a`, during a partition that has these runs on one side. */
+  emptyInPartition(...side: Run[]): this {
+    return this.write(this.a)
+      .read(this.c, 0, { atReady: new Map() })
+      .fault("partition", 150_000, 250_000, ...side);
+  }
+
+  newSeed(): Run {
+    return Object.assign(this.start("seed", 190_000), { listedMs: 190_000, wantsHistory: false });
+  }
+
+  /** `a` is the last node, the address of `b` is silent, and `publish()` reports a timeout. */
+  stall(): this {
+    this.b.silentMs = this.b.exitMs;
+    return this.exit(this.c, 300_000).trouble(this.a, "ERR_TIMEOUT", 500_000);
   }
 
   aggregate(wrong: object): void {
@@ -206,19 +246,19 @@ test.each<Case>([
     (s) => s.vanish().trouble(s.job, "ERR_TIMEOUT").fault("loss", 90_000, 110_000),
   ],
   ["falseAlarm", "a report within the limits", (s) => s.lose(s.a).report(s.a, 2)],
-  ["falseAlarm", "ERR_MISSED within the limits", (s) => s.trouble(s.a, "ERR_MISSED")],
+  ["errors", "ERR_MISSED within the limits", (s) => s.trouble(s.a, "ERR_MISSED")],
   ["falseAlarm", "a high count", (s) => s.lose(s.a).report(s.a, 3), SMALL_LOG],
   ["falseAlarm", "a report about the history", (s) => s.lose(s.c).report(s.c, 2), SMALL_LOG],
   [
     "falseAlarm",
     "a report about the history after a step of a clock",
-    (s) => s.lose(s.c).report(s.c, 2).performed.push("step clock"),
+    (s) => s.lose(s.c).report(s.c, 2).step(0),
     SMALL_LOG,
   ],
   [
     "nothing",
     "the same from a node that started in a partition",
-    (s) => s.lose(s.c).report(s.c, 2).fault("partition", 0, Infinity).performed.push("step clock"),
+    (s) => s.lose(s.c).report(s.c, 2).fault("partition", 0, Infinity).step(0),
     SMALL_LOG,
   ],
   [
@@ -275,6 +315,100 @@ test.each<Case>([
   ["errors", "a partial copy without a fault", (s) => s.trouble(s.a, "ERR_SEPARATED"), MAPS],
   ["errors", "a wrong clock without a step", (s) => s.trouble(s.a, "ERR_CLOCK"), MAPS],
   ["errors", "a full map", (s) => s.trouble(s.a, "ERR_QUEUE_FULL"), MAPS],
+  ...["ERR_JOIN", "ERR_TIMEOUT", "ERR_INVALID", "ERR_STRANGER"].map((code): Case => [
+    "errors",
+    `${code} without a fault`,
+    (s) => s.trouble(s.a, code),
+  ]),
+  [
+    "errors",
+    "a code that a partition does not explain",
+    (s) => s.trouble(s.a, "ERR_INVALID").fault("partition", 0, 110_000),
+  ],
+  [
+    "nothing",
+    "ERR_JOIN in a partition",
+    (s) => s.trouble(s.a, "ERR_JOIN").fault("partition", 0, 110_000),
+  ],
+  [
+    "errors",
+    "ERR_JOIN long after a partition",
+    (s) => s.trouble(s.a, "ERR_JOIN").fault("partition", 0, 5000),
+  ],
+  [
+    "errors",
+    "a timeout of close() after a crash",
+    (s) => s.kill(s.b, 103_000).trouble(s.job, "ERR_TIMEOUT"),
+  ],
+  [
+    "vanished",
+    "a loss with another report during close()",
+    (s) => s.vanish().trouble(s.job, "ERR_JOIN").fault("loss", 90_000, 110_000),
+  ],
+  ["errors", "a wait for a silent peer that has closed", (s) => s.exit(s.b, 300_000).stall()],
+  ["nothing", "a wait for a silent peer that has crashed", (s) => s.kill(s.b, 300_000).stall()],
+  ["silentWait", "a long start without a report", ({ c }) => (c.readyMs = 240_000)],
+  [
+    "falseAlarm",
+    "a report about the history if the clock stepped after the start",
+    (s) => s.lose(s.c).report(s.c, 2).fault("partition", 0, Infinity).step(250_000),
+    SMALL_LOG,
+  ],
+  [
+    "expired",
+    "a key that expired before a clock step",
+    (s) => s.write(s.a, 2000).read(s.a, 0).step(110_000, -5000),
+  ],
+  [
+    "expired",
+    "a key that outlives a step which nodes ignore",
+    (s) => s.write(s.a, 2000).read(s.a, 0).step(50_000),
+  ],
+  [
+    "stale",
+    "a wrong order after a step which nodes ignore",
+    (s) => s.write(s.b).write(s.a).read(s.a, 0).step(50_000),
+  ],
+  [
+    "nothing",
+    "a wrong order after a small step",
+    (s) => s.write(s.b).write(s.a).read(s.a, 0).step(50_000, -5000),
+  ],
+  ["readyEarly", "an empty copy on the side of a seed", (s) => s.emptyInPartition(s.b)],
+  ["readyEarly", "an empty copy without any peer", (s) => s.emptyInPartition(s.c)],
+  [
+    "readyEarly",
+    "an empty copy with a new seed out of reach",
+    (s) => s.emptyInPartition(s.newSeed()),
+  ],
+  ["nothing", "an empty copy beside only a new seed", (s) => s.emptyInPartition(s.c, s.newSeed())],
+  [
+    "writeVanished",
+    "a copy that close() loses after its writer has crashed",
+    (s) =>
+      s
+        .write(s.job)
+        .kill(s.job, 105_000)
+        .exit(s.b, 150_000)
+        .read(s.b, 0, { atClose: new Map([["k", 0]]) })
+        .read(s.a, undefined),
+  ],
+  [
+    "copies",
+    "a confirmed write that a crash loses",
+    (s) => s.write(s.job).copies(1).kill(s.job, 105_000).read(s.a, undefined),
+  ],
+  ["copies", "more copies than peers", (s) => s.write(s.a).copies(3)],
+  [
+    "errors",
+    "a timeout with enough peers for the copies",
+    (s) => s.write(s.a).copies(1, "ERR_TIMEOUT"),
+  ],
+  [
+    "nothing",
+    "a timeout with too few peers for the copies",
+    (s) => s.write(s.a).copies(3, "ERR_TIMEOUT"),
+  ],
   ["nothing", "a correct aggregate", (s) => s.aggregate({})],
   ["aggregate", "a wrong count", (s) => s.aggregate({ count: 4 })],
   ["aggregate", "a wrong mean", (s) => s.aggregate({ mean: 2.1 })],
@@ -284,4 +418,18 @@ test.each<Case>([
   const scene = new Scene(setup);
   tamper(scene);
   expect(Object.keys(checkGossip(scene))).toEqual(checker === "nothing" ? [] : [checker]);
+});
+
+test("a checker counts only the obligations that no fault excuses", () => {
+  const examinedIn = (history: GossipHistory) => {
+    const examined = new Map<string, number>();
+    checkGossip(history, examined);
+    return Object.fromEntries(examined);
+  };
+  expect(new Set(Object.values(examinedIn(new GossipHistory(planGossip(1)))))).toEqual(
+    new Set([0]),
+  );
+  const scene = new Scene({});
+  expect(examinedIn(scene)).toMatchObject({ lost: 6, vanished: 6, history: 3 });
+  expect(examinedIn(scene.kill(scene.b, 106_000))).toMatchObject({ lost: 3, vanished: 0 });
 });

@@ -10,7 +10,9 @@ import { planGossip, STEP_KINDS } from "../test/gossip-campaign/plan.ts";
 import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
 import { describeGossip } from "../test/gossip-campaign/report.ts";
 import { runGossip } from "../test/gossip-campaign/run.ts";
+import { planWideGossip } from "../test/gossip-campaign/wide-plan.ts";
 
+/** These seeds failed with their basic plans. */
 const ONCE_FAILED = [
   252, 317, 532, 693, 798, 1358, 500_178, 500_310, 700_034, 710_505, 710_977, 730_030, 730_781,
   721_530, 731_295, 740_035, 880_179, 880_607, 646_231_775, 769_629_174,
@@ -18,39 +20,63 @@ const ONCE_FAILED = [
 const ONCE_FAILED_WITH_MAPS = [
   1, 58, 385, 413, 417, 565, 635, 881_080, 881_660, 881_831, 7_002_202,
 ];
+/** Together with the seeds above, these wide plans reach everything, whichever other seeds run. */
+const FIXED_WIDE = [7, 14, 18, 20, 25, 39, 52];
 
-/** Runs all seeds even after a failure, and returns the steps and the limits that they never reached. */
-async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]> {
-  const reached = new Map<string, boolean>(STEP_KINDS.map((kind) => [kind, false]));
-  for (const seed of list) {
-    const history = await runGossip(planGossip(seed, api));
-    expect.soft(checkGossip(history), describeGossip(history)).toEqual({});
-    for (const kind of history.performed) reached.set(kind, true);
-    for (const [limit, isExceeded] of Object.entries(exceededLimits(history))) {
-      if (reached.get(limit) !== true) reached.set(limit, isExceeded);
-    }
-  }
-  return [...reached.keys()].filter((name) => !reached.get(name));
+function traitsOf(plan: GossipPlan): Record<string, boolean> {
+  const { discovery, size, staleEntries, formerAddresses, steps } = plan;
+  return {
+    "unnamed nodes": !plan.isNamed,
+    "lagging pages": !!discovery && discovery.lagMs > 0 && size + staleEntries > discovery.pageSize,
+    "long list of seeds": !discovery && plan.seedCount + staleEntries > 16,
+    "silent addresses": formerAddresses === "silent",
+    "unreachable addresses": formerAddresses === "unreachable",
+    "one-way partition": plan.hasOneWayPartitions && steps.some(({ kind }) => kind === "partition"),
+    "large cluster with zones": size >= 20 && plan.zones !== undefined,
+  };
 }
 
-/** The fixed seeds come first, so that the first batch reaches every limit. */
-const SEEDS = seeds(56, 1000, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS]).toReversed();
+/**
+ * Runs all plans even after a failure. Returns the steps, limits and traits that they never
+ * reached, and the checkers that examined nothing.
+ */
+async function runAll(plans: GossipPlan[]): Promise<string[]> {
+  const counts = new Map<string, number>(STEP_KINDS.map((kind) => [kind, 0]));
+  for (const plan of plans) {
+    const history = await runGossip(plan);
+    expect.soft(checkGossip(history, counts), describeGossip(history)).toEqual({});
+    for (const kind of history.performed) counts.set(kind, 1);
+    for (const [name, isReached] of Object.entries({
+      ...exceededLimits(history),
+      ...traitsOf(plan),
+    }))
+      counts.set(name, (counts.get(name) ?? 0) + Number(isReached));
+  }
+  return [...counts.keys()].filter((name) => counts.get(name) === 0);
+}
+
+/** The fixed seeds come first, so that the first batch reaches everything. */
+const PLANS = [
+  ...seeds(0, 0, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS]).map((seed) => planGossip(seed)),
+  ...seeds(40, 1000, FIXED_WIDE).toReversed().map(planWideGossip),
+];
 /** A test's timeout is meant for a hang, and a thousand seeds in one test would come close to it. */
 const BATCH = 200;
 
 test("gossip nodes keep their guarantees through every kind of step and beyond every limit", async () => {
-  expect(await runAll("createGossip", SEEDS.slice(0, BATCH))).toEqual([]);
+  expect(await runAll(PLANS.slice(0, BATCH))).toEqual([]);
 });
 
-for (let first = BATCH; first < SEEDS.length; first += BATCH) {
+for (let first = BATCH; first < PLANS.length; first += BATCH) {
   test(`gossip nodes keep their guarantees in batch ${1 + first / BATCH}`, async () => {
-    await runAll("createGossip", SEEDS.slice(first, first + BATCH));
+    await runAll(PLANS.slice(first, first + BATCH));
   });
 }
 
 test("the topics of createNode keep their guarantees in aged clusters", async () => {
-  const unreached = await runAll("createNode", seeds(6, 100));
-  for (const name of ["job", "jobs end together", "partition", "maxCount"]) {
+  const unreached = await runAll(seeds(6, 100).map((seed) => planGossip(seed, "createNode")));
+  const checkers = ["repeated", "altered", "reordered", "lost", "vanished", "falseAlarm", "errors"];
+  for (const name of ["job", "jobs end together", "partition", "maxCount", ...checkers]) {
     expect(unreached).not.toContain(name);
   }
 });

@@ -2,15 +2,17 @@
  * The guarantees of docs/gossip.md and of topics in docs/messaging.md, as functions of a history.
  * @module
  */
+import { mayReject, mayReport } from "./allowed-errors.ts";
 import {
   faultsAround,
   hasLongSeparation,
-  mayHaveBeenAlone,
+  hasSteadySeed,
   mayHaveMetWrongClock,
+  REFUSALS_MS,
   wasHandedOver,
 } from "./faults.ts";
 import { nameOf } from "./history.ts";
-import type { GossipHistory, Publication, Run, SeenCall, SeenError } from "./history.ts";
+import type { Checker, GossipHistory, Publication, Run } from "./history.ts";
 import { exceededLogLimits, isWithinLimits } from "./limits.ts";
 import { STATE_CHECKERS } from "./state-checkers.ts";
 import type { StateChecker } from "./state-checkers.ts";
@@ -18,13 +20,13 @@ import type { StateChecker } from "./state-checkers.ts";
 /** A node knows the age of a message only approximately. */
 const AGE_SLACK_MS = 1000;
 const HISTORY_SLACK_MS = 15_000;
-/** What a gossip node also reports without maps and aggregates. */
-const TOPIC_TROUBLES = new Set<unknown>(["ERR_MISSED", "ERR_TIMEOUT", "ERR_JOIN"]);
+/** A node reports within 30 s that it cannot join. */
+const JOIN_REPORT_MS = 31_000;
 
-/** Each checker yields its violations. */
 const CHECKERS = {
   *repeated({ runs }) {
     for (const run of runs) {
+      yield run.receipts.length;
       const repeats = run.receipts.length - receivedBy(run).size;
       if (repeats > 0) yield `${nameOf(run)} received ${repeats} messages again`;
     }
@@ -32,6 +34,7 @@ const CHECKERS = {
 
   *altered({ runs, publications }) {
     for (const run of runs) {
+      yield run.receipts.length;
       for (const { id, origin, bytes } of run.receipts) {
         const sent = publications[id];
         if (sent?.publisher.name !== origin || sent.bytes !== bytes)
@@ -42,6 +45,7 @@ const CHECKERS = {
 
   *reordered({ runs, publications }) {
     for (const run of runs) {
+      yield run.receipts.length;
       const latest = new Map<Run | undefined, number>();
       for (const { id } of run.receipts) {
         const publisher = publications[id]?.publisher;
@@ -53,17 +57,20 @@ const CHECKERS = {
 
   *lost(history) {
     const surviving = survivingMessages(history);
-    for (const run of history.survivors) yield* unreported(history, run, surviving).values();
+    for (const run of history.survivors) {
+      yield countSinceStart(run, surviving);
+      yield* unreported(history, run, surviving).values();
+    }
   },
 
   *vanished(history) {
     const surviving = survivingMessages(history);
-    const owed = new Set(surviving);
-    for (const message of history.accepted) {
-      if (!owed.has(message) && wasHandedOver(history, message.publisher, message.call))
-        owed.add(message);
-    }
+    const handedOver = history.accepted.filter(({ publisher, call }) =>
+      wasHandedOver(history, publisher, call.calledMs),
+    );
+    const owed = new Set([...surviving, ...handedOver]);
     for (const run of history.survivors) {
+      yield countSinceStart(run, handedOver);
       const lost = unreported(history, run, surviving);
       for (const [origin, text] of unreported(history, run, [...owed])) {
         if (!lost.has(origin)) yield text;
@@ -75,8 +82,8 @@ const CHECKERS = {
     const isWithin = isWithinLimits(history);
     const mayBeUncertain = exceededLogLimits(history).maxOrigins && hasLongSeparation(history);
     for (const run of history.runs) {
-      const isAlarmed = run.troubles.some(({ code }) => code === "ERR_MISSED");
-      if (isWithin && (isAlarmed || run.reports.length > 0))
+      yield isWithin ? 1 : run.reports.length;
+      if (isWithin && run.reports.length > 0)
         yield `${nameOf(run)} reported a loss within the limits`;
       if (!mayBeUncertain && run.reports.some(({ uncertain }) => uncertain))
         yield `${nameOf(run)} reported a possible loss without a cause`;
@@ -100,6 +107,7 @@ const CHECKERS = {
   *history(history) {
     const owed = isWithinLimits(history) ? survivingMessages(history) : [];
     for (const run of history.survivors.filter(({ wantsHistory }) => wantsHistory)) {
+      yield owed.length - countSinceStart(run, owed);
       const missing = missingAt(run, owed).filter(({ call }) => call.calledMs <= run.startMs);
       if (missing.length > 0) yield `${nameOf(run)} lacks the earlier ${listOf(missing)}`;
     }
@@ -117,9 +125,26 @@ const CHECKERS = {
     }
   },
 
+  *silentWait(history) {
+    for (const run of history.runs) {
+      const { startMs, readyMs, closeMs, exitMs, troubles } = run;
+      const mayMeetRefusals =
+        history.plan.discovery !== undefined &&
+        !hasSteadySeed(history, run, startMs, startMs + JOIN_REPORT_MS);
+      const dueMs = startMs + JOIN_REPORT_MS + (mayMeetRefusals ? REFUSALS_MS : 0);
+      const faults = faultsAround(history, startMs, dueMs);
+      if (Math.min(readyMs, closeMs, exitMs) <= dueMs) continue;
+      if (faults.some(({ kind, side }) => kind === "pause" && side.has(run))) continue;
+      yield 1;
+      if (!troubles.some(({ code, atMs }) => code === "ERR_JOIN" && atMs <= dueMs))
+        yield `${nameOf(run)} was not ready at ${Math.round(dueMs)}, and had not reported ERR_JOIN`;
+    }
+  },
+
   *errors(history) {
     yield* history.uncaught;
     for (const run of history.runs) {
+      yield run.calls.length + run.troubles.length;
       for (const call of run.calls) {
         if (call.settledMs === Infinity && !run.wasKilled)
           yield `${call.method}() of ${nameOf(run)} never settled`;
@@ -136,20 +161,41 @@ const CHECKERS = {
       }
     }
   },
-} satisfies Record<string, (history: GossipHistory) => Iterable<string>>;
+} satisfies Record<string, Checker>;
 
 export type GossipChecker = keyof typeof CHECKERS | StateChecker;
 
-/** Only `createNode` guarantees an order, and only `createGossip` a complete history. */
-const NOT_GUARANTEED = { createGossip: "reordered", createNode: "history" } as const;
+const CHECKERS_OF = {
+  createGossip: Object.entries<Checker>({ ...CHECKERS, ...STATE_CHECKERS }).filter(
+    ([name]) => name !== "reordered",
+  ),
+  createNode: Object.entries<Checker>(CHECKERS).filter(
+    ([name]) => name !== "history" && name !== "silentWait",
+  ),
+};
 
-/** Returns the first violation that each checker finds. */
-export function checkGossip(history: GossipHistory): Partial<Record<GossipChecker, string>> {
-  const violations = Object.entries({ ...CHECKERS, ...STATE_CHECKERS }).flatMap(([name, check]) => {
-    const [first] = name === NOT_GUARANTEED[history.plan.api] ? [] : check(history);
-    return first === undefined ? [] : [[name, first]];
-  });
-  return Object.fromEntries(violations);
+/**
+ * Returns the first violation that each checker finds.
+ * @param examined gains the number of obligations that each checker has examined
+ */
+export function checkGossip(
+  history: GossipHistory,
+  examined: Map<string, number> = new Map(),
+): Partial<Record<GossipChecker, string>> {
+  const violations: Record<string, string> = {};
+  for (const [name, check] of CHECKERS_OF[history.plan.api]) {
+    let count = examined.get(name) ?? 0;
+    for (const finding of check(history)) {
+      if (typeof finding === "number") count += finding;
+      else violations[name] ??= finding;
+    }
+    examined.set(name, count);
+  }
+  return violations;
+}
+
+function countSinceStart({ startMs }: Run, messages: Publication[]): number {
+  return messages.filter(({ call }) => call.calledMs > startMs).length;
 }
 
 /** For each origin, describes the messages that a run has neither received nor reported. */
@@ -189,29 +235,6 @@ function leastCount({ accepted }: GossipHistory, run: Run, missing: Publication[
     count += Math.min(own.length, countable.length + 1);
   }
   return count;
-}
-
-function mayReject(
-  history: GossipHistory,
-  run: Run,
-  { method, error, settledMs }: SeenCall,
-): boolean {
-  if (error?.code === "ERR_QUEUE_FULL")
-    return method === "publish" && mayHaveBeenAlone(history, run, settledMs);
-  // close() ends the calls that are still waiting.
-  return error?.code === "ERR_STATE" && method !== "close" && settledMs >= run.closeMs;
-}
-
-function mayReport(history: GossipHistory, run: Run, { code, atMs }: SeenError): boolean {
-  if (history.plan.usesMaps || history.plan.usesAggregates) {
-    if (code === "ERR_CLOCK") return atMs >= history.clockStepMs;
-    if (code === "ERR_SEPARATED") return faultsAround(history, run.startMs, atMs).length > 0;
-    if (!TOPIC_TROUBLES.has(code)) return false;
-  }
-  if (code !== "ERR_TIMEOUT" || atMs < run.closeMs)
-    return code !== undefined && code !== "ERR_INTERNAL";
-  const faults = faultsAround(history, run.closeMs, atMs);
-  return faults.some(({ kind, side }) => kind !== "no seed" || side.has(run));
 }
 
 function survivingMessages({ survivors, accepted }: GossipHistory): Publication[] {

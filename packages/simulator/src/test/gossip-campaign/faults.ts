@@ -2,19 +2,46 @@
  * What the injected faults mean for the nodes: when they were disturbed, and whom they could reach.
  * @module
  */
-import type { Fault, GossipHistory, Run, SeenCall } from "./history.ts";
-import { SEED_NODES } from "./instance.ts";
+import type { Fault, GossipHistory, Run } from "./history.ts";
 
 /** Several rounds of repair, which is time enough for a connected cluster to spread a message. */
-const SPREAD_MS = 15_000;
+export const SPREAD_MS = 15_000;
 /** Separate clusters merge through their seeds, which a node contacts about once a minute. */
 const MERGE_MS = 75_000;
+/** Without faults, a write of a node that has joined is everywhere after this time. */
+const FLOOD_MS = 2000;
+/** A node follows a step of its clock up to this size, and ignores a larger step. */
+const MAX_DRIFT_MS = 60_000;
+/** With discovery, a node is the first if no other instance is listed for this long. */
+const EMPTY_LIST_MS = 5000;
+/** It is also the first if all listed instances refuse connections for this long. */
+export const REFUSALS_MS = 45_000;
+
+export function isSeed({ listedMs }: Run): boolean {
+  return listedMs < Infinity;
+}
+
+export function isRunningThroughout(run: Run, fromMs: number, toMs: number): boolean {
+  return run.startMs <= fromMs && toMs < Math.min(run.closeMs, run.exitMs);
+}
+
+/** Whether another run was listed and running throughout a period. */
+export function hasSteadySeed(
+  { runs }: GossipHistory,
+  run: Run,
+  fromMs: number,
+  toMs: number,
+): boolean {
+  return runs.some(
+    (seed) => seed !== run && seed.listedMs <= fromMs && isRunningThroughout(seed, fromMs, toMs),
+  );
+}
 
 function isSplit({ kind }: Fault): boolean {
   return kind === "partition" || kind === "no seed";
 }
 
-export function recoveredMs(fault: Fault): number {
+function recoveredMs(fault: Fault): number {
   return fault.toMs + (isSplit(fault) ? MERGE_MS : SPREAD_MS);
 }
 
@@ -27,11 +54,37 @@ export function faultsAround({ faults }: GossipHistory, fromMs: number, toMs = f
 export function mayHaveMetWrongClock(history: GossipHistory, run: Run): boolean {
   const faults = faultsAround(history, run.startMs, run.readyMs);
   const isCutOff = faults.some((fault) => isSplit(fault) || fault.kind === "pause");
-  return isCutOff && history.performed.includes("step clock");
+  return isCutOff && history.clockSteps.some(({ atMs }) => atMs <= run.readyMs);
+}
+
+/**
+ * From when the time of the maps may differ from the true time. A node ignores a large step of its
+ * clock, unless most clocks agree with it or the node starts with that clock.
+ */
+export function wrongTimeMs(history: GossipHistory): number {
+  const [first, second] = history.clockSteps;
+  if (first === undefined) return Infinity;
+  const { run, atMs, byMs } = first;
+  if (Math.abs(byMs) <= MAX_DRIFT_MS) return atMs;
+  const restart = history.runs.find(({ name, startMs }) => name === run.name && startMs >= atMs);
+  const witnesses = history.runs.filter(
+    (other) => other !== run && floodedMs(history, Math.max(other.readyMs, run.readyMs)) <= atMs,
+  );
+  const aloneMs = Math.max(
+    atMs,
+    ...witnesses.map(({ closeMs, exitMs }) => Math.min(closeMs, exitMs)),
+  );
+  return Math.min(aloneMs, second?.atMs ?? Infinity, restart?.startMs ?? Infinity);
+}
+
+/** When every node has a write that one node had at `fromMs`. */
+export function floodedMs(history: GossipHistory, fromMs: number): number {
+  const isCalm = faultsAround(history, fromMs, fromMs + FLOOD_MS).length === 0;
+  return isCalm ? fromMs + FLOOD_MS : spreadMs(history, fromMs);
 }
 
 /** When the cluster has had time to spread a message that one node had at `fromMs`. */
-export function spreadMs({ faults }: GossipHistory, fromMs: number): number {
+function spreadMs({ faults }: GossipHistory, fromMs: number): number {
   return faults.reduce(
     (ms, fault) => (fault.fromMs <= ms ? Math.max(ms, recoveredMs(fault)) : ms),
     fromMs + SPREAD_MS,
@@ -52,7 +105,7 @@ function possiblePeers(history: GossipHistory, run: Run): Run[] {
       pauses.every(({ side }) => !side.has(other)) &&
       other.readyMs <= run.exitMs &&
       // A run that has never joined knows only its seeds.
-      (run.readyMs < Infinity || SEED_NODES.includes(other.name)) &&
+      (run.readyMs < Infinity || isSeed(other)) &&
       other.exitMs >= run.startMs &&
       splits.every(({ side }) => side.has(other) === side.has(run)),
   );
@@ -77,14 +130,44 @@ export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number)
   return Array.from({ length: 55 }, (_, second) => atMs - second * 1000).every(isAloneAt);
 }
 
-/** Whether the sender closed without a report, and nothing can have destroyed the copies of its peers. */
-export function wasHandedOver(history: GossipHistory, sender: Run, call: SeenCall): boolean {
-  if (sender.exitMs === Infinity || exitedBadly(sender)) return false;
+/** Whether the sender closed without a report, and nothing can have destroyed the copies that its peers got since `fromMs`. */
+export function wasHandedOver(history: GossipHistory, sender: Run, fromMs: number): boolean {
+  return (
+    sender.exitMs < Infinity && !exitedBadly(sender) && havePeersSurvived(history, sender, fromMs)
+  );
+}
+
+/** Whether the peers of a run that has exited had time to spread what they got since `fromMs`. */
+export function havePeersSurvived(history: GossipHistory, sender: Run, fromMs: number): boolean {
   const safeMs = spreadMs(history, sender.exitMs);
   const peers = possiblePeers(history, sender);
+  if (peers.length === 0 && mayBeFirst(history, sender)) return false;
   if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
   return !history.runs.some(
-    (run) => exitedBadly(run) && call.calledMs <= run.exitMs && run.exitMs <= safeMs,
+    (run) => run !== sender && exitedBadly(run) && fromMs <= run.exitMs && run.exitMs <= safeMs,
+  );
+}
+
+/** Whether the list named no other node, or discovery listed no running node for as long as a node waits. */
+function mayBeFirst(history: GossipHistory, run: Run): boolean {
+  const { discovery, seedCount } = history.plan;
+  if (discovery === undefined) return seedCount === 1 && isSeed(run);
+  const toMs = Math.min(run.readyMs, run.exitMs);
+  const fromMs = toMs - EMPTY_LIST_MS;
+  if (fromMs + 1 < run.startMs || hasSteadySeed(history, run, fromMs, toMs)) return false;
+  const listsOther = history.runs.some(
+    ({ name, listedMs, exitMs }) =>
+      name !== run.name && listedMs <= fromMs && toMs < exitMs + discovery.lagMs,
+  );
+  return !listsOther || toMs + 1 >= run.startMs + REFUSALS_MS;
+}
+
+/** Whether the address of a run was listed by `toMs`, if only on behalf of an earlier run. */
+function wasListed({ plan, runs }: GossipHistory, run: Run, toMs: number): boolean {
+  const { lagMs = 0 } = plan.discovery ?? {};
+  return runs.some(
+    ({ name, listedMs, exitMs }) =>
+      name === run.name && listedMs <= toMs && run.startMs <= exitMs + lagMs,
   );
 }
 
@@ -102,15 +185,50 @@ export function mayHaveLostAllCopies(history: GossipHistory, fromMs: number): bo
   );
 }
 
-/** Whether newcomers may have formed a cluster of their own, as they do if one seed is new and the other is paused. */
-export function mayHaveBeenSplit(history: GossipHistory, fromMs: number, toMs: number): boolean {
-  const seeds = history.runs.filter(({ name }) => SEED_NODES.includes(name));
-  const hidesCluster = (fault: Fault): boolean =>
-    seeds.some((seed) => fault.side.has(seed)) &&
-    seeds.some(({ startMs, readyMs }) => startMs <= fault.toMs && fault.fromMs <= readyMs);
-  return faultsAround(history, fromMs, toMs).some((fault) => isSplit(fault) || hidesCluster(fault));
+/** Whether a run may have belonged to a cluster of newcomers until `toMs`, which cannot know the older maps. */
+export function mayHaveJoinedNewcomers(history: GossipHistory, run: Run, toMs: number): boolean {
+  const founders = history.runs.filter(
+    (other) =>
+      other.startMs <= Math.min(toMs, floodedMs(history, run.readyMs)) &&
+      run.startMs <= spreadMs(history, Math.min(other.readyMs, other.exitMs)) &&
+      !wereSeparated(history, run, other, run.startMs, toMs) &&
+      startedCutOff(history, other),
+  );
+  if (founders.some((other) => other !== run && wasListed(history, other, toMs))) return true;
+  if (!founders.includes(run)) return false;
+  return (wasListed(history, run, toMs) && founders.length > 1) || mayBeFirst(history, run);
+}
+
+/** Whether faults hid every established seed from a run while it started. */
+function startedCutOff(history: GossipHistory, run: Run): boolean {
+  const toMs = Math.min(run.readyMs, run.exitMs);
+  const faults = faultsAround(history, run.startMs, toMs).filter(
+    (fault) => isSplit(fault) || fault.kind === "pause",
+  );
+  const isWithinReach = (seed: Run): boolean =>
+    Math.max(seed.listedMs, floodedMs(history, seed.readyMs)) <= run.startMs &&
+    isRunningThroughout(seed, run.startMs, toMs) &&
+    faults.every(({ kind, side }) => kind === "no seed" || side.has(seed) === side.has(run));
+  return faults.length > 0 && !history.runs.some(isWithinReach);
+}
+
+/** Whether a partition lay between two runs throughout a period. */
+export function wereSeparated(
+  { faults }: GossipHistory,
+  one: Run,
+  other: Run,
+  fromMs: number,
+  toMs: number,
+): boolean {
+  return faults.some(
+    (fault) =>
+      fault.kind === "partition" &&
+      fault.fromMs <= fromMs &&
+      toMs < fault.toMs &&
+      fault.side.has(one) !== fault.side.has(other),
+  );
 }
 
 function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {
-  return wasKilled || troubles.some(({ atMs }) => atMs >= closeMs);
+  return wasKilled || troubles.some(({ code, atMs }) => code === "ERR_TIMEOUT" && atMs >= closeMs);
 }

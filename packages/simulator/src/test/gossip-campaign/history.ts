@@ -12,7 +12,15 @@ export interface SeenError {
 }
 
 export interface SeenCall {
-  readonly method: "start" | "ready" | "publish" | "close" | "map.ready" | "set" | "delete";
+  readonly method:
+    | "start"
+    | "ready"
+    | "publish"
+    | "close"
+    | "map.ready"
+    | "set"
+    | "delete"
+    | "copies";
   readonly calledMs: number;
   settledMs: number;
   error?: SeenError;
@@ -50,6 +58,8 @@ export interface Write {
   /** 0 for a deletion, and `Infinity` for a value that does not expire. */
   readonly lifeMs: number;
   readonly call: SeenCall;
+  /** The wait for copies counts as a second call, because its rejection does not undo the write. */
+  readonly copies?: { readonly count: number; readonly call: SeenCall } | undefined;
 }
 
 /** For each key, the id of the write whose value the key has. */
@@ -63,6 +73,7 @@ export interface SeenMap {
   /** The contents when the map was opened, followed by what its watcher saw. */
   readonly changes: [key: string, id: number | undefined][];
   atReady?: Contents;
+  atClose?: Contents;
   atEnd?: Contents;
 }
 
@@ -72,6 +83,8 @@ export interface Run {
   readonly wantsHistory: boolean;
   readonly topics: readonly string[];
   readonly startMs: number;
+  /** From when the seeds or the provider certainly list the run. Any listed run is called a seed. */
+  readonly listedMs: number;
   readonly calls: SeenCall[];
   readonly receipts: Receipt[];
   readonly reports: LossReport[];
@@ -81,6 +94,8 @@ export interface Run {
   /** When `close()` was called. */
   closeMs: number;
   exitMs: number;
+  /** When the address stopped refusing connections, after the exit. */
+  silentMs: number;
   wasKilled: boolean;
   /** The run's own value, and the last result that it has read. */
   aggregate?: Record<"value" | "count" | "mean" | "max", number>;
@@ -95,6 +110,9 @@ export interface Fault {
   readonly side: Set<Run>;
 }
 
+/** Yields a description of each violation, and the numbers of obligations that it has examined. */
+export type Checker = (history: GossipHistory) => Iterable<string | number>;
+
 export class GossipHistory {
   readonly plan: GossipPlan;
   readonly runs: Run[] = [];
@@ -107,8 +125,7 @@ export class GossipHistory {
   /** Exceptions that would end a process. */
   readonly uncaught: string[] = [];
   readonly log: string[] = [];
-  /** When a clock first stepped. */
-  clockStepMs: number = Infinity;
+  readonly clockSteps: { readonly run: Run; readonly atMs: number; readonly byMs: number }[] = [];
   /** When the survivors last read their maps and aggregates. */
   readMs: number = Infinity;
 

@@ -9,12 +9,13 @@ import type { VirtualCluster } from "../../programs/index.ts";
 import type { GossipHistory, Run, SeenCall, SeenError } from "./history.ts";
 import type { GossipPlan } from "./plan.ts";
 import { SharedState } from "./shared-state.ts";
+import type { Surroundings } from "./surroundings.ts";
 
-export const SEED_NODES: readonly string[] = ["n0", "n1"];
 const ID_BYTES = 4;
 
 /** What both kinds of node have in common. */
 interface TopicNode {
+  readonly name: string;
   start(): Promise<unknown>;
   close(): Promise<unknown>;
   on(type: "trouble", listener: (event: { readonly error: Error }) => void): unknown;
@@ -24,11 +25,15 @@ interface TopicNode {
   ): Topic<Uint8Array>;
 }
 
-function nodeOf(cluster: VirtualCluster, { options }: GossipPlan, name: string): TopicNode {
+function nodeOf(
+  { cluster, seeds }: Surroundings,
+  { options }: GossipPlan,
+  name: string,
+): TopicNode {
   const { secret, repair = {} } = options;
   return cluster.createNode({
     name,
-    seeds: SEED_NODES,
+    seeds,
     topics: { repair },
     ...(secret && { secret }),
   });
@@ -38,16 +43,19 @@ export class GossipInstance {
   readonly run: Run;
   readonly state: SharedState | undefined;
   readonly #cluster: VirtualCluster;
+  readonly #surroundings: Surroundings;
   readonly #history: GossipHistory;
   readonly #node: TopicNode;
   readonly #news: Topic<Uint8Array>;
 
   constructor(
-    cluster: VirtualCluster,
+    surroundings: Surroundings,
     history: GossipHistory,
     name: string,
     wantsHistory: boolean,
   ) {
+    const { cluster } = surroundings;
+    this.#surroundings = surroundings;
     this.#cluster = cluster;
     this.#history = history;
     this.run = {
@@ -56,6 +64,7 @@ export class GossipInstance {
       // A gossip node must also report each loss on a topic without messages.
       topics: history.plan.api === "createGossip" ? ["news", "idle"] : ["news"],
       startMs: cluster.now(),
+      listedMs: surroundings.enter(name),
       calls: [],
       receipts: [],
       reports: [],
@@ -63,16 +72,14 @@ export class GossipInstance {
       readyMs: Infinity,
       closeMs: Infinity,
       exitMs: Infinity,
+      silentMs: Infinity,
       wasKilled: false,
     };
     history.runs.push(this.run);
-    const { api, options, zones } = history.plan;
+    const { api, zones } = history.plan;
     const zone = zones?.[history.runs.length % zones.length];
-    const gossip =
-      api === "createGossip"
-        ? cluster.createGossip({ ...options, name, zone, seeds: SEED_NODES })
-        : undefined;
-    this.#node = gossip ?? nodeOf(cluster, history.plan, name);
+    const gossip = api === "createGossip" ? surroundings.createGossip(name, zone) : undefined;
+    this.#node = gossip ?? nodeOf(surroundings, history.plan, name);
     this.state = gossip && new SharedState(gossip, history, this);
     this.#node.on("trouble", ({ error }) => this.run.troubles.push(this.#seen("trouble", error)));
     this.#news = this.run.topics.map((topic) => this.#subscribe(topic))[0] as Topic<Uint8Array>;
@@ -85,14 +92,23 @@ export class GossipInstance {
   async start(): Promise<void> {
     this.log(`starts ${this.run.wantsHistory ? "with" : "without"} history`);
     await this.settle(this.call("start"), this.#node.start());
+    this.#surroundings.machines.set(this.#node.name, this.run.name);
     void this.settle(this.call("ready"), this.#news.ready()).then((isReady) => {
-      if (isReady) this.run.readyMs = this.#cluster.now();
+      if (!isReady) return;
+      this.run.readyMs = this.#cluster.now();
+      this.log("is ready");
     });
   }
 
+  /** Publishes messages, writes to maps, or does both. */
+  publish(count: number, bytes = 16): Promise<void> {
+    return this.state?.accompany(count, bytes)
+      ? Promise.resolve()
+      : this.publishMessages(count, bytes);
+  }
+
   /** Awaits each message, and gives up after a rejection. */
-  async publish(count: number, bytes = 16): Promise<void> {
-    if (this.state?.accompany(count, bytes)) return;
+  async publishMessages(count: number, bytes = 16): Promise<void> {
     const { publications } = this.#history;
     this.log(`publishes ${count} × ${bytes} bytes, first #${publications.length}`);
     for (let i = 0; i < count && this.isRunning; i++) {
@@ -104,9 +120,11 @@ export class GossipInstance {
 
   async close(): Promise<void> {
     this.log("closes");
+    this.state?.readAtClose();
     this.run.closeMs = this.#cluster.now();
     await this.settle(this.call("close"), this.#node.close());
     this.run.exitMs = this.#cluster.now();
+    this.#surroundings.leave(this.run);
     this.log("has closed");
   }
 
@@ -114,20 +132,26 @@ export class GossipInstance {
     this.log("is killed");
     this.run.wasKilled = true;
     this.run.exitMs = this.#cluster.now();
+    this.#surroundings.leave(this.run);
     return this.#cluster.kill(this.run.name);
   }
 
   #subscribe(name: string): Topic<Uint8Array> {
     const { receipts, reports, wantsHistory } = this.run;
     const topic = this.#node.topic(name, { encoding: bytesEncoding, history: wantsHistory });
-    topic.subscribe(({ origin, value }) => receipts.push({ origin, ...readPayload(value) }), {
-      onMissed: (missed) => {
-        const { origin = "", count } = missed;
-        const uncertain = (missed as { uncertain?: boolean }).uncertain === true;
-        reports.push({ atMs: this.#cluster.now(), topic: name, origin, count, uncertain });
-        if (name === "news") this.log(`${uncertain ? "may miss" : "misses"} ${count} of ${origin}`);
+    const machineOf = (origin = ""): string => this.#surroundings.machines.get(origin) ?? origin;
+    topic.subscribe(
+      ({ origin, value }) => receipts.push({ origin: machineOf(origin), ...readPayload(value) }),
+      {
+        onMissed: (missed) => {
+          const [origin, count] = [machineOf(missed.origin), missed.count];
+          const uncertain = (missed as { uncertain?: boolean }).uncertain === true;
+          reports.push({ atMs: this.#cluster.now(), topic: name, origin, count, uncertain });
+          if (name === "news")
+            this.log(`${uncertain ? "may miss" : "misses"} ${count} of ${origin}`);
+        },
       },
-    });
+    );
     return topic;
   }
 

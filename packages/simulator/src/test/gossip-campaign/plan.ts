@@ -10,7 +10,15 @@ const TRAFFIC = ["publish", "burst", "large message", "quiet publisher"] as cons
 const CHURN = ["job", "jobs end together", "join", "close together", "restart"] as const;
 const FAULTS = ["kill", "pause", "partition", "loss", "slow link", "step clock"] as const;
 const AGED_SCENE = ["publish", "burst", "job", "jobs end together", "partition"] as const;
-export const STEP_KINDS: readonly StepKind[] = [...TRAFFIC, ...CHURN, ...FAULTS];
+/** Sequences that chance would seldom produce. Only wide plans have them. */
+export const SCENES = [
+  "rollout",
+  "scale down",
+  "last copy",
+  "seed returns",
+  "crash after copies",
+] as const;
+export const STEP_KINDS: readonly StepKind[] = [...TRAFFIC, ...CHURN, ...FAULTS, ...SCENES];
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** In this random stream, the seeds that once failed with topics draw neither maps nor aggregates. */
 const STATE_STREAM = 105_978;
@@ -18,12 +26,12 @@ const STATE_STREAM = 105_978;
 const ZONE_STREAM = 92;
 const ZONES = [["a", "b"], ["a", "b", "c"], ["a", "a", "b", undefined], [..."abcdefgh"]];
 
-export type StepKind = (typeof TRAFFIC | typeof CHURN | typeof FAULTS)[number];
+export type StepKind = (typeof TRAFFIC | typeof CHURN | typeof FAULTS | typeof SCENES)[number];
 type Draw = <T>(items: readonly T[]) => T;
 
 export interface GossipStep {
   readonly kind: StepKind;
-  /** The time since the previous step. No step waits for the result of a call. */
+  /** The time since the previous step. Only a scene delays the next step until it has finished. */
   readonly afterMs: number;
   /** The number of messages in a burst, or of nodes that exit together. */
   readonly count: number;
@@ -50,10 +58,23 @@ export interface GossipPlan {
   readonly usesAggregates: boolean;
   /** Each process takes the next of these zones, so a restart can change the zone. */
   readonly zones?: readonly (string | undefined)[] | undefined;
+  readonly isNamed: boolean;
+  /** Whether some writes wait for `copies`. */
+  readonly usesCopies: boolean;
+  /** The first so many long-lived machines are seeds. With `discovery`, all of them are. */
+  readonly seedCount: number;
+  readonly discovery?: { readonly pageSize: number; readonly lagMs: number } | undefined;
+  /** The number of further listed addresses, at which no node runs any more. */
+  readonly staleEntries: number;
+  /** What a connection to a former node meets. With "unreachable", partitions answer in that way too. */
+  readonly formerAddresses: "refusing" | "silent" | "unreachable";
+  readonly hasOneWayPartitions: boolean;
+  /** The length of a partition in which the first nodes start, or 0. */
+  readonly splitStartMs: number;
   readonly steps: readonly GossipStep[];
 }
 
-/** A plan for `createNode` has only the aged scenes: past runs, short jobs and partitions. */
+/** The basic plan of a seed. For `createNode`, it has only the aged scenes: past runs, short jobs and partitions. */
 export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"): GossipPlan {
   const rng = new Sfc32(seed, 84);
   const pick: Draw = (items) => items[rng.below(items.length)] as (typeof items)[number];
@@ -110,6 +131,13 @@ export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"
     usesMaps: isGossip && (state === "maps" || state === "both"),
     usesAggregates: isGossip && (state === "aggregates" || state === "both"),
     zones: options.protocol === "plumtree" ? zones : undefined,
+    isNamed: true,
+    usesCopies: false,
+    seedCount: 2,
+    staleEntries: 0,
+    formerAddresses: "refusing",
+    hasOneWayPartitions: false,
+    splitStartMs: 0,
     steps,
   };
 }

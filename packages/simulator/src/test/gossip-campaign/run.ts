@@ -2,14 +2,18 @@
  * Performs the steps of a gossip plan on a virtual cluster.
  * @module
  */
-import { around } from "../../network/place.ts";
-import { VirtualCluster } from "../../programs/index.ts";
+import { around, way } from "../../network/place.ts";
+import type { VirtualCluster } from "../../programs/index.ts";
 import { checkGossip } from "./checkers.ts";
-import { faultsAround } from "./faults.ts";
+import { faultsAround, isSeed } from "./faults.ts";
 import { GossipHistory } from "./history.ts";
 import type { Fault } from "./history.ts";
-import { GossipInstance, SEED_NODES } from "./instance.ts";
-import type { GossipPlan, GossipStep } from "./plan.ts";
+import { GossipInstance } from "./instance.ts";
+import type { GossipPlan, GossipStep, StepKind } from "./plan.ts";
+import { isScene, playScene } from "./scenes.ts";
+import type { Scene } from "./scenes.ts";
+import { Surroundings } from "./surroundings.ts";
+import type { Release } from "./surroundings.ts";
 
 /** Longer than the longest fault, followed by a `publish()` that waits and a `close()`. */
 const TASKS_MS = 360_000;
@@ -18,13 +22,14 @@ const SETTLE_MS = 180_000;
 const AFTERMATH_MS = 30_000;
 const HOUR_MS = 3_600_000;
 
-export function runGossip(plan: GossipPlan): Promise<GossipHistory> {
-  return new Operator(plan).run();
+export function runGossip(plan: GossipPlan, release?: Release): Promise<GossipHistory> {
+  return new Operator(plan, release).run();
 }
 
 class Operator {
   readonly #plan: GossipPlan;
   readonly #cluster: VirtualCluster;
+  readonly #surroundings: Surroundings;
   readonly #history: GossipHistory;
   /** The latest instance on each machine. Long-lived nodes are named n0, n1 and so on. */
   readonly #machines = new Map<string, GossipInstance>();
@@ -34,10 +39,11 @@ class Operator {
   readonly #sides = new Map<string, boolean>();
   #tasks = 0;
 
-  constructor(plan: GossipPlan) {
+  constructor(plan: GossipPlan, release: Release | undefined) {
     this.#plan = plan;
     this.#history = new GossipHistory(plan);
-    this.#cluster = new VirtualCluster({ seed: plan.seed, network: { latencyMs: plan.latencyMs } });
+    this.#surroundings = new Surroundings(plan, release);
+    this.#cluster = this.#surroundings.cluster;
   }
 
   async run(): Promise<GossipHistory> {
@@ -54,14 +60,21 @@ class Operator {
   }
 
   async #play(): Promise<void> {
-    const { size, pastRuns, steps } = this.#plan;
-    const first = Array.from({ length: size }, (_, i) => this.#create(`n${i}`, true));
-    await Promise.all(first.map((node) => this.#start(node)));
-    await this.#untilReady(first, 30_000);
+    const { size, pastRuns, steps, splitStartMs } = this.#plan;
+    const names = Array.from({ length: size }, (_, i) => `n${i}`);
+    await this.#surroundings.prepare(names);
+    const first = names.map((name) => this.#create(name, true));
+    const split = splitStartMs > 0 ? this.#partition("n1", splitStartMs) : undefined;
+    await Promise.all([split, ...first.map((node) => this.#start(node))]);
+    await this.#untilReady(first, 60_000);
     for (let i = 0; i < pastRuns; i++) await this.#jobs(1);
     for (const step of steps) {
       await this.#cluster.sleep(step.afterMs);
-      const task = this.#perform(step);
+      if (isScene(step.kind)) {
+        if (await this.#playScene(step.kind)) this.#history.performed.push(step.kind);
+        continue;
+      }
+      const task = this.#perform(step.kind, step);
       if (task === undefined) continue;
       this.#history.performed.push(step.kind);
       this.#tasks++;
@@ -70,7 +83,7 @@ class Operator {
         .finally(() => this.#tasks--);
     }
     await this.#until(() => this.#tasks === 0, TASKS_MS, 500);
-    const hasSeed = (): boolean => SEED_NODES.some((name) => !this.#isFree(name));
+    const hasSeed = (): boolean => this.#history.survivors.some(isSeed);
     while (!hasSeed() || this.#available.size < 2) await this.#join();
     this.#log("the cluster settles");
     await this.#until(() => this.#isSettled(), SETTLE_MS, 5000);
@@ -86,14 +99,41 @@ class Operator {
   #isSettled(): boolean {
     this.#readState();
     const { lost, vanished, history, diverged, stale, aggregate } = checkGossip(this.#history);
-    const isJoined = this.#history.survivors.every(({ readyMs }) => readyMs < Infinity);
+    const isJoined = this.#history.survivors.every(({ calls }) =>
+      calls.every(
+        ({ calledMs, settledMs }) => settledMs < Infinity || calledMs === this.#cluster.now(),
+      ),
+    );
     return (
       isJoined && (lost ?? vanished ?? history ?? diverged ?? stale ?? aggregate) === undefined
     );
   }
 
+  #playScene(scene: Scene): Promise<boolean> {
+    this.#log(`scene "${scene}"`);
+    return playScene(scene, {
+      cluster: this.#cluster,
+      plan: this.#plan,
+      nodes: [...this.#available],
+      join: (name) => this.#join(name),
+      close: (node) => {
+        this.#remove(node, true);
+        return node.close();
+      },
+      kill: (node) => {
+        this.#remove(node, true);
+        return this.#kill(node);
+      },
+      pause: (node, forMs) => this.#pause(node, forMs),
+      until: (condition, everyMs) => this.#until(condition, 60_000, everyMs),
+    });
+  }
+
   /** Returns `undefined` if the step is not possible now. */
-  #perform({ kind, count, bytes, forMs }: GossipStep): Promise<unknown> | undefined {
+  #perform(
+    kind: Exclude<StepKind, Scene>,
+    { count, bytes, forMs }: GossipStep,
+  ): Promise<unknown> | undefined {
     const { links } = this.#cluster;
     if (kind === "join") return this.#join();
     if (kind === "job") return this.#jobs(1);
@@ -124,16 +164,9 @@ class Operator {
         return node.close().then(() => this.#join(name));
       case "kill":
         if (!this.#remove(node)) return undefined;
-        this.#begin("kill").toMs = this.#cluster.now();
-        return node.kill().then(() => this.#maybeRestart(name));
+        return this.#kill(node).then(() => this.#maybeRestart(name));
       case "pause":
-        if (this.#active("pause")) return undefined;
-        return this.#reserve(node, async () => {
-          this.#cluster.pause(name);
-          const fault = this.#begin("pause", name);
-          fault.side.add(node.run);
-          await this.#last(fault, forMs, () => this.#cluster.resume(name));
-        });
+        return this.#active(kind) ? undefined : this.#pause(node, forMs);
       case "partition":
         return this.#active(kind) ? undefined : this.#partition(name, forMs);
       case "loss":
@@ -149,21 +182,41 @@ class Operator {
       case "step clock": {
         if (this.#active("partition") ?? this.#active("no seed")) return undefined;
         const ms = Math.round((this.#cluster.random() * 2 - 1) * HOUR_MS);
-        this.#history.clockStepMs = Math.min(this.#history.clockStepMs, this.#cluster.now());
+        this.#history.clockSteps.push({ run: node.run, atMs: this.#cluster.now(), byMs: ms });
         this.#log(`the clock of ${name} steps by ${ms} ms`);
         return Promise.resolve(this.#cluster.stepClock(name, ms));
       }
     }
   }
 
+  #kill(node: GossipInstance): Promise<void> {
+    this.#begin("kill").toMs = this.#cluster.now();
+    return node.kill();
+  }
+
+  #pause(node: GossipInstance, forMs: number): Promise<void> {
+    const { name } = node.run;
+    return this.#reserve(node, async () => {
+      this.#cluster.pause(name);
+      const fault = this.#begin("pause", name);
+      fault.side.add(node.run);
+      await this.#last(fault, forMs, () => this.#cluster.resume(name));
+    });
+  }
+
   #create(name: string, wantsHistory = this.#chance()): GossipInstance {
-    const node = new GossipInstance(this.#cluster, this.#history, name, wantsHistory);
+    const node = new GossipInstance(this.#surroundings, this.#history, name, wantsHistory);
     this.#machines.set(name, node);
     for (const { kind, side } of faultsAround(this.#history, this.#cluster.now())) {
       if (kind === "no seed") side.add(node.run);
     }
-    const outage = this.#active("no seed");
-    if (outage && SEED_NODES.includes(name)) this.#end(outage);
+    const { listedMs, startMs } = node.run;
+    const endOutage = (): void => {
+      const outage = this.#active("no seed");
+      if (outage && node.isRunning) this.#end(outage);
+    };
+    if (listedMs === startMs) endOutage();
+    else if (isSeed(node.run)) this.#cluster.setTimeout(endOutage, listedMs - startMs);
     this.#placeMachines([name]);
     return node;
   }
@@ -173,8 +226,11 @@ class Operator {
     this.#available.add(node);
   }
 
-  async #join(name = this.#freeName("n")): Promise<void> {
-    if (this.#isFree(name)) await this.#start(this.#create(name));
+  async #join(name = this.#freeName("n")): Promise<GossipInstance | undefined> {
+    if (!this.#isFree(name)) return undefined;
+    const node = this.#create(name);
+    await this.#start(node);
+    return node;
   }
 
   async #maybeRestart(name: string): Promise<void> {
@@ -200,12 +256,12 @@ class Operator {
   }
 
   /** Prepares the exit of a node. Returns false if the plan needs the node as its last seed. */
-  #remove(node: GossipInstance): boolean {
-    const hasOtherSeed = SEED_NODES.map((name) => this.#machines.get(name)).some(
-      (seed) => seed !== node && seed?.isRunning && seed.run.readyMs < Infinity,
+  #remove(node: GossipInstance, mayLoseSeeds = this.#plan.mayLoseSeeds): boolean {
+    const hasOtherSeed = this.#history.survivors.some(
+      (run) => run !== node.run && Math.max(run.listedMs, run.readyMs) <= this.#cluster.now(),
     );
-    if (!hasOtherSeed && SEED_NODES.includes(node.run.name)) {
-      if (!this.#plan.mayLoseSeeds) return false;
+    if (!hasOtherSeed && isSeed(node.run)) {
+      if (!mayLoseSeeds) return false;
       const { side } = this.#active("no seed") ?? this.#begin("no seed");
       for (const run of this.#history.runs) if (run.readyMs === Infinity) side.add(run);
     }
@@ -239,7 +295,8 @@ class Operator {
       (isFar ? far : near).push(name);
       if (isFar) partition.side.add(run);
     }
-    this.#cluster.partition(near, far);
+    if (this.#plan.hasOneWayPartitions) this.#cluster.links.cut(way(far, near));
+    else this.#cluster.partition(near, far);
     const cutOff = logged.filter((name) => this.#sides.get(name));
     if (cutOff.length > 0) this.#log(`on the far side: ${cutOff.join(" ")}`);
   }

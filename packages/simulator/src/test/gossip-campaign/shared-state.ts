@@ -63,21 +63,53 @@ export class SharedState {
     for (const { map, seen } of this.#maps.values()) seen.atEnd = contentsOf(map);
   }
 
+  readAtClose(): void {
+    for (const { map, seen } of this.#maps.values()) seen.atClose = contentsOf(map);
+  }
+
+  /** Opens the busy map, as a program does whose readiness probe waits for the map. */
+  load(): void {
+    if (this.#history.plan.usesMaps) this.#open("busy");
+  }
+
+  /** Sets a new key that does not expire. */
+  async keep(copies = 0): Promise<void> {
+    const { plan, writes } = this.#history;
+    if (plan.usesMaps) await this.#perform("busy", `key${writes.length}`, Infinity, 16, copies);
+  }
+
   #write(bytes: number): void {
-    const { writes } = this.#history;
-    const recorder = this.#recorder;
+    const { writes, plan } = this.#history;
     const [id, name] = [writes.length, this.#pick(MAPS)];
-    const map = this.#open(name);
-    const call = recorder.call(this.#pick(["set", "set", "set", "delete"]));
-    const isSet = call.method === "set";
+    const isSet = this.#pick([true, true, true, false]);
     const ownKey = `key${isSet ? id : this.#rng.below(id + 1)}`;
     const key = this.#pick([ownKey, this.#pick(SHARED_KEYS)]);
     const lifeMs = isSet ? this.#pick([Infinity, Infinity, Infinity, 2000, 20_000]) : 0;
-    writes.push({ id, writer: recorder.run, map: name, key, lifeMs, call });
-    recorder.log(`write #${id}: ${call.method} ${name}/${key} for ${lifeMs} ms`);
+    void this.#perform(name, key, lifeMs, bytes, plan.usesCopies ? this.#pick([0, 0, 1, 2]) : 0);
+  }
+
+  #perform(
+    name: string,
+    key: string,
+    lifeMs: number,
+    bytes: number,
+    count: number,
+  ): Promise<boolean> {
+    const { writes } = this.#history;
+    const recorder = this.#recorder;
+    const [id, map] = [writes.length, this.#open(name)];
+    const call = recorder.call(lifeMs > 0 ? "set" : "delete");
+    const copies = count > 0 ? { count, call: recorder.call("copies") } : undefined;
+    if (copies) call.settledMs = call.calledMs;
+    writes.push({ id, writer: recorder.run, map: name, key, lifeMs, call, copies });
+    recorder.log(`write #${id}: ${call.method} ${name}/${key} for ${lifeMs} ms, ${count} copies`);
     const value = [id, "x".repeat(Math.min(bytes, MAX_VALUE_BYTES))] as const;
-    const options = lifeMs === Infinity ? {} : { ttlMs: lifeMs };
-    void recorder.settle(call, isSet ? map.set(key, value, options) : map.delete(key));
+    const options = copies ? { copies: count } : {};
+    const result =
+      lifeMs > 0
+        ? map.set(key, value, { ...options, ...(lifeMs < Infinity && { ttlMs: lifeMs }) })
+        : map.delete(key, options);
+    return recorder.settle(copies?.call ?? call, result);
   }
 
   #open(name: string): ReplicatedMap<Value> {

@@ -3,19 +3,19 @@
  * @module
  */
 import {
-  faultsAround,
-  mayHaveBeenSplit,
+  floodedMs,
+  havePeersSurvived,
+  mayHaveJoinedNewcomers,
   mayHaveLostAllCopies,
-  spreadMs,
   wasHandedOver,
+  wereSeparated,
+  wrongTimeMs,
 } from "./faults.ts";
 import { nameOf } from "./history.ts";
-import type { Contents, GossipHistory, SeenMap, Write } from "./history.ts";
+import type { Checker, Contents, GossipHistory, Run, SeenMap, Write } from "./history.ts";
 
 /** Timestamps are whole milliseconds. */
 const TIE_MS = 2;
-/** Without faults, a write of a node that has joined is everywhere after this time. */
-const FLOOD_MS = 2000;
 const TOLERANCE = { count: 0.05, mean: 0.01, max: 0 } as const;
 
 export type StateChecker =
@@ -25,14 +25,16 @@ export type StateChecker =
   | "expired"
   | "watched"
   | "writeVanished"
+  | "copies"
   | "readyEarly"
   | "aggregate";
 
-export const STATE_CHECKERS: Record<StateChecker, (history: GossipHistory) => Iterable<string>> = {
+export const STATE_CHECKERS: Record<StateChecker, Checker> = {
   *diverged(history) {
     const maps = survivingMaps(history);
     for (const map of maps) {
       const first = maps.find(({ name }) => name === map.name) as SeenMap;
+      if (map !== first) yield map.atEnd?.size ?? 0;
       for (const key of differingKeys(map.atEnd, first.atEnd))
         yield `${describe(map, key)}, but ${describe(first, key)}`;
     }
@@ -42,6 +44,7 @@ export const STATE_CHECKERS: Record<StateChecker, (history: GossipHistory) => It
     for (const { run, name, changes, atReady = [], atEnd = [] } of maps) {
       for (const [key, id] of [...changes, ...atReady, ...atEnd]) {
         if (id === undefined) continue;
+        yield 1;
         const write = writes[id];
         if (write?.map !== name || write.key !== key || write.lifeMs === 0 || write.call.error)
           yield `${nameOf(run)} saw #${id} in ${name}/${key}, which no node has set`;
@@ -55,10 +58,14 @@ export const STATE_CHECKERS: Record<StateChecker, (history: GossipHistory) => It
   },
 
   *expired(history) {
-    if (history.clockStepMs < Infinity) return;
+    const untilMs = Math.min(history.readMs, wrongTimeMs(history));
+    const expired = history.writes.filter(
+      (write) => write.lifeMs > 0 && endOf(write) + TIE_MS < untilMs,
+    );
     for (const map of survivingMaps(history)) {
-      for (const write of history.writes) {
-        if (map.atEnd?.get(write.key) === write.id && endOf(write) + TIE_MS < history.readMs)
+      for (const write of expired.filter((each) => each.map === map.name)) {
+        yield 1;
+        if (map.atEnd?.get(write.key) === write.id)
           yield `${describe(map, write.key)}, which has expired`;
       }
     }
@@ -66,6 +73,7 @@ export const STATE_CHECKERS: Record<StateChecker, (history: GossipHistory) => It
 
   *watched(history) {
     for (const map of survivingMaps(history)) {
+      yield map.atEnd?.size ?? 0;
       for (const key of differingKeys(new Map(map.changes), map.atEnd))
         yield `${describe(map, key)}, but its watcher saw otherwise`;
     }
@@ -76,17 +84,42 @@ export const STATE_CHECKERS: Record<StateChecker, (history: GossipHistory) => It
     for (const map of survivingMaps(history)) yield* lacking(history, map, "atEnd", owed);
   },
 
+  *copies(history) {
+    const owed: Write[] = [];
+    for (const write of history.writes) {
+      const { id, writer, copies } = write;
+      if (copies === undefined || copies.call.error || copies.call.settledMs === Infinity) continue;
+      const { calledMs, settledMs } = copies.call;
+      const { length } = history.runs.filter(
+        (run) =>
+          run !== writer &&
+          run.startMs <= settledMs &&
+          calledMs <= run.exitMs &&
+          !wereSeparated(history, writer, run, calledMs, settledMs),
+      );
+      yield 1;
+      if (length < copies.count)
+        yield `${nameOf(writer)} had ${copies.count} copies of #${id} confirmed, but could reach ${length} nodes`;
+      if (
+        writer.wasKilled &&
+        havePeersSurvived(history, writer, calledMs) &&
+        !mayHaveLostAllCopies(history, writer.exitMs)
+      )
+        owed.push(write);
+    }
+    for (const map of survivingMaps(history)) yield* lacking(history, map, "atEnd", owed);
+  },
+
   *readyEarly(history) {
-    const owed = [...survivingWrites(history), ...handedOverWrites(history)];
+    const owed = [...new Set([...survivingWrites(history), ...handedOverWrites(history)])];
     for (const map of history.maps) {
       const { run, ready } = map;
-      // New nodes that reach only each other cannot know of the map.
-      if (mayHaveBeenSplit(history, run.startMs, ready.settledMs)) continue;
+      if (map.atReady === undefined || mayHaveJoinedNewcomers(history, run, ready.settledMs))
+        continue;
       if (run.troubles.some(({ code }) => code === "ERR_SEPARATED")) continue;
       const earlier = owed.filter(({ writer, call }) => {
         const sentMs = Math.max(call.settledMs, Math.min(writer.readyMs, writer.exitMs));
-        const isCalm = faultsAround(history, sentMs, sentMs + FLOOD_MS).length === 0;
-        return (isCalm ? sentMs + FLOOD_MS : spreadMs(history, sentMs)) <= ready.calledMs;
+        return floodedMs(history, sentMs) <= ready.calledMs;
       });
       yield* lacking(history, map, "atReady", earlier);
     }
@@ -94,6 +127,7 @@ export const STATE_CHECKERS: Record<StateChecker, (history: GossipHistory) => It
 
   *aggregate({ survivors }) {
     const values = survivors.flatMap(({ aggregate }) => aggregate?.value ?? []);
+    yield values.length;
     const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
     const truth = { count: values.length, mean, max: Math.max(...values) };
     for (const run of survivors) {
@@ -112,26 +146,28 @@ function* lacking(
   map: SeenMap,
   reading: "atReady" | "atEnd",
   owed: readonly Write[],
-): Iterable<string> {
-  const { writes, clockStepMs, readMs } = history;
+): ReturnType<Checker> {
+  const { writes, readMs } = history;
+  const wrongMs = wrongTimeMs(history);
   const contents = map[reading];
   if (contents === undefined) return;
   const atMs = reading === "atEnd" ? readMs : map.ready.settledMs;
-  const goneByMs = atMs < clockStepMs ? atMs + TIE_MS : Infinity;
+  const goneByMs = atMs < wrongMs ? atMs + TIE_MS : Infinity;
   for (const write of owed.filter((each) => each.map === map.name)) {
     const id = contents.get(write.key);
     const explains = (other: Write): boolean =>
       (id === undefined ? endOf(other) < goneByMs : other.id === id) &&
-      mayOverride(history, other, write);
+      mayOverride(wrongMs, other, write);
+    yield 1;
     if (writes.some(explains)) continue;
     yield `${describe(map, write.key, contents)} in spite of ${write.call.method} #${write.id}`;
   }
 }
 
-/** Wall clocks order the writes, so the order is unknown after a clock has stepped. */
-function mayOverride({ clockStepMs }: GossipHistory, one: Write, other: Write): boolean {
+/** Wall clocks order the writes, so the order is unknown once the time may be wrong. */
+function mayOverride(wrongMs: number, one: Write, other: Write): boolean {
   if (one.map !== other.map || one.key !== other.key || one.call.error) return false;
-  if (one.id >= other.id || other.call.settledMs >= clockStepMs) return true;
+  if (one.id >= other.id || other.call.settledMs >= wrongMs) return true;
   return one.writer !== other.writer && other.call.calledMs - one.call.settledMs < TIE_MS;
 }
 
@@ -154,12 +190,17 @@ function survivingWrites(history: GossipHistory): Write[] {
   );
 }
 
+/** The writes that a node had made, or could read, when it closed without a report. */
 function handedOverWrites(history: GossipHistory): Write[] {
+  const isSafe = (run: Run, fromMs: number): boolean =>
+    wasHandedOver(history, run, fromMs) && !mayHaveLostAllCopies(history, run.exitMs);
+  const held = new Set(
+    history.maps.flatMap(({ run, atClose }) =>
+      atClose && isSafe(run, run.closeMs) ? [...atClose.values()] : [],
+    ),
+  );
   return history.writes.filter(
-    ({ writer, call }) =>
-      !call.error &&
-      wasHandedOver(history, writer, call) &&
-      !mayHaveLostAllCopies(history, writer.exitMs),
+    ({ id, writer, call }) => !call.error && (held.has(id) || isSafe(writer, call.calledMs)),
   );
 }
 

@@ -1,0 +1,103 @@
+/**
+ * The errors that each fault allows. Every other error is a false alarm.
+ * @module
+ */
+import {
+  faultsAround,
+  hasSteadySeed,
+  isRunningThroughout,
+  mayHaveBeenAlone,
+  SPREAD_MS,
+} from "./faults.ts";
+import type { Fault, GossipHistory, Run, SeenCall, SeenError } from "./history.ts";
+import { isWithinLimits } from "./limits.ts";
+
+/** A node tries this many addresses at a time. */
+const SEEDS_AT_ONCE = 8;
+/** The longest wait that ends with a report: that of `publish()`. */
+const WAIT_MS = 60_000;
+
+const CUT_OFF = ["ERR_JOIN", "ERR_TIMEOUT", "ERR_SEPARATED"];
+const ALLOWED_CODES = {
+  partition: CUT_OFF,
+  "no seed": CUT_OFF,
+  pause: CUT_OFF,
+  loss: CUT_OFF,
+  "slow link": CUT_OFF,
+  kill: ["ERR_SEPARATED"],
+  "no other seed": ["ERR_JOIN"],
+  "long search": ["ERR_JOIN", "ERR_TIMEOUT"],
+  "unexplained silence": ["ERR_TIMEOUT"],
+  "clock step": ["ERR_CLOCK"],
+  "exceeded limit": ["ERR_MISSED"],
+} satisfies Record<Fault["kind"], string[]> & Record<string, string[]>;
+
+type Cause = keyof typeof ALLOWED_CODES;
+
+export function mayReport(history: GossipHistory, run: Run, trouble: SeenError): boolean {
+  const { code = "" } = trouble;
+  return [...causesOf(history, run, trouble)].some((cause) => ALLOWED_CODES[cause].includes(code));
+}
+
+export function mayReject(history: GossipHistory, run: Run, call: SeenCall): boolean {
+  const { method, error, calledMs, settledMs } = call;
+  if (error?.code === "ERR_QUEUE_FULL")
+    return method === "publish" && mayHaveBeenAlone(history, run, settledMs);
+  if (error?.code === "ERR_TIMEOUT") {
+    const copies = history.writes.find((write) => write.copies?.call === call)?.copies;
+    if (copies === undefined) return false;
+    return (
+      companions(history, run, calledMs, settledMs).length < copies.count ||
+      isSearching(history, run, calledMs) ||
+      faultsAround(history, calledMs, settledMs).length > 0
+    );
+  }
+  // close() ends the calls that are still waiting.
+  return error?.code === "ERR_STATE" && method !== "close" && settledMs >= run.closeMs;
+}
+
+/** What has affected a run while it waited for the thing that it reports. */
+function* causesOf(history: GossipHistory, run: Run, { code, atMs }: SeenError): Iterable<Cause> {
+  const isOfClose = code === "ERR_TIMEOUT" && atMs >= run.closeMs;
+  const waitMs = code === "ERR_JOIN" ? SPREAD_MS : WAIT_MS;
+  const fromMs = isOfClose ? run.closeMs : Math.max(run.startMs, atMs - waitMs);
+  const isAlone = companions(history, run, fromMs, atMs).length === 0;
+  for (const { kind, side } of faultsAround(history, fromMs, atMs)) {
+    if (kind !== "no seed" || !isOfClose || side.has(run)) yield kind;
+  }
+  if (!hasSteadySeed(history, run, fromMs, atMs)) yield "no other seed";
+  if (isSearching(history, run, fromMs)) yield "long search";
+  if (isAlone && hasUnexplainedSilence(history, run, atMs)) yield "unexplained silence";
+  if (history.clockSteps.some((step) => step.atMs <= atMs)) yield "clock step";
+  if (!isWithinLimits(history)) yield "exceeded limit";
+}
+
+/** The other runs that were ready throughout a period. */
+function companions({ runs }: GossipHistory, run: Run, fromMs: number, toMs: number): Run[] {
+  return runs.filter(
+    (other) => other !== run && other.readyMs <= fromMs && isRunningThroughout(other, fromMs, toMs),
+  );
+}
+
+/** Whether a run was still joining, with a list in which silent addresses can hide the running nodes. */
+function isSearching({ plan, runs }: GossipHistory, run: Run, atMs: number): boolean {
+  if (plan.formerAddresses === "refusing" || run.readyMs <= atMs) return false;
+  const { lagMs = Infinity, pageSize = Infinity } = plan.discovery ?? {};
+  const silent = runs.filter(
+    ({ listedMs, silentMs, exitMs }) =>
+      listedMs < Infinity && silentMs <= atMs && run.startMs <= exitMs + lagMs,
+  );
+  return plan.staleEntries + silent.length >= Math.min(SEEDS_AT_ONCE, pageSize);
+}
+
+/** Whether an address is silent, and the run cannot have seen its node close gracefully. */
+function hasUnexplainedSilence(history: GossipHistory, run: Run, atMs: number): boolean {
+  const { staleEntries, formerAddresses, discovery } = history.plan;
+  if (staleEntries > 0 && formerAddresses !== "refusing") return true;
+  return history.runs.some(({ silentMs, wasKilled, closeMs, exitMs, listedMs }) => {
+    if (silentMs > atMs) return false;
+    if (wasKilled || faultsAround(history, closeMs, exitMs).length > 0) return true;
+    const isListed = listedMs < Infinity && run.startMs <= exitMs + (discovery?.lagMs ?? Infinity);
+    return isListed && closeMs <= run.readyMs;
+  });
+}

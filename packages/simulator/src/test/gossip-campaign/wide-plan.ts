@@ -1,0 +1,44 @@
+/**
+ * Adds to a basic plan what a real deployment has: other ways to find peers, addresses that stop
+ * answering, large clusters, and scenes such as a rollout. It draws from a random stream of its
+ * own, so the basic plan of a seed that once failed stays the same.
+ * @module
+ */
+import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+import { planGossip, SCENES } from "./plan.ts";
+import type { GossipPlan, GossipStep } from "./plan.ts";
+
+export function planWideGossip(seed: number): GossipPlan {
+  const basic = planGossip(seed);
+  const rng = new Sfc32(seed, 99);
+  const pick = <const T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
+  const oneIn = (n: number): boolean => rng.below(n) === 0;
+  const isLarge = oneIn(5) && basic.options.protocol === "plumtree";
+  const size = isLarge ? 20 + rng.below(21) : basic.size;
+  const source = pick(["one seed", "two seeds", "many seeds", "discovery", "discovery"]);
+  const hasList = source === "many seeds" || source === "discovery";
+  const steps = basic.steps.slice(0, isLarge ? 8 : 16);
+  for (let scenes = pick([0, 1, 1, 2]); scenes > 0; scenes--) {
+    const scene: GossipStep = { ...pick(steps), kind: pick(SCENES), afterMs: pick([300, 20_000]) };
+    steps.splice(rng.below(steps.length + 1), 0, scene);
+  }
+  return {
+    ...basic,
+    size,
+    steps,
+    usesMaps: basic.usesMaps || oneIn(3),
+    // Aggregates and past runs would make a large cluster cost as much as twenty other seeds.
+    ...(isLarge && { zones: basic.zones ?? ["a", "b", "c"], usesAggregates: false, pastRuns: 0 }),
+    isNamed: oneIn(2),
+    usesCopies: oneIn(2),
+    seedCount: { "one seed": 1, "two seeds": 2, "many seeds": size, discovery: Infinity }[source],
+    discovery:
+      source === "discovery"
+        ? { pageSize: pick([2, 16, 50]), lagMs: pick([0, 3000, 30_000]) }
+        : undefined,
+    staleEntries: hasList ? pick([0, 0, 0, 3, 24]) : 0,
+    formerAddresses: pick(["refusing", "refusing", "silent", "unreachable"]),
+    hasOneWayPartitions: oneIn(3),
+    splitStartMs: oneIn(isLarge ? 2 : 12) ? pick([20_000, isLarge ? 180_000 : 60_000]) : 0,
+  };
+}
