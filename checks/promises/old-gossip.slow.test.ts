@@ -327,7 +327,7 @@ test.each<[string, string, StepKind[], Partial<GossipPlan>]>([
     "lost",
     "never merges two halves",
     ["publish"],
-    { size: 28, seedCount: 28, splitStartMs: 1_800_000, usesMaps: false },
+    { ...listed(50, 0), size: 28, splitStartMs: 1_800_000, usesMaps: false },
   ],
 ])("the campaign's checker %s fails only on 0.6, which %s", async (checker, _, kinds, setup) => {
   const plan: GossipPlan = {
