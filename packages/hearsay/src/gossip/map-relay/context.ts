@@ -10,8 +10,8 @@ import type { RelayMessage } from "./wire.ts";
 export type MapRelayCommand =
   /** The application has opened or closed a map. */
   | { readonly type: "use" | "release"; readonly store: string }
-  /** Whether the seeds name no other node, so that maps can be ready without a neighbour. */
-  | { readonly type: "seeds"; readonly isFirst: boolean }
+  /** The node has become ready, so maps can begin empty. */
+  | { readonly type: "ready" }
   /** A seed has advertised these maps. */
   | { readonly type: "expect"; readonly stores: readonly string[] }
   /** No write follows. The event `mapsHandedOver` says that the node can exit. */

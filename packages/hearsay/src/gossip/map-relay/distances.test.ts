@@ -12,8 +12,8 @@ const waiting = (names: string) => new ScriptedRelay().join(names).use().run(25)
 
 describe("a new map", () => {
   test("is ready without a neighbour only on the first node of a cluster", () => {
-    const node = new ScriptedRelay().use().command({ type: "seeds", isFirst: false }).run(5050);
-    node.command({ type: "seeds", isFirst: true }).run(2000);
+    const node = new ScriptedRelay().use().run(5050);
+    node.becomeFirst().run(2000);
     expect(node.timeline(...ENDINGS)).toEqual(["mapSearchEnded map at 5075"]);
   });
 

@@ -1,5 +1,6 @@
 /** When a closing node may exit, and which hand-overs of other nodes it accepts. */
 import { describe, expect, test } from "vitest";
+import type { Address } from "../../core/kernel/index.ts";
 import { NEVER } from "../../core/kernel/index.ts";
 import type { HandOverAnswer } from "../anti-entropy/index.ts";
 import { STAYING_TICKET } from "./hand-over.ts";
@@ -51,7 +52,7 @@ test("a closed node has no timer, accepts no neighbour, and advertises no map", 
   const node = answer(closing("a"), "a", "complete").run(25).clear();
   expect(node.join("b").take()).toEqual([]);
   expect(node.machine.deadline).toBe(NEVER);
-  expect(node.machine.advertise(node.now)).toEqual([]);
+  expect(node.machine.advertise()).toEqual([]);
 });
 
 test("a closing node does not open the maps of a seed", () => {
@@ -196,15 +197,15 @@ describe("the last node", () => {
     [{ isFirst: false, hasHadPeer: true, hasSilentSeed: false }, true],
     [{ isFirst: false, hasHadPeer: false, hasSilentSeed: false }, false],
     [{ isFirst: true, hasHadPeer: true, hasSilentSeed: true }, false],
-  ] as const)("with %j, may exit: %s", ([{ isFirst, ...contact }, expected]) => {
-    const node = writer().command({ type: "seeds", isFirst });
-    Object.assign(node.contact, contact);
-    expect(mayExit(node.shutDown().run(2000))).toBe(expected);
+  ] as const)("with %j, may exit: %s", ([{ hasHadPeer, ...findings }, expected]) => {
+    const node = writer({ remembered: hasHadPeer ? "a" : "" });
+    Object.assign(node.findings, findings);
+    expect(mayExit(node.shutDown().linkDown("a", "refused").run(2000))).toBe(expected);
   });
 
   test("waits two seconds for a node that has asked to join", () => {
     const node = writer();
-    node.machine.advertise(node.now);
+    node.known.onAsked({ name: "new", address: "10.0.0.99:7946" as Address }, node.now);
     expect(node.shutDown().run(3000).timeline("mapsHandedOver")).toEqual([
       "mapsHandedOver at 2025",
     ]);

@@ -216,7 +216,7 @@ describe("the maps that a node holds", () => {
       .use("new")
       .set("k", {}, "new");
     node.command({ type: "expect", stores: ["x", "y"] });
-    expect(node.machine.advertise(node.now)).toEqual(["map", "x", "y"]);
+    expect(node.machine.advertise()).toEqual(["map", "x", "y"]);
   });
 });
 

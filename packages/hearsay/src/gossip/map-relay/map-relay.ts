@@ -45,8 +45,6 @@ interface MapRelayOptions extends NeighbourOptions {
   /** The name of this node on links. */
   readonly name: string;
   readonly config: MapsConfig;
-  /** The broadcast's knowledge of whether the node has met its cluster. */
-  readonly contact: { readonly hasHadPeer: boolean; readonly hasSilentSeed: boolean };
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
 }
@@ -72,8 +70,6 @@ const OWN_COMMAND = 0;
 const REVIEW_MS = 25;
 /** A replica that has lost its source waits half a minute, which covers the overlay's repair. */
 const SLOW_STEP_MS = 4 * RESPONSE_MS;
-/** The time in which a node that has asked this seed for its maps becomes a neighbour. */
-const JOIN_MS = 2 * RESPONSE_MS;
 /** An empty map that the application does not use is removed after this time. */
 const UNUSED_MS = MINUTE_MS;
 
@@ -97,9 +93,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   private readonly neighbours: MapNeighbours;
   private readonly distances = new Distances();
   private handOver: MapHandOver | undefined;
-  private isFirst = false;
   private isClosed = false;
-  private joinExpectedUntil = 0 as Instant;
   private slowStepAt = 0 as Instant;
   private reviewAt: Instant = NEVER;
 
@@ -133,9 +127,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   /** Returns the maps that a node which joins through this seed must wait for. */
-  advertise(now: Instant): string[] {
+  advertise(): string[] {
     if (this.isClosed) return [];
-    this.joinExpectedUntil = later(now, JOIN_MS);
     return [...this.replicas.values()].filter(leadsToRows).map(({ store }) => store.name);
   }
 
@@ -192,8 +185,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
           if (replica !== undefined) replica.hasSource = true;
         }
         return this.#reviewSoon();
-      case "seeds":
-        this.isFirst = command.isFirst;
+      case "ready":
         return this.#reviewSoon();
       case "shutDown":
         this.handOver = new MapHandOver(this.neighbours);
@@ -264,7 +256,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const { neighbours, handOver, replicas } = this;
     const isSearching = this.stores.some(({ search }) => search.isOn);
     if (replicas.size > 0) neighbours.fill(handOver !== undefined, isSearching, context);
-    const hasJoined = neighbours.size > 0 || this.isFirst;
+    const { known } = this.#options;
+    const hasJoined = known.isReady && (neighbours.size > 0 || known.isFirst);
     const mayRise = hasJoined && !neighbours.isDialing(context.now);
     const isSlowStep = context.now >= this.slowStepAt;
     if (isSlowStep) this.slowStepAt = later(context.now, SLOW_STEP_MS);
@@ -408,9 +401,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   #reviewHandOver(handOver: MapHandOver): void {
-    const { hasHadPeer, hasSilentSeed } = this.#options.contact;
-    const mayHavePeer = hasSilentSeed || this.#context.now < this.joinExpectedUntil;
-    const isLast = (this.isFirst || hasHadPeer) && !mayHavePeer && this.neighbours.haveAllExited;
+    const isLast = this.neighbours.size === 0 && this.#options.known.isAlone(this.#context.now);
     this.isClosed = handOver.advance(this.stores, this.#context) || isLast;
     if (this.isClosed) notifyMaps(this.#context, { type: "mapsHandedOver" });
   }

@@ -8,7 +8,7 @@ const links = (names: string) => [...names].map((name) => `link ${name}`);
 
 test("a node without maps dials nobody and sets no timer", () => {
   const node = new ScriptedRelay({ view: "a" }).signal("neighbourUp", "a").linkUp("a");
-  expect(node.command({ type: "seeds", isFirst: true }).take()).toEqual([]);
+  expect(node.becomeFirst().take()).toEqual([]);
   expect(node.machine.deadline).toBe(NEVER);
 });
 

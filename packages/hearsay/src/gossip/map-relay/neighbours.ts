@@ -12,7 +12,7 @@ import type { StreamFailure } from "../../core/kernel/index.ts";
 import type { AntiEntropyMessage } from "../anti-entropy/index.ts";
 import { sampleOf } from "../overlay/view.ts";
 import { entryOf } from "../overlay/index.ts";
-import type { PeerEntry } from "../overlay/index.ts";
+import type { KnownPeers } from "../presence/index.ts";
 import type { RelayContext } from "./context.ts";
 import { PacedLink } from "./paced-link.ts";
 
@@ -21,8 +21,7 @@ export interface NeighbourOptions {
   readonly view: PeerSampler & { readonly members: readonly PeerId[] };
   /** The name of the overlay, if it has a link to each peer of its view. */
   readonly overlay: string | undefined;
-  /** The peers that the overlay knows outside its view. */
-  readonly remembered: () => readonly PeerEntry[];
+  readonly known: KnownPeers;
 }
 
 type ChangeListener = (peer: PeerId, isUp: boolean, context: RelayContext) => void;
@@ -50,7 +49,7 @@ export class MapNeighbours implements PeerSampler {
   private readonly linked = new Map<PeerId, Neighbour>();
   private readonly dialedAt = new Map<PeerId, Instant>();
   /** Peers that are not dialed again for a while, by address and name. */
-  private readonly skipped = new Map<string, "exited" | "unavailable">();
+  private readonly skipped = new Map<string, "untilRetry" | "untilSweep">();
   private replaceAt = 0 as Instant;
   private sweeps = 0;
 
@@ -65,13 +64,6 @@ export class MapNeighbours implements PeerSampler {
 
   get members(): PeerId[] {
     return [...this.linked.keys()];
-  }
-
-  /** Whether every peer that the overlay knows has refused a connection. */
-  get haveAllExited(): boolean {
-    const { peers, view, remembered } = this.#options;
-    const known = [...view.members.map((peer) => entryOf(peer, peers)), ...remembered()];
-    return this.size === 0 && known.every((peer) => this.skipped.get(keyOf(peer)) === "exited");
   }
 
   has(peer: PeerId): boolean {
@@ -94,7 +86,7 @@ export class MapNeighbours implements PeerSampler {
   /** Dials the missing neighbours. A closing node without any also tries peers outside its view. */
   fill(isClosing: boolean, isSearching: boolean, context: RelayContext): void {
     const { now, rng } = context;
-    const { peers, view, overlay, remembered } = this.#options;
+    const { peers, view, overlay, known } = this.#options;
     if (this.deadline === NEVER) this.deadline = later(now, SWEEP_MS);
     const isShort = (): boolean => this.size + this.#recentDials(now) < DEGREE.wanted;
     let isReplacing = now >= this.replaceAt && !isClosing;
@@ -112,7 +104,7 @@ export class MapNeighbours implements PeerSampler {
     // A view without links can consist of exited jobs and new nodes, which know of no map.
     const needsSource = isSearching && overlay === undefined;
     if (!needsSource && (!isClosing || this.size > 0)) return;
-    for (const { name, address } of remembered()) {
+    for (const { name, address } of known.remembered) {
       const peer = peers.intern(name, address);
       if (isShort()) this.#dial(peer, context);
       peers.release(peer);
@@ -129,8 +121,7 @@ export class MapNeighbours implements PeerSampler {
     const { now, effects } = context;
     const { view, overlay } = this.#options;
     const isHeartbeatDue = ++this.sweeps % SWEEPS.perHeartbeat === 0;
-    for (const [key, reason] of this.skipped)
-      if (reason === "unavailable") this.skipped.delete(key);
+    for (const [key, reason] of this.skipped) if (reason === "untilSweep") this.skipped.delete(key);
     for (const [peer, neighbour] of this.linked) {
       if (overlay !== undefined && view.members.includes(peer)) continue;
       const isSilent =
@@ -178,9 +169,9 @@ export class MapNeighbours implements PeerSampler {
   onLost(peer: PeerId, reason: StreamFailure | "closed", context: RelayContext): void {
     const wasDialed = this.dialedAt.delete(peer);
     if (!wasDialed && !this.linked.delete(peer)) return;
-    // A dial ends as `malformed` or `undecryptable` if another node has the peer's address now.
-    const hasExited = wasDialed && ["refused", "malformed", "undecryptable"].includes(reason);
-    this.skipped.set(this.#keyOf(peer), hasExited ? "exited" : "unavailable");
+    const { known, peers } = this.#options;
+    const isGone = wasDialed && known.onDialFailed(entryOf(peer, peers), reason);
+    this.skipped.set(this.#keyOf(peer), isGone ? "untilRetry" : "untilSweep");
     context.effects.unlink(peer);
     if (!wasDialed) this.#onChange(peer, false, context);
   }
@@ -188,6 +179,8 @@ export class MapNeighbours implements PeerSampler {
   #dial(peer: PeerId, { now, effects }: RelayContext): boolean {
     const isKnown = this.has(peer) || this.dialedAt.has(peer);
     if (isKnown || this.skipped.has(this.#keyOf(peer))) return false;
+    const { known, peers } = this.#options;
+    if (known.isClosing && known.isGone(entryOf(peer, peers), now)) return false;
     this.dialedAt.set(peer, now);
     effects.link(peer);
     return true;
@@ -198,10 +191,7 @@ export class MapNeighbours implements PeerSampler {
   }
 
   #keyOf(peer: PeerId): string {
-    return keyOf(entryOf(peer, this.#options.peers));
+    const { peers } = this.#options;
+    return `${peers.addressOf(peer)} ${peers.nameOf(peer)}`;
   }
-}
-
-function keyOf({ name, address }: PeerEntry): string {
-  return `${address} ${name}`;
 }

@@ -25,6 +25,8 @@ export interface Contact {
 /** A contact or a lost peer. @internal */
 export interface RememberedPeer extends PeerEntry {
   readonly isSeed?: boolean;
+  /** Whether the peer has missed several probes, or has lost its link. */
+  readonly isSilent?: boolean;
 }
 
 interface Target {
@@ -77,7 +79,10 @@ export class Contacts {
   get remembered(): RememberedPeer[] {
     return [...this.contacts, ...this.lost].flatMap((target) => {
       const { address, expects: name = target.name } = target;
-      return name === undefined ? [] : [{ name, address, isSeed: this.contacts.includes(target) }];
+      const isSilent = target.unanswered >= UNREACHABLE_PROBES;
+      return name === undefined
+        ? []
+        : [{ name, address, isSilent, isSeed: this.contacts.includes(target) }];
     });
   }
 

@@ -7,14 +7,11 @@
  *     ../random-links/    links to random members of a member list
  *
  * This folder has their views, pending link requests and events, the probes that join an overlay and
- * heal partitions, the inquiries that identify a seed, and the refusal of old gossip nodes.
+ * heal partitions, and the refusal of old gossip nodes.
  * @module
  */
 export type { Contact } from "./contacts.ts";
 export type { ContactAnswered, ContactReplaced, NeighbourEvent } from "./events.ts";
-export { PeerInquiries } from "./inquiries.ts";
-export type { InquireCommand, Inquired } from "./inquiries.ts";
-export { MemberNodes } from "./member-nodes.ts";
 export { OnDemandOverlay } from "./on-demand.ts";
 export type { WakeCommand } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";

@@ -1,5 +1,6 @@
 /** How a node finds a peer that confirms its messages. The test answers for the peers. */
 import { describe, expect, test } from "vitest";
+import type { Instant } from "../../core/kernel/index.ts";
 import { rowOf, ScriptedNode, START, summaryOf, upTo } from "./test/scripted-node.ts";
 import type { Setup } from "./test/scripted-node.ts";
 
@@ -272,8 +273,8 @@ describe("a closing node", () => {
     ["far", "reset", false],
     ["far", "closed", false],
     ["seed", "refused", true],
-    ["seed", "malformed", false],
-    ["seed", "undecryptable", false],
+    ["seed", "malformed", true],
+    ["seed", "undecryptable", true],
   ] as const)(
     "whose dial to the peer %j ends as %s concludes that the peer has exited: %s",
     ([name, reason, hasExited]) => {
@@ -297,9 +298,8 @@ describe("a closing node", () => {
     const node = publisher({ isJoining: true });
     node.view = [];
     expect(node.close().events).toEqual([]);
-    node.command({ type: "seedsTried", hasSilentSeed: true });
     expect(node.runUntil(1000).events).toEqual([]);
-    node.command({ type: "seedsTried", hasSilentSeed: false });
+    node.findings.hasSilentSeed = false;
     expect(node.runUntil(1250).eventTypes).toEqual(["handedOver"]);
   });
 
@@ -334,7 +334,7 @@ describe("a peer that has exited", () => {
   ])("counts again once it %s", ([, act]) => {
     const node = lastNode();
     act(node);
-    expect(node.machine.handOver.isAlone).toBe(false);
+    expect(node.known.isAlone(0 as Instant)).toBe(false);
     expect(node.confirm().events).toEqual([]);
   });
 
@@ -347,7 +347,7 @@ describe("a peer that has exited", () => {
   test("is forgotten when the overlay forgets it", () => {
     const node = lastNode();
     node.view = [];
-    node.confirm();
+    node.known.trim(() => [], 0 as Instant);
     node.view = ["a"];
     expect(node.confirm().peersOf("link")).toEqual(["a"]);
   });

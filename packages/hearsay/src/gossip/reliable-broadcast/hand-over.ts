@@ -8,7 +8,7 @@
  *                 ◀── receipt
  *
  * Normally the node makes one offer in each round of repair. While the application waits, the node
- * polls its view, and then all other peers that it knows, until one confirms or all have exited.
+ * polls its view, and then all other peers that it knows, until one confirms or all are gone.
  * @module
  */
 import {
@@ -19,13 +19,10 @@ import {
   RESPONSE_MS,
   ROUND_TRIP_MS,
 } from "../../core/kernel/index.ts";
-import type {
-  Address,
-  Instant,
-  PeerId,
-  PeerSampler,
-  StreamFailure,
-} from "../../core/kernel/index.ts";
+import type { Instant, PeerId, PeerSampler, StreamFailure } from "../../core/kernel/index.ts";
+import { entryOf } from "../overlay/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
+import type { KnownPeers } from "../presence/index.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";
@@ -34,18 +31,9 @@ import type { Obligations } from "./obligations.ts";
 import { Page, ROW, rowOf } from "./wire.ts";
 import type { Receipt, PublisherRow } from "./wire.ts";
 
-/** A peer that the overlay remembers. */
-export interface KnownPeer {
-  readonly name: string;
-  readonly address: Address;
-  /** Whether the peer is a seed. Any later process at a seed's address is a peer too. */
-  readonly isSeed?: boolean;
-}
-
 export interface HandOverOptions {
   readonly view: PeerSampler;
-  /** The peers that the overlay knows outside its view. */
-  readonly remembered: () => readonly KnownPeer[];
+  readonly known: KnownPeers;
   /** Whether the node has no seeds, and therefore does not wait for a first peer. */
   readonly isStandalone: boolean;
 }
@@ -59,7 +47,6 @@ interface Attempt {
   startedAt: Instant;
   /** Whether the peer has just become a neighbour, so that no broadcast is on its way there. */
   readonly isNew: boolean;
-  readonly isSeed: boolean;
 }
 
 /** Peers that are asked at a time, so that one slow peer does not delay the result. */
@@ -72,12 +59,6 @@ const OFFER_TIMEOUT_MS = 5 * RESPONSE_MS;
 
 export class HandOverSearch {
   deadline: Instant = NEVER;
-  /** Whether the overlay has known a peer. Other senders do not count, because no search asks them. */
-  hasHadPeer = false;
-  /** Whether a seed has neither answered nor refused, so that it may be alive. */
-  hasSilentSeed: boolean;
-  /** Whether the last search has found that all known peers have exited. */
-  isAlone = false;
   readonly #shared: RepairState;
   readonly #options: HandOverOptions;
   readonly #obligations: Obligations;
@@ -89,7 +70,6 @@ export class HandOverSearch {
   private waitMs = FIRST_WAIT_MS;
   private tickets = 0;
   private readonly attempts = new Map<PeerId, Attempt>();
-  private exited = new Set<string>();
 
   constructor(
     shared: RepairState,
@@ -101,7 +81,6 @@ export class HandOverSearch {
     this.#options = options;
     this.#obligations = obligations;
     this.#losses = losses;
-    this.hasSilentSeed = !options.isStandalone;
   }
 
   isRunning(peer: PeerId): boolean {
@@ -113,9 +92,7 @@ export class HandOverSearch {
     this.awaited = highestOf(this.#shared.log.own.settled);
     if (isFlush) {
       this.flushed = this.awaited;
-      // A peer may have restarted since it was found to have exited.
-      this.exited.clear();
-      this.isAlone = false;
+      this.#options.known.recheck(context.now);
     }
     this.waitMs = FIRST_WAIT_MS;
     this.search(context);
@@ -134,52 +111,42 @@ export class HandOverSearch {
     if (obligations.phase === "closing" && !this.#hasUnconfirmed && obligations.isEmpty) {
       return this.#finish(context);
     }
-    const { view, remembered, isStandalone } = this.#options;
+    const { view, known, isStandalone } = this.#options;
     if (obligations.phase === "open" && log.confirmed >= this.awaited)
       return this.#offerLazily(context);
 
-    const members = view.sample(view.size, NO_PEER, rng);
-    const inView = members.map((peer) => ({
-      name: peers.nameOf(peer),
-      address: peers.addressOf(peer),
-    }));
-    const others = remembered();
-    const known = [...inView, ...others].map(keyOf);
-    this.exited = new Set(known.filter((key) => this.exited.has(key)));
-    this.hasHadPeer ||= known.length > 0;
-    const mayBeLast = (this.hasHadPeer || isStandalone) && !this.hasSilentSeed;
-    this.isAlone = mayBeLast && known.every((key) => this.exited.has(key));
-    if (this.isAlone && obligations.phase === "closing") return this.#finish(context);
-    if (this.isAlone) return effects.notify({ type: "noPeerLeft" });
+    // A function can list no seed for a while, so a job with seeds waits for its first peer.
+    if ((known.hasHadPeer || isStandalone) && known.isAlone(now)) {
+      return obligations.phase === "closing"
+        ? this.#finish(context)
+        : effects.notify({ type: "noPeerLeft" });
+    }
 
-    const mayBeAlive = (peer: KnownPeer): boolean => !this.exited.has(keyOf(peer));
-    const near = inView.filter(mayBeAlive);
+    const mayBeAlive = (peer: PeerEntry): boolean => !known.isGone(peer, now);
+    const near = view
+      .sample(view.size, NO_PEER, rng)
+      .map((peer) => entryOf(peer, peers))
+      .filter(mayBeAlive);
     const recent = [...this.attempts.values()].filter(({ ticket, startedAt }) => {
       return now - startedAt < (ticket > 0 ? RESPONSE_MS : ROUND_TRIP_MS);
     });
-    const left = this.#offerTo(near, WITNESSES - recent.length, others, context);
+    const left = this.#offerTo(near, WITNESSES - recent.length, context);
     // The whole view may be closing, too.
     const isStuck = obligations.phase === "closing" && this.waitMs === ROUND_TRIP_MS;
     if (near.length === 0 || isStuck) {
-      const far = others.filter(mayBeAlive);
+      const far = known.remembered.filter(mayBeAlive);
       const count = near.length === 0 ? DIALS - recent.length : left + WITNESSES;
       const first = rng.below(far.length + 1);
-      this.#offerTo([...far.slice(first), ...far.slice(0, first)], count, others, context);
+      this.#offerTo([...far.slice(first), ...far.slice(0, first)], count, context);
     }
     this.deadline = later(now, this.waitMs);
     this.waitMs = Math.min(2 * this.waitMs, ROUND_TRIP_MS);
   }
 
   onNeighbour(peer: PeerId, context: RepairContext): void {
-    this.onSignOfLife(peer);
     if (this.#hasUnconfirmed || this.#obligations.phase === "closing") {
-      this.#begin(peer, { isNew: true, isSeed: false }, context);
+      this.#begin(peer, { isNew: true }, context);
     }
-  }
-
-  onSignOfLife(peer: PeerId): void {
-    this.isAlone = false;
-    if (this.exited.size > 0) this.exited.delete(this.#keyOf(peer));
   }
 
   onLinkUp(peer: PeerId, context: RepairContext): void {
@@ -191,12 +158,9 @@ export class HandOverSearch {
     const attempt = this.attempts.get(peer);
     if (attempt === undefined) return;
     this.attempts.delete(peer);
-    // A dial ends as `malformed` if another node answers, and as `undecryptable` if that node has another label.
-    const isReplaced =
-      attempt.ticket === 0 && (reason === "malformed" || reason === "undecryptable");
-    if (reason !== "refused" && (!isReplaced || attempt.isSeed)) return;
-    this.exited.add(this.#keyOf(peer));
-    if (this.deadline !== NEVER) this.deadline = now;
+    const entry = entryOf(peer, this.#shared.peers);
+    const isGone = attempt.ticket === 0 && this.#options.known.onDialFailed(entry, reason);
+    if (isGone && this.deadline !== NEVER) this.deadline = now;
   }
 
   onReceipt({ ticket, isConfirmed, hasAll }: Receipt, context: RepairContext): void {
@@ -237,29 +201,23 @@ export class HandOverSearch {
     const { since = -Infinity } = own.get(confirmed + 1) ?? {};
     if (!this.#hasUnconfirmed || context.now - since < IN_FLIGHT_MS) return;
     const [peer] = this.#options.view.sample(1, NO_PEER, context.rng);
-    if (peer !== undefined) this.#begin(peer, { isNew: false, isSeed: false }, context);
+    if (peer !== undefined) this.#begin(peer, { isNew: false }, context);
   }
 
   /** Begins up to `count` attempts, and returns how many of them are left. */
-  #offerTo(
-    candidates: readonly KnownPeer[],
-    count: number,
-    remembered: readonly KnownPeer[],
-    context: RepairContext,
-  ): number {
+  #offerTo(candidates: readonly PeerEntry[], count: number, context: RepairContext): number {
     const { peers } = this.#shared;
     let left = count;
     for (const { name, address } of candidates) {
       if (left <= 0) break;
       const peer = peers.intern(name, address);
-      const isSeed = remembered.some((one) => one.isSeed === true && one.address === address);
-      if (this.#begin(peer, { isNew: false, isSeed }, context)) left--;
+      if (this.#begin(peer, { isNew: false }, context)) left--;
       peers.release(peer);
     }
     return left;
   }
 
-  #begin(peer: PeerId, kind: Pick<Attempt, "isNew" | "isSeed">, context: RepairContext): boolean {
+  #begin(peer: PeerId, kind: Pick<Attempt, "isNew">, context: RepairContext): boolean {
     if (this.attempts.has(peer)) return false;
     const { links } = this.#shared;
     const attempt: Attempt = { ticket: 0, rows: [], version: 0, startedAt: context.now, ...kind };
@@ -315,13 +273,4 @@ export class HandOverSearch {
     const { log, clock } = this.#shared;
     return highestOf(log.own.progressAt(clock.stampAt(now - IN_FLIGHT_MS))?.settled ?? []);
   }
-
-  #keyOf(peer: PeerId): string {
-    const { peers } = this.#shared;
-    return keyOf({ name: peers.nameOf(peer), address: peers.addressOf(peer) });
-  }
-}
-
-function keyOf({ name, address }: KnownPeer): string {
-  return `${address} ${name}`;
 }

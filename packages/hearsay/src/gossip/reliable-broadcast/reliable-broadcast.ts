@@ -48,6 +48,7 @@ import type {
   Stamped,
 } from "../broadcast/publication.ts";
 import type { Sequencer } from "../broadcast/publisher.ts";
+import { entryOf } from "../overlay/index.ts";
 import type { RepairConfig } from "../repair/config.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import { ClusterClock, TICK_MS } from "./cluster-clock.ts";
@@ -88,9 +89,7 @@ export type ReliableCommand =
   /** No `publish` follows. The event `handedOver` says that the node can exit. */
   | { readonly type: "close" }
   /** A seed has answered with the time of its cluster clock. */
-  | { readonly type: "seedAnswered"; readonly time: number; readonly askedAt: Instant }
-  /** An attempt to reach a seed has ended. */
-  | { readonly type: "seedsTried"; readonly hasSilentSeed: boolean };
+  | { readonly type: "seedAnswered"; readonly time: number; readonly askedAt: Instant };
 
 type Inner = Broadcaster & { delegate(sequencer: Sequencer): void };
 type Arrival = FetchedPublication & Stamped;
@@ -112,7 +111,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly wire: TenantWire;
   readonly log: MessageLog;
   readonly clock: ClusterClock;
-  readonly handOver: HandOverSearch;
+  readonly #handOver: HandOverSearch;
   readonly #options: ReliableBroadcastOptions;
   readonly #inner: Inner;
   readonly #innerEffects: LeasingEffects;
@@ -165,7 +164,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       this.#obligations,
       options.overlay !== undefined,
     );
-    this.handOver = new HandOverSearch(shared, options, this.#obligations, this.#losses);
+    this.#handOver = new HandOverSearch(shared, options, this.#obligations, this.#losses);
     this.#innerEffects = new LeasingEffects(
       (event) => this.#onInnerEvent(event),
       (peer) => links.open(peer, this.#context.now, this.#context.effects),
@@ -174,7 +173,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   }
 
   get deadline(): Instant {
-    const own = earlier(earlier(this.roundAt, this.sweepAt), this.handOver.deadline);
+    const own = earlier(earlier(this.roundAt, this.sweepAt), this.#handOver.deadline);
     return earlier(this.#inner.deadline, own);
   }
 
@@ -188,11 +187,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { links } = this.#shared;
     this.#context = context;
     this.#innerEffects.to(effects);
-    if (this.#options.view.size > 0) this.handOver.hasHadPeer = true;
     if (input.type === "command") return this.#onCommand(input.command, context);
     if (input.type === "message") {
       if (input.carrier === "link") links.renew(input.peer, now);
-      if (input.peer !== NO_PEER) this.handOver.onSignOfLife(input.peer);
+      if (input.peer !== NO_PEER) this.#onSignOfLife(input.peer, now);
       if (this.#ownTypes.has(input.message.type)) {
         return this.#onMessage(
           input.message as ReliableMessage,
@@ -217,15 +215,15 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         return this.#onNeighbour(input.signal.peer, context);
       case "linkUp":
         links.onUp(input.peer, now);
-        this.handOver.onSignOfLife(input.peer);
-        this.handOver.onLinkUp(input.peer, context);
+        this.#onSignOfLife(input.peer, now);
+        this.#handOver.onLinkUp(input.peer, context);
         return this.#comparisons.onLinkUp(input.peer, context);
       case "linkFree":
         links.renew(input.peer, now);
         return this.#uploads.onLinkFree(input.peer, context);
       case "linkDown":
         links.onDown(input.peer);
-        this.handOver.onLinkDown(input.peer, input.reason, context);
+        this.#handOver.onLinkDown(input.peer, input.reason, context);
         this.#obligations.onLinkDown(input.peer);
         this.#uploads.onLinkDown(input.peer);
         return this.#comparisons.end(input.peer, context);
@@ -233,21 +231,23 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     }
   }
 
+  #onSignOfLife(peer: PeerId, now: Instant): void {
+    const { known, peers } = this.#options;
+    known.onSignOfLife(entryOf(peer, peers), now);
+  }
+
   #onCommand(command: ReliableCommand, context: RepairContext): void {
     switch (command.type) {
       case "publish":
         return this.#publish(command, context);
       case "confirm":
-        return this.handOver.hurry(command.isFlush, context);
+        return this.#handOver.hurry(command.isFlush, context);
       case "close":
         this.#obligations.phase = "closing";
         this.#comparisons.endAll();
-        return this.handOver.hurry(true, context);
+        return this.#handOver.hurry(true, context);
       case "seedAnswered":
         return this.#meet(command.time, context, command.askedAt);
-      case "seedsTried":
-        this.handOver.hasSilentSeed = command.hasSilentSeed;
-        return;
       default:
         assertNever(command);
     }
@@ -285,7 +285,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       case "offer":
         return this.#obligations.onOffer(message, peer, context);
       case "receipt":
-        return this.handOver.onReceipt(message, context);
+        return this.#handOver.onReceipt(message, context);
       default:
         assertNever(message);
     }
@@ -303,14 +303,14 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       if (++this.quietRounds > QUIET_ROUNDS) this.#compareWithSeed(context);
     }
     if (now >= this.sweepAt) this.#sweep(context);
-    else if (now >= this.handOver.deadline) this.handOver.search(context);
+    else if (now >= this.#handOver.deadline) this.#handOver.search(context);
   }
 
   /** Short jobs can fill a view without links, so that its random peers have nearly all exited. */
   #compareWithSeed(context: RepairContext): void {
-    const { overlay, peers, remembered } = this.#options;
+    const { overlay, peers, known } = this.#options;
     if (overlay !== undefined) return;
-    const seeds = remembered().filter(({ isSeed }) => isSeed === true);
+    const seeds = known.remembered.filter(({ isSeed }) => isSeed === true);
     const seed = seeds[context.rng.below(Math.max(1, seeds.length))];
     if (seed === undefined) return;
     const peer = peers.intern(seed.name, seed.address);
@@ -320,7 +320,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
 
   /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
   #onNeighbour(peer: PeerId, context: RepairContext): void {
-    this.handOver.onNeighbour(peer, context);
+    this.#onSignOfLife(peer, context.now);
+    this.#handOver.onNeighbour(peer, context);
     this.#summaries.begin(peer, context.now, context);
   }
 
@@ -331,12 +332,12 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.log.trim(now);
     this.#obligations.expire(this.log.horizon);
     this.#comparisons.endAbandoned(context);
-    this.handOver.search(context);
+    this.#handOver.search(context);
     const isBusy = (peer: PeerId): boolean =>
       this.#comparisons.isRunning(peer) ||
       this.#uploads.isRunning(peer) ||
       this.#obligations.isFetching(peer) ||
-      this.handOver.isRunning(peer) ||
+      this.#handOver.isRunning(peer) ||
       effects.isReceiving?.(peer) === true;
     this.#shared.links.releaseIdle(now, isBusy, effects);
   }
@@ -349,7 +350,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const stamp = Math.max(own.stamp, this.clock.stampAt(context.now));
     const number = highestOf(own.settled) + 1;
     // A seed's answer brings the cluster's time, which the message of another peer may lack.
-    if (this.handOver.hasHadPeer && !this.handOver.hasSilentSeed) this.#meet(0, context);
+    const { known } = this.#options;
+    if (known.hasHadPeer && known.isReady) this.#meet(0, context);
     const entry = this.#deliver(
       own,
       delivered({ origin, epoch, number, topic, payload, stamp }, 0),

@@ -91,21 +91,21 @@ export interface BootstrapOptions {
 }
 
 /** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
-const MARGIN_MS = 5000;
+export const MARGIN_MS = 5000;
 /** A provider that has not answered by then counts as failed. */
 export const ANSWER_MS: number = MARGIN_MS;
 /**
  * Time between two questions: while the node starts, and later. A provider gets about five a second
  * from a large cluster.
  */
-const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
+export const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
 /** While a ring waits for a list, the node asks so many times as often. */
 const HASTE = 20;
 /**
  * For so long after its start, a node asks often, and does not warn of an empty list. Providers can
  * lag for many seconds.
  */
-const STARTING_MS = 30 * SECOND_MS;
+export const STARTING_MS: number = 30 * SECOND_MS;
 /**
  * The lifetime of an entry in a registry, in intervals between questions. It outlasts two lost
  * ones.
@@ -115,7 +115,7 @@ const TTL_ASKS = 3;
  * Parallel joins: while the node is forming, so many more with each list, up to a limit. Few at
  * first, because one join brings many members.
  */
-const JOINS = { perAnswer: 4, max: 32 } as const;
+export const JOINS = { perAnswer: 4, max: 32 } as const;
 
 export class Bootstrap {
   readonly #options: BootstrapOptions;

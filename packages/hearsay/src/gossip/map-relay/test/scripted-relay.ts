@@ -12,6 +12,8 @@ import type { MapsConfig } from "../../maps/protocol/index.ts";
 import { Scene, setOf, STORE_CONFIG } from "../../maps/protocol/test/scene.ts";
 import type { Node } from "../../maps/protocol/test/scene.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
+import { KnownPeers } from "../../presence/index.ts";
+import { FixedFindings } from "../../presence/test/fixed-findings.ts";
 import type { MapRelayCommand, MapRelayEvent } from "../context.ts";
 import { MapRelay } from "../map-relay.ts";
 import { RELAY_CHANNEL } from "../wire.ts";
@@ -40,7 +42,8 @@ type MessageOf<T> = Extract<RelayMessage, { type: T }>;
 export class ScriptedRelay {
   readonly peers: PeerTable = new PeerTable();
   readonly machine: MapRelay;
-  readonly contact = { hasHadPeer: false, hasSilentSeed: false };
+  readonly findings: FixedFindings = new FixedFindings();
+  readonly known: KnownPeers;
   view: string;
   remembered: PeerEntry[];
   /** Whether a large message is arriving on the links. */
@@ -65,6 +68,16 @@ export class ScriptedRelay {
     this.view = view;
     this.remembered = [...remembered].map(entryNamed);
     const members = (): PeerId[] => [...this.view].map((name) => this.#peer(name));
+    this.known = new KnownPeers({
+      peers: this.peers,
+      view: {
+        get members() {
+          return members();
+        },
+      },
+      remembered: () => this.remembered,
+      findings: () => this.findings,
+    });
     this.machine = new MapRelay({
       name: "me",
       peers: this.peers,
@@ -77,9 +90,8 @@ export class ScriptedRelay {
         },
         sample: (count) => members().slice(0, count),
       },
-      remembered: () => this.remembered,
       overlay: hasLinks ? "hyparview" : undefined,
-      contact: this.contact,
+      known: this.known,
       config: { ...STORE_CONFIG, limits, antiEntropy: { intervalMs: DAY_MS, ...antiEntropy } },
       epoch: this.#scene.turn.wallMs / 1000,
     });
@@ -107,9 +119,14 @@ export class ScriptedRelay {
     return this.command({ type: "use", store });
   }
 
+  becomeFirst(): this {
+    this.findings.isFirst = true;
+    return this.command({ type: "ready" });
+  }
+
   /** Opens a map as the first node of a cluster, which takes 25 ms. */
   create(store = "map"): this {
-    return this.command({ type: "seeds", isFirst: true }).use(store).run(25);
+    return this.becomeFirst().use(store).run(25);
   }
 
   set(key: string, more: Parameters<typeof setOf>[1] = {}, store = "map"): this {
@@ -118,6 +135,7 @@ export class ScriptedRelay {
   }
 
   shutDown(): this {
+    this.known.onClosing(this.now);
     return this.command({ type: "shutDown" });
   }
 

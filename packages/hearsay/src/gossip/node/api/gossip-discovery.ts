@@ -6,9 +6,7 @@ import { HearsayError } from "../../../core/kernel/index.ts";
 import type { Discovery } from "../../../core/kernel/index.ts";
 import { providerOf } from "../../../runtime/options/discovery-options.ts";
 import type { DiscoveryOption } from "../../../runtime/options/discovery-options.ts";
-
-/** Twice the seeds that a node uses, because some instances are starting or have just exited. */
-export const ENOUGH_INSTANCES = 16;
+import { ENOUGH_INSTANCES } from "../../presence/index.ts";
 
 /**
  * @param fromText the platform's providers

@@ -54,7 +54,9 @@ import {
   PeerSampling,
   resolvePeerSamplingConfig,
 } from "../../peer-sampling/index.ts";
-import { MemberNodes, PeerInquiries, RefusalOf05 } from "../../overlay/index.ts";
+import { seedDelayMs } from "../../bootstrap/api/seeds.ts";
+import { KnownPeers, MemberNodes, Presence } from "../../presence/index.ts";
+import { RefusalOf05 } from "../../overlay/index.ts";
 import type { HyParViewConfig } from "../../hyparview/index.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
 import type { PeerSamplingConfig } from "../../peer-sampling/index.ts";
@@ -96,8 +98,7 @@ interface Protocols {
   readonly overlay: Tenant;
   readonly broadcast: Tenant;
   readonly view: PeerSampler & { readonly members: readonly PeerId[] };
-  /** The peers that the overlay knows outside its view. */
-  readonly remembered: () => PeerEntry[];
+  readonly known: KnownPeers;
   /** The machine inside `broadcast`. */
   readonly reliable: ReliableBroadcast;
   /** Only in a node with a zone. */
@@ -105,11 +106,14 @@ interface Protocols {
 }
 
 /** What `ReliableBroadcast` needs from every overlay. */
-type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "remembered" | "overlay">;
+type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "known" | "overlay"> & {
+  readonly findings: () => Presence;
+};
 
 export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
   readonly table: PeerTable;
+  readonly presence: Presence;
   readonly refusal: RefusalOf05;
   /** `undefined` if one of the application's protocols has taken its letter. */
   readonly maps: MapRelay | undefined;
@@ -186,19 +190,25 @@ export function makeGossipMachine(
     peers,
     repair,
     frameBytes: composition.maxFrameBytes,
+    findings: () => presence,
     isStandalone: Array.isArray(options.seeds) && options.seeds.length === 0,
     wallMs: clock.wallMs?.() ?? 1000 * clock.epochSeconds(),
     now: clock.now(),
   };
   const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
-  const { overlay, broadcast, view, remembered, reliable, isInZone } = protocols;
+  const { overlay, broadcast, view, known, reliable, isInZone } = protocols;
   const refusal = new RefusalOf05(overlay, datagramBytes - ADDRESSEE_BYTES);
-  const inquiries = new PeerInquiries(refusal, (now) => ({
-    ...self,
+  const presence: Presence = new Presence({
+    self,
+    origin,
+    known,
+    refusal,
     overlay: overlay.name,
-    time: reliable.clock.stampAt(now),
-    maps: relay.advertise(now),
-  }));
+    source: options.discovery !== undefined ? "discovery" : common.isStandalone ? "none" : "seeds",
+    streamsOnly: composition.streamsOnly,
+    retryMs: (searches, random) => seedDelayMs(options.seedRetryMs, searches, random),
+    describe: (now) => ({ time: reliable.clock.stampAt(now), maps: relay.advertise() }),
+  });
   const own = options.tenants({
     name: options.name ?? address,
     address,
@@ -215,9 +225,8 @@ export function makeGossipMachine(
     name: self.name,
     peers,
     view,
-    remembered,
+    known,
     overlay: options.protocol === "plumtree" ? overlay.name : undefined,
-    contact: reliable.handOver,
     config: configs.maps,
     epoch: clock.epochSeconds(),
   });
@@ -235,7 +244,7 @@ export function makeGossipMachine(
   const machine = new NodeMachine({
     ...self,
     peers,
-    tenants: [overlay, broadcast, inquiries, refusal, new MemberNodes(own), ...relays, ...own],
+    tenants: [overlay, broadcast, presence, refusal, new MemberNodes(own), ...relays, ...own],
     own,
     overlay,
     admission: refusal,
@@ -248,6 +257,7 @@ export function makeGossipMachine(
     ...protocols,
     machine,
     table: peers,
+    presence,
     refusal,
     maps,
     aggregates,
@@ -309,18 +319,18 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     kept: (id) => reliable.log.get(id),
   });
   const view = overlay.active;
-  const remembered = (): PeerEntry[] => overlay.remembered;
+  const known = new KnownPeers({ ...common, view, remembered: () => overlay.remembered });
   const reliable = new ReliableBroadcast(plumtree, {
     ...common,
     view,
-    remembered,
+    known,
     overlay: overlay.name,
   });
   return {
     overlay,
     broadcast: reliable,
     view,
-    remembered,
+    known,
     reliable,
     ...(zone !== undefined && { isInZone: (address) => overlay.isInZone(address) }),
   };
@@ -336,14 +346,14 @@ function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs):
     frameBytes,
     config: configs.rumor,
   });
-  const remembered = (): PeerEntry[] => view.remembered;
+  const known = new KnownPeers({ ...common, view, remembered: () => view.remembered });
   const reliable = new ReliableBroadcast(rumor, {
     ...common,
     view,
-    remembered,
+    known,
     overlay: undefined,
   });
   const naming = { name: self.name, peers, datagramBytes: configs.datagramBytes };
   const broadcast = new Addressed(new NamedSenders(reliable, naming), naming);
-  return { overlay: new Addressed(view, naming), broadcast, view, remembered, reliable };
+  return { overlay: new Addressed(view, naming), broadcast, view, known, reliable };
 }

@@ -115,9 +115,8 @@ export class GossipMaps {
     }
   }
 
-  /** @param isFirst whether the seeds name no other node */
-  onSeeds(isFirst: boolean): void {
-    this.#command({ type: "seeds", isFirst });
+  onReady(): void {
+    this.#command({ type: "ready" });
   }
 
   deliver({ event }: MapRelayEvent): void {

@@ -44,7 +44,9 @@ class Publisher {
 
   constructor({ isFirst = false, ...setup }: Setup & { isFirst?: boolean } = {}) {
     const node = (this.node = new ScriptedNode({ maxCount: 16, ...setup }));
+    node.findings.isFirst = isFirst;
     const running = {
+      known: node.known,
       options: { protocol: setup.hasDatagrams ? "pushpull" : "plumtree" },
       maxPayloadBytes: 64 * MIB,
       repair: node.repair,
@@ -60,10 +62,8 @@ class Publisher {
       ports: { clock: { now: this.clock.now, wake: this.#wake.bind(this) } },
       signal: this.#stop.signal,
     };
-    this.publications = new GossipPublications(
-      running as never,
-      () => isFirst,
-      ({ code }) => this.warnings.push(code),
+    this.publications = new GossipPublications(running as never, ({ code }) =>
+      this.warnings.push(code),
     );
   }
 

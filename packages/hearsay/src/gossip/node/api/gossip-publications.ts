@@ -29,7 +29,6 @@ export class GossipPublications {
   /** The number of messages that the protocol has accepted. */
   count = 0;
   readonly #node: RunningGossip;
-  readonly #isFirst: () => boolean;
   readonly #warn: (error: HearsayError) => void;
   readonly #rumorWindow: RumorWindow | undefined;
   readonly #queue = new Fifo<Waiter<void> & { readonly command: PublishCommand }>();
@@ -44,10 +43,8 @@ export class GossipPublications {
   #gaveUpAt: number | undefined;
   #cancelPoll: (() => void) | undefined;
 
-  /** @param isFirst whether the seeds name no other node */
-  constructor(node: RunningGossip, isFirst: () => boolean, warn: (error: HearsayError) => void) {
+  constructor(node: RunningGossip, warn: (error: HearsayError) => void) {
     this.#node = node;
-    this.#isFirst = isFirst;
     this.#warn = warn;
     this.#rumorWindow = node.options.protocol === "plumtree" ? undefined : new RumorWindow(node);
   }
@@ -80,7 +77,11 @@ export class GossipPublications {
 
   /** Resolves when a peer has the messages so far, or no peer is left. Rejects if the node stops. */
   async flush(): Promise<void> {
-    const { log, handOver } = this.#node.reliable;
+    const {
+      known,
+      ports,
+      reliable: { log },
+    } = this.#node;
     const count = this.count + this.#queue.size;
     // Queued messages can be rejected.
     const last = (): number => Math.min(count, this.count + this.#queue.size);
@@ -88,7 +89,7 @@ export class GossipPublications {
     try {
       for (let flushed = 0; log.confirmed < last();) {
         if (this.#node.signal.aborted) throw this.#node.signal.reason;
-        if (flushed > 0 && handOver.isAlone && this.count >= last()) return;
+        if (flushed > 0 && known.isAlone(ports.clock.now()) && this.count >= last()) return;
         const progress = this.#progress.wait();
         if (flushed < Math.min(this.count, count)) this.#confirm(true);
         flushed = this.count;
@@ -153,7 +154,7 @@ export class GossipPublications {
 
   /** A first node has no seed that could return, so it must be able to continue alone. */
   #stopWaiting(): void {
-    if (!this.#isFirst()) {
+    if (!this.#node.known.isFirst) {
       const message =
         "the message was not published: the node has no peer, and too many earlier messages are unconfirmed. Check the seeds and the network";
       return this.#rejectQueued(new HearsayError("ERR_QUEUE_FULL", message));
@@ -191,13 +192,10 @@ export class GossipPublications {
   }
 
   #hasNoPeerToWaitFor(): boolean {
-    const {
-      view,
-      reliable: { handOver, log },
-    } = this.#node;
-    if (!this.#isFirst()) return handOver.isAlone && this.#flushes > 0;
-    if (handOver.isAlone) return true;
-    return view.size === 0 && (!handOver.hasHadPeer || this.#gaveUpAt === log.confirmed);
+    const { view, known, ports, reliable } = this.#node;
+    const hasGivenUp = !known.hasHadPeer || this.#gaveUpAt === reliable.log.confirmed;
+    if (known.isFirst && view.size === 0 && hasGivenUp) return true;
+    return (known.isFirst || this.#flushes > 0) && known.isAlone(ports.clock.now());
   }
 
   #send(command: PublishCommand): void {

@@ -27,12 +27,11 @@ import type { Delivered } from "../../broadcast/index.ts";
 import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
 import type {
   ContactReplaced,
-  InquireCommand,
-  Inquired,
   NeighbourEvent,
   OldNodeRefused,
   PeerEntry,
 } from "../../overlay/index.ts";
+import type { InquireCommand, Inquired, PresenceEvent } from "../../presence/index.ts";
 import { Calls } from "../../../runtime/calls/calls.ts";
 import { nameAndOptions } from "../../../runtime/schemas/defined-calls.ts";
 import type { ValueDefinition } from "../../../runtime/schemas/definitions.ts";
@@ -211,8 +210,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Resolves when the node has a peer, or has found that its seeds or its discovery name no other node.
-   * A node that has met a node of 0.5 waits until such nodes are gone.
+   * Resolves when the node has joined a node that is ready, or has found that no such node is listed.
+   * A node that meets a node of 0.5 first does not become ready.
    * @throws HearsayError `ERR_STATE` if the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
@@ -314,7 +313,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       ...(running ? { ...running.machine.stats(), ...running.driver.stats() } : NO_TRAFFIC),
       peers: this.peers().length,
       knownPeers: running?.table.size ?? 0,
-      silentSeeds: running?.seeds.silentCount ?? 0,
+      silentSeeds: running?.presence.silentSeeds ?? 0,
       crossZoneBytesSent: running?.crossZoneBytesSent() ?? 0,
       published: running?.publications.count ?? 0,
       delivered: this.#topics.delivered,
@@ -370,7 +369,11 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
           );
         },
       },
-      async () => this.#running?.publications.flush(),
+      async () => {
+        const flushed = this.#running?.publications.flush();
+        this.#running?.seeds.command({ type: "review" });
+        await flushed;
+      },
     );
   }
 
@@ -414,22 +417,15 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
 
   #begin(node: RunningGossip): void {
     const seeds = new GossipSeeds(node, () => {
-      if (seeds.isFirst || node.view.size > 0) this.#becomeReady();
-      this.#maps.onSeeds(seeds.isFirst);
+      this.#ready.resolve();
+      this.#maps.onReady();
     });
-    const publications = new GossipPublications(
-      node,
-      () => seeds.isFirst,
-      (error) => this.#warn(error),
-    );
+    const publications = new GossipPublications(node, (error) => this.#warn(error));
     this.#running = { ...node, seeds, publications };
     node.driver.start(node.machine);
     this.#maps.start(node);
     this.#aggregates.start(node);
     for (const warning of node.warnings) this.#warn(warning);
-    seeds.run().catch((error: Error) => {
-      if (!node.signal.aborted) this.#troubles.report(error);
-    });
   }
 
   /** Never rejects. */
@@ -445,19 +441,14 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     }
   }
 
-  #becomeReady(): void {
-    const { seeds, driver, refusal } = this.#running as Running;
-    if (this.#ready.isSettled || seeds.awaitsFirstAnswers || seeds.isHalted) return;
-    this.#ready.resolve();
-    driver.command(refusal.name, { type: "ready" });
-  }
-
   #onEvent(event: NodeEvent): void {
     const node = this.#running as Running;
     switch (event.type) {
       case "delivered":
         if ("origin" in event) this.#topics.deliver(event as Delivered);
         break;
+      case "hearsay.presence":
+        return node.seeds.deliver(event as PresenceEvent);
       case "mapRelay":
         return this.#maps.deliver(event as MapRelayEvent);
       case "aggregateRelay":
@@ -476,18 +467,18 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
         node.publications.release();
         break;
       case "oldNodeRefused":
-        node.seeds.onOldNode();
-        return this.#warn(oldVersion([(event as OldNodeRefused).address], node.seeds.isHalted));
+        if (node.refusal.isHalted) node.seeds.setContacts([]);
+        return this.#warn(oldVersion([(event as OldNodeRefused).address], node.refusal.isHalted));
       case "inquired":
         this.#inquiries.resolve((event as Inquired).id, (event as Inquired).result);
         break;
       case "contactReplaced":
-        node.seeds.onReplaced((event as ContactReplaced).address);
+        node.seeds.command({ type: "replaced", address: (event as ContactReplaced).address });
         break;
       case "neighbourUp":
       case "neighbourDown":
       case "contactAnswered": {
-        if (this.peers().length > 0) this.#becomeReady();
+        node.seeds.command({ type: "review" });
         const { name } = event as NeighbourEvent;
         if (typeof name !== "string") break;
         return this.#emitter.emit({ ...event, name: nameWithoutRun(name) } as NodeEvent);
@@ -501,7 +492,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const { clock } = this.#ports;
     const { closeTimeoutMs } = this.#options;
     const startedAt = clock.now();
-    if (this.#running?.reliable.handOver.hasHadPeer) this.#running.seeds.isLeaving = true;
+    this.#running?.seeds.command({ type: "close" });
     let unconfirmed = "this node's maps, so their latest writes";
     const maps = this.#maps.handOver().then(() => {
       unconfirmed = "the messages that this node has published or taken over, so they";
@@ -522,7 +513,11 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       deadline,
       signal: this.#stopped.signal,
     }).catch(noop);
-    if (this.#options.discovery !== undefined) await this.#running?.seeds.list.withdraw();
+    const seeds = this.#running?.seeds;
+    if (seeds !== undefined) {
+      const left = within(seeds.leave(), { deadline: { ...deadline, onTimeout: noop } });
+      await Promise.all([left.catch(noop), seeds.list.withdraw()]);
+    }
     await this.#stop();
   }
 

@@ -11,38 +11,29 @@ import {
   RESPONSE_MS,
   within,
 } from "../../../core/kernel/index.ts";
-import type { Address, Discovery, DiscoveryQuery } from "../../../core/kernel/index.ts";
+import type { Discovery, DiscoveryQuery } from "../../../core/kernel/index.ts";
 import {
-  askProvider,
+  askPage,
   providerHangs,
   providerListsNothing,
   WITHDRAW_MS,
   withdrawalFailed,
 } from "../../bootstrap/api/listing.ts";
 import { resolveAll } from "../../bootstrap/api/seeds.ts";
-import type { JoinResult } from "../../bootstrap/api/seeds.ts";
 import { ANSWER_MS } from "../../bootstrap/protocol/index.ts";
 import { timedResolver } from "../../../runtime/discovery/timed-resolver.ts";
 import type { Resolver } from "../../../runtime/host/clock.ts";
 import { checkSeeds, DEFAULT_PORT } from "../../../runtime/options/network-options.ts";
-import { ENOUGH_INSTANCES } from "./gossip-discovery.ts";
+import { RARE_LOOKUP_MS } from "../../presence/index.ts";
+import type { SeedPage } from "../../presence/index.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 const LIST_TIMEOUT_MS = 10 * RESPONSE_MS;
-/** The mean time between lookups in a large cluster: 10,000 nodes make 17 lookups a second. */
-const RARE_LOOKUP_MS = 10 * MINUTE_MS;
-
-interface Listed {
-  /** Absent if the lookup has failed. */
-  readonly addresses?: readonly Address[];
-  readonly unresolved: JoinResult["failed"];
-}
 
 export class SeedList {
   readonly #node: RunningGossip;
   readonly #resolver: Resolver;
   readonly #startedAt: number;
-  #isLarge = false;
 
   constructor(node: RunningGossip) {
     this.#node = node;
@@ -50,16 +41,11 @@ export class SeedList {
     this.#startedAt = node.ports.clock.now();
   }
 
-  /** The time until the next lookup, for a node that has all the seeds that it needs. */
-  restMs(): number {
-    return this.#isLarge ? RARE_LOOKUP_MS * (0.5 + this.#node.ports.rng.unit()) : MINUTE_MS;
-  }
-
   /** Never rejects. */
-  async lookUp(): Promise<Listed> {
+  async lookUp(from: string | undefined): Promise<SeedPage> {
     const { discovery } = this.#node.options;
     try {
-      if (discovery !== undefined) return await this.#discover(discovery);
+      if (discovery !== undefined) return await this.#discover(discovery, from);
       return await resolveAll(await this.#seeds(), this.#resolver);
     } catch (error) {
       if (discovery !== undefined) this.#report("fails", error as HearsayError);
@@ -93,21 +79,24 @@ export class SeedList {
     throw optionError("seeds", "an array of host[:port]", listed);
   }
 
-  async #discover(provider: Discovery): Promise<Listed> {
+  async #discover(provider: Discovery, from: string | undefined): Promise<SeedPage> {
     const { options, ports, view } = this.#node;
-    const { addresses, malformed, unresolved } = await this.#call(provider, ANSWER_MS, (query) =>
-      askProvider(provider, query, this.#resolver, options.bind.port || DEFAULT_PORT),
+    const { addresses, malformed, unresolved, next } = await this.#call(
+      provider,
+      ANSWER_MS,
+      (query) => askPage(provider, query, this.#resolver, options.bind.port || DEFAULT_PORT, from),
     );
-    this.#isLarge = addresses.length >= ENOUGH_INSTANCES;
+    const isWhole = from === undefined && next === undefined;
     options.checkList?.(addresses);
     if (malformed !== undefined) this.#report("malformed", malformed);
     // A provider can take a while to list a new instance.
     const mustListSelf = provider.listsAll && ports.clock.now() - this.#startedAt >= MINUTE_MS;
-    if (mustListSelf && addresses.length === 0 && view.size === 0)
+    if (mustListSelf && isWhole && addresses.length === 0 && view.size === 0)
       this.#report("nothing", providerListsNothing(provider));
     const reason = (malformed ?? unresolved)?.message;
     return {
       addresses,
+      next,
       unresolved: reason === undefined ? [] : [{ address: "discovery", reason }],
     };
   }

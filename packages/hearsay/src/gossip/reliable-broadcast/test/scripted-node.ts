@@ -23,6 +23,8 @@ import type {
   TenantInput,
 } from "../../../core/kernel/index.ts";
 import { GREATEST_STAMP } from "../../broadcast/publication.ts";
+import { KnownPeers } from "../../presence/index.ts";
+import { FixedFindings } from "../../presence/test/fixed-findings.ts";
 import { resolveRepairConfig } from "../../repair/config.ts";
 import type { RepairConfig } from "../../repair/config.ts";
 import type { EvictionMark } from "../eviction-marks.ts";
@@ -70,6 +72,8 @@ export class ScriptedNode {
   readonly machine: ReliableBroadcast;
   readonly inner: SilentBroadcaster = new SilentBroadcaster();
   readonly peers: PeerTable = new PeerTable();
+  readonly findings: FixedFindings = new FixedFindings();
+  readonly known: KnownPeers;
   readonly repair: RepairConfig;
   /** The peers whose links are in the middle of a message. */
   receiving: string[] = [];
@@ -100,6 +104,24 @@ export class ScriptedNode {
     this.remembered = remembered;
     this.repair = resolveRepairConfig(repair);
     this.#rng = Object.assign(new Sfc32(1), { below: choose });
+    Object.assign(this.findings, {
+      isReady: !isJoining,
+      isFirst: isStandalone,
+      hasSilentSeed: isJoining && !isStandalone,
+    });
+    this.known = new KnownPeers({
+      peers: this.peers,
+      view: {
+        get members() {
+          return members();
+        },
+      },
+      remembered: () =>
+        this.remembered.map((name) => {
+          return { name, address: this.addressOf(name), isSeed: name.startsWith("seed") };
+        }),
+      findings: () => this.findings,
+    });
     this.machine = new ReliableBroadcast(this.inner, {
       origin,
       peers: this.peers,
@@ -110,10 +132,7 @@ export class ScriptedNode {
         },
         sample: (count) => members().slice(0, count),
       },
-      remembered: () =>
-        this.remembered.map((name) => {
-          return { name, address: this.addressOf(name), isSeed: name.startsWith("seed") };
-        }),
+      known: this.known,
       isStandalone,
       repair: this.repair,
       frameBytes,
@@ -124,7 +143,6 @@ export class ScriptedNode {
     for (const name of linked) this.linkUp(name);
     if (isJoining) return;
     this.seedAnswers(START);
-    this.command({ type: "seedsTried", hasSilentSeed: false });
   }
 
   /** The peer "a#2" is another process at the address of the peer "a". */

@@ -10,7 +10,7 @@ import { memberlistMessage, named, text, TYPE_BYTE, uint32 } from "../../core/co
 import { encode, NEVER } from "../../core/kernel/index.ts";
 import type { ExchangeId, Instant, Message, Rng, Tenant } from "../../core/kernel/index.ts";
 import type { TenantEffects, TenantInput, TenantWire } from "../../core/kernel/index.ts";
-import type { InquireCommand, Inquired } from "./inquiries.ts";
+import type { InquireCommand, Inquired } from "./wire.ts";
 
 const PING = /* @__PURE__ */ memberlistMessage<{ type: "ping"; seq: number }>(
   TYPE_BYTE.ping,

@@ -1,0 +1,74 @@
+/**
+ * The commands and events of `Presence`, and what its parts get with each input.
+ * @module
+ */
+import type { Address, Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
+import type { Contact } from "../overlay/index.ts";
+import type { InquireCommand, InquiryReply } from "./wire.ts";
+
+export interface SeedFailure {
+  readonly address: string;
+  readonly reason: string;
+}
+
+export interface SeedPage {
+  /** Absent if the lookup has failed. */
+  readonly addresses?: readonly Address[];
+  readonly unresolved: readonly SeedFailure[];
+  /** The cursor of the next page. */
+  readonly next?: string | undefined;
+}
+
+export type PresenceCommand =
+  | InquireCommand
+  /** The answer to `lookUp`. */
+  | ({ readonly type: "listed" } & SeedPage)
+  /** Makes seeds of the addresses that answer. `joinEnded` follows. */
+  | { readonly type: "join"; readonly id: number; readonly addresses: readonly Address[] }
+  /** A call of `join()` has begun or ended. */
+  | { readonly type: "joining"; readonly change: 1 | -1 }
+  /** The overlay has found another run at a contact's address. */
+  | { readonly type: "replaced"; readonly address: Address }
+  /** The view or a hand-over has changed. */
+  | { readonly type: "review" }
+  /** The hand-overs begin. */
+  | { readonly type: "close" }
+  /** The hand-overs have ended. `left` follows. */
+  | { readonly type: "leave" };
+
+/** Events are wrapped, because the application's own protocols can emit the same types. */
+export interface PresenceEvent {
+  readonly type: "hearsay.presence";
+  readonly event:
+    | { readonly type: "ready" }
+    | { readonly type: "left" }
+    | { readonly type: "lookUp"; readonly from: string | undefined }
+    | { readonly type: "contacts"; readonly contacts: readonly Contact[] }
+    | {
+        readonly type: "answered";
+        readonly seed: Address;
+        readonly reply: InquiryReply;
+        readonly askedAt: Instant;
+      }
+    | {
+        readonly type: "unanswered";
+        readonly failed: readonly SeedFailure[];
+        readonly retryMs: number;
+      }
+    | {
+        readonly type: "joinEnded";
+        readonly id: number;
+        readonly contacted: readonly Address[];
+        readonly failed: readonly SeedFailure[];
+      };
+}
+
+export interface PresenceContext {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: TenantEffects;
+}
+
+export function notify({ effects }: PresenceContext, event: PresenceEvent["event"]): void {
+  effects.notify<PresenceEvent>({ type: "hearsay.presence", event });
+}

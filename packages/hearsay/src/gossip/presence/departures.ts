@@ -1,0 +1,120 @@
+/**
+ * The runs that are known to have closed gracefully. Nodes pass these records on in inquiries,
+ * because a closing node cannot tell everybody who remembers it.
+ * @module
+ */
+import { HASHER, later, nameWithoutRun, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { Address, Instant } from "../../core/kernel/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
+
+/** The address, the name and the run are hashes, so that many records fit an inquiry. */
+export interface Departure {
+  readonly address: number;
+  readonly name: number;
+  readonly run: number;
+  readonly ageMs: number;
+}
+
+interface Closed extends Departure {
+  readonly at: Instant;
+}
+
+/** Closed runs, and senders of messages, that a gossip node remembers. Beyond the limit, the oldest is forgotten. */
+const MAX_DEPARTURES = 512;
+/** A run still sends messages for a moment after it has announced its departure. */
+const LINGER_MS = RESPONSE_MS;
+
+export function hashOf(text: string): number {
+  return HASHER.begin(0).text(text).low >>> 0;
+}
+
+/** Whether a later run can have this name too. */
+export function canReturn(name: string): boolean {
+  return nameWithoutRun(name) === name;
+}
+
+export class Departures {
+  /** By run, the oldest first. */
+  readonly #closed = new Map<number, Closed>();
+  readonly #heard = new Map<Address, Instant>();
+  /** The run that has last identified itself at each address of `#heard`. */
+  readonly #runs = new Map<Address, number>();
+
+  has(run: number): boolean {
+    return this.#closed.has(run);
+  }
+
+  /** Returns whether a record was new. */
+  add(departures: readonly Departure[], now: Instant): boolean {
+    const added = departures.filter(({ run }) => run !== 0 && !this.has(run));
+    for (const one of added.toReversed())
+      this.#closed.set(one.run, { ...one, at: later(now, -one.ageMs) });
+    return added.length > 0;
+  }
+
+  onSignOfLife(address: Address, now: Instant, run?: number): void {
+    this.#heard.set(address, now);
+    if (run !== undefined) this.#runs.set(address, run);
+  }
+
+  /** When this peer, or any node at the address, has closed, unless a later run has appeared there. */
+  closedAt({
+    address,
+    name,
+  }: Pick<PeerEntry, "address"> & { readonly name?: string }): number | undefined {
+    if (this.#closed.size === 0) return undefined;
+    const [addressHash, nameHash] = [
+      hashOf(address),
+      name === undefined ? undefined : hashOf(name),
+    ];
+    let at = -Infinity;
+    for (const one of this.#closed.values()) {
+      if (one.address === addressHash && one.name === (nameHash ?? one.name))
+        at = Math.max(at, one.at);
+    }
+    if (at === -Infinity) return undefined;
+    if (name !== undefined && !canReturn(name)) return at;
+    const run = this.#runs.get(address);
+    // An age lacks the time in transit, so another run wins if the order is in doubt.
+    const margin = run === undefined || this.has(run) ? LINGER_MS : -LINGER_MS;
+    return (this.#heard.get(address) ?? -Infinity) > at + margin ? undefined : at;
+  }
+
+  /** The record of `ownRun` first, then those of the preferred addresses, and then the latest. */
+  latest(
+    count: number,
+    preferred: () => readonly Address[],
+    now: Instant,
+    ownRun = 0,
+  ): Departure[] {
+    const all = [...this.#closed.values()].reverse();
+    const hashes = new Set(all.length > count ? preferred().map(hashOf) : []);
+    return [
+      ...new Set([
+        ...all.filter(({ run }) => run === ownRun),
+        ...all.filter(({ address }) => hashes.delete(address)),
+        ...all,
+      ]),
+    ]
+      .slice(0, count)
+      .map(({ at, ...one }) => ({ ...one, ageMs: Math.ceil(now - at) }));
+  }
+
+  /** Applies the limit, but keeps the latest evidence about these addresses. */
+  trim(inUse: () => readonly Address[], now: Instant): void {
+    if (Math.max(this.#closed.size, this.#heard.size) <= MAX_DEPARTURES) return;
+    const kept = new Set(this.latest(MAX_DEPARTURES / 2, inUse, now).map(({ run }) => run));
+    const used = new Set(inUse());
+    const forgotten = new Set<number>();
+    for (const address of this.#heard.keys()) {
+      if (used.has(address)) continue;
+      // Without the sign of life, an outdated record would apply again.
+      if (this.closedAt({ address }) === undefined) forgotten.add(hashOf(address));
+      this.#heard.delete(address);
+      this.#runs.delete(address);
+    }
+    for (const [run, { address }] of this.#closed) {
+      if (!kept.has(run) || forgotten.has(address)) this.#closed.delete(run);
+    }
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * Decides from the rounds of the search when a starting node knows its cluster.
+ *
+ *     joined    it has a peer, and a ready node has answered
+ *     first     no other node is listed; with discovery for 5 s, or all refuse connections for 45 s
+ *     group     it has a peer, has tried the whole list, and no address is silent or 30 s have passed
+ *
+ * The margins and the rule for groups are those of `Bootstrap`.
+ * @module
+ */
+import { earlier, later, NEVER, SECOND_MS } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import { MARGIN_MS, STARTING_MS } from "../bootstrap/protocol/index.ts";
+import { PHASE } from "./wire.ts";
+import type { Round } from "./seed-search.ts";
+import type { Outcome } from "./seed-table.ts";
+
+/** DNS can list only former instances for 30 s. */
+const STALE_LIST_MS = 45 * SECOND_MS;
+
+export function hasOnly({ outcomes }: Round, ...allowed: Outcome[]): boolean {
+  return [...outcomes].every((outcome) => allowed.includes(outcome));
+}
+
+export class Formation {
+  isReady = false;
+  isFirst = false;
+  /** Whether the latest round has found that nobody runs, which is no reason for a report. */
+  isListAbsent = false;
+  /** Whether the latest round has left no address in doubt. */
+  hasSearched = false;
+  hasMetReady = false;
+  readonly #hasDiscovery: boolean;
+  #hasMetSearched = false;
+  #listedAt = -Infinity;
+  /** From when on a list counts as whole, and as proof that this node is the first. */
+  #wholeAt: Instant = NEVER;
+  #emptyAt: Instant = NEVER;
+  #refusedAt: Instant = NEVER;
+  /** When a group stops waiting for silent addresses. */
+  #groupAt: Instant = NEVER;
+
+  constructor(hasDiscovery: boolean) {
+    this.#hasDiscovery = hasDiscovery;
+  }
+
+  /** When a new list could end the wait. */
+  get listWantedAt(): number {
+    const times = this.isReady ? [] : [this.#wholeAt, this.#emptyAt, this.#refusedAt];
+    return Math.min(NEVER, ...times.filter((at) => at > this.#listedAt));
+  }
+
+  onAnswer(phase: number): void {
+    this.isFirst = false;
+    this.hasMetReady ||= phase === PHASE.ready;
+    this.#hasMetSearched ||= phase === PHASE.searched;
+  }
+
+  onRound(round: Round): void {
+    const { startedAt, outcomes } = round;
+    const hasDiscovery = this.#hasDiscovery;
+    const isRead = round.unresolved.length === 0;
+    const after = (ms: number): Instant => later(startedAt, hasDiscovery && !this.isReady ? ms : 0);
+    const isEmpty = isRead && hasOnly(round, "own");
+    // A provider also lists instances that have exited or not started, whereas a seed must answer.
+    // Only a seed may outlive the other seeds, because their next runs will ask it.
+    const areGone = hasDiscovery
+      ? hasOnly(round, "own", "closed", "refused")
+      : this.isReady && outcomes.has("own") && hasOnly(round, "own", "closed");
+    this.isListAbsent = isEmpty || (isRead && areGone);
+    this.#listedAt = startedAt;
+    this.#wholeAt = earlier(this.#wholeAt, after(MARGIN_MS));
+    this.#groupAt = earlier(this.#groupAt, later(startedAt, STARTING_MS));
+    this.#emptyAt = isEmpty ? earlier(this.#emptyAt, after(MARGIN_MS)) : NEVER;
+    this.#refusedAt = this.isListAbsent ? earlier(this.#refusedAt, after(STALE_LIST_MS)) : NEVER;
+    this.isFirst = startedAt >= earlier(this.#emptyAt, this.#refusedAt);
+    const isInDoubt = round.hasFailed || outcomes.has("silent") || outcomes.has("untried");
+    this.hasSearched = !isInDoubt && (isRead || !hasDiscovery);
+  }
+
+  /** Whether a node with a peer may be ready. A peer that still searches may have another list. */
+  mayJoin(now: Instant): boolean {
+    const isGroup = this.hasSearched && this.#hasMetSearched && this.#listedAt >= this.#wholeAt;
+    return this.hasMetReady || isGroup || now >= this.#groupAt;
+  }
+}

@@ -1,0 +1,168 @@
+/**
+ * Asks the node at an address for its identity, and answers such inquiries. A node of 0.5 is refused.
+ * @module
+ */
+import { DecodeError } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  ExchangeId,
+  Instant,
+  Message,
+  MessageType,
+  TenantEffects,
+  TenantInput,
+} from "../../core/kernel/index.ts";
+import type { PeerEntry, RefusalOf05 } from "../overlay/index.ts";
+import type { PresenceContext } from "./context.ts";
+import type { KnownPeers } from "./known-peers.ts";
+import { DEPARTURES, INQUIRY, REPLY } from "./wire.ts";
+import type { Identity, Inquired, InquiryReply } from "./wire.ts";
+
+/** Bytes of the reply to an inquiry: room for the names of all maps. A longer stream is closed (`badInquiry`). */
+const MAX_INQUIRY_REPLY_BYTES = 68 << 10;
+/** Bytes of an inquiry between gossip nodes. A longer stream is closed (`badInquiry`). */
+const MAX_INQUIRY_BYTES = 8 << 10;
+
+const QUESTION = {
+  type: "inquiry",
+  origin: "",
+  epoch: 0,
+  first: 0,
+  last: 0,
+  readsMaps: true,
+} as const;
+
+interface InquiriesOptions {
+  readonly self: PeerEntry;
+  readonly run: number;
+  readonly overlay: string;
+  readonly known: KnownPeers;
+  readonly refusal: RefusalOf05;
+  /** The listed addresses, whose departures matter to the most nodes. */
+  readonly seeds: () => readonly Address[];
+  readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps" | "phase">;
+}
+
+type OnResult = (result: Inquired["result"], context: PresenceContext) => void;
+
+interface Exchange {
+  readonly remote: Address;
+  readonly onResult?: OnResult;
+  received: readonly number[];
+}
+
+export class PeerInquiries {
+  readonly #options: InquiriesOptions;
+  /** Accepted exchanges have negative ids. */
+  readonly #exchanges = new Map<ExchangeId, Exchange>();
+  #lastId = 0;
+
+  constructor(options: InquiriesOptions) {
+    this.#options = options;
+  }
+
+  /** @param departures how many departures the inquiry carries at most */
+  ask(to: Address, { now, effects }: PresenceContext, onResult: OnResult, departures = 0): void {
+    const id = ++this.#lastId as ExchangeId;
+    this.#exchanges.set(id, { remote: to, onResult, received: [] });
+    effects.dial(id, to);
+    send(
+      id,
+      INQUIRY,
+      { ...QUESTION, sender: this.#options.self, ...this.#identity(departures, now) },
+      effects,
+    );
+  }
+
+  handle(input: TenantInput, context: PresenceContext): void {
+    if (!("exchange" in input)) return;
+    const id = input.exchange;
+    if (input.type === "accepted") this.#exchanges.set(id, { remote: input.from, received: [] });
+    const exchange = this.#exchanges.get(id);
+    if (exchange === undefined) return;
+    switch (input.type) {
+      case "opened":
+        // A new run may be too busy to answer.
+        return this.#options.known.departures.onSignOfLife(exchange.remote, context.now);
+      case "chunk": {
+        const limit = id > 0 ? MAX_INQUIRY_REPLY_BYTES : MAX_INQUIRY_BYTES;
+        if (exchange.received.length + input.bytes.length > limit) return this.#refuse(id, context);
+        exchange.received = [...exchange.received, ...input.bytes];
+        return;
+      }
+      case "ended":
+        return this.#read(id, exchange, context);
+      case "failed":
+        return this.#end(id, input.reason, context);
+      default:
+    }
+  }
+
+  #read(id: ExchangeId, { remote, received }: Exchange, context: PresenceContext): void {
+    const { self, overlay, known, refusal, describe } = this.#options;
+    const { now, effects } = context;
+    const bytes = Uint8Array.from(received);
+    const message = id > 0 ? decode(REPLY, bytes) : decode(INQUIRY, bytes);
+    if (message === undefined) return this.#refuse(id, context);
+    const isReply = message.type === "inquiryReply";
+    if (isReply ? message.time === 0 : !message.readsMaps) {
+      if (!isReply) effects.abort(id);
+      refusal.onOldNode(remote, { now, host: effects });
+      return this.#end(id, "oldNode", context);
+    }
+    const sender = isReply ? message : message.sender;
+    if (known.departures.add(message.departures, now)) known.version++;
+    const isRunning = !known.departures.has(message.run);
+    if (sender !== undefined) known.onSignOfLife(sender, now, message.run);
+    if (isReply) return this.#end(id, message, context);
+    if (isRunning && sender?.name !== self.name)
+      known.onAsked(sender ?? { name: "", address: remote }, now);
+    this.#exchanges.delete(id);
+    const identity = this.#identity(sender === undefined ? 0 : DEPARTURES.few, now);
+    send(
+      id,
+      REPLY,
+      { type: "inquiryReply", hasAll: false, ...self, overlay, ...describe(now), ...identity },
+      effects,
+    );
+  }
+
+  #identity(count: number, now: Instant): Identity {
+    const { run, known, seeds } = this.#options;
+    return { run, departures: count === 0 ? [] : known.departures.latest(count, seeds, now, run) };
+  }
+
+  #refuse(id: ExchangeId, context: PresenceContext): void {
+    context.effects.drop("badInquiry");
+    context.effects.abort(id);
+    this.#end(id, "malformed", context);
+  }
+
+  #end(id: ExchangeId, result: Inquired["result"], context: PresenceContext): void {
+    const exchange = this.#exchanges.get(id);
+    this.#exchanges.delete(id);
+    exchange?.onResult?.(result, context);
+  }
+}
+
+function send<M extends Message>(
+  exchange: ExchangeId,
+  type: MessageType<M>,
+  message: M,
+  effects: TenantEffects,
+): void {
+  const bytes = new Uint8Array(type.sizeOf(message));
+  type.encodeInto(message, bytes, 0);
+  effects.write(exchange, bytes);
+  effects.finish(exchange);
+}
+
+function decode<M extends Message>(type: MessageType<M>, bytes: Uint8Array): M | undefined {
+  if (type.prefix.some((byte, i) => bytes[i] !== byte)) return undefined;
+  try {
+    return type.decode(bytes, type.prefix.length, bytes.length);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * The peers that a gossip node knows, and the evidence that they are gone. Publishing, maps and the
+ * hand-overs put their questions to this part of `Presence`, and report their failed dials to it.
+ *
+ * A peer is gone if it has closed gracefully, if its port refuses connections, or if another run
+ * answers at its address. After any other failure, the peer may be running.
+ * @module
+ */
+import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import type { Address, Instant, PeerId, Peers, StreamFailure } from "../../core/kernel/index.ts";
+import { entryOf } from "../overlay/index.ts";
+import type { RememberedPeer } from "../overlay/contacts.ts";
+import type { PeerEntry } from "../overlay/index.ts";
+import { canReturn, Departures } from "./departures.ts";
+
+/** What the search of the seeds has found. */
+export interface SeedFindings {
+  /** Whether the node knows its cluster. */
+  readonly isReady: boolean;
+  /** Whether no other listed node runs, so that this node waits to be joined. */
+  readonly isFirst: boolean;
+  /** Whether a node may be running that the overlay does not know. */
+  mayFindPeer(now: Instant): boolean;
+}
+
+interface KnownPeersOptions {
+  readonly peers: Peers;
+  readonly view: { readonly members: readonly PeerId[] };
+  /** The peers that the overlay knows outside its view. */
+  readonly remembered: () => readonly RememberedPeer[];
+  readonly findings: () => SeedFindings;
+}
+
+/** The time in which a new run at the address of a closed node accepts a connection. */
+export const RESTART_CHECK_MS: number = 2 * ROUND_TRIP_MS;
+/** The time in which a node that has asked this node becomes a neighbour. */
+const JOIN_MS = 2 * RESPONSE_MS;
+/** Senders of inquiries that a gossip node tells when it closes. Beyond the limit, the oldest is forgotten. */
+const MAX_ASKERS = 32;
+
+export class KnownPeers {
+  readonly departures: Departures = new Departures();
+  /** Changes whenever an earlier search of the seeds may be outdated. */
+  version = 0;
+  recheckedAt: number = -Infinity;
+  isClosing = false;
+  readonly #options: KnownPeersOptions;
+  /** The peers whose address refuses connections or has another run. */
+  readonly #exited = new Map<string, PeerEntry>();
+  /** The oldest first. */
+  #askers: readonly (PeerEntry & { readonly at: Instant })[] = [];
+  #hasHadPeer = false;
+
+  constructor(options: KnownPeersOptions) {
+    this.#options = options;
+  }
+
+  get isReady(): boolean {
+    return this.#options.findings().isReady;
+  }
+
+  get isFirst(): boolean {
+    return this.#options.findings().isFirst;
+  }
+
+  /** Whether the overlay has known a peer. Other senders do not count, because no hand-over asks them. */
+  get hasHadPeer(): boolean {
+    return (this.#hasHadPeer ||= this.all.length > 0);
+  }
+
+  get inView(): PeerEntry[] {
+    const { view, peers } = this.#options;
+    return view.members.map((peer) => entryOf(peer, peers));
+  }
+
+  get remembered(): readonly RememberedPeer[] {
+    return this.#options.remembered();
+  }
+
+  get all(): PeerEntry[] {
+    return [...this.inView, ...this.remembered];
+  }
+
+  /** The nodes that may use this node as a seed, the latest first. Nodes of 0.6 give no name. */
+  get askers(): PeerEntry[] {
+    return this.#askers.filter(({ name }) => name !== "").reverse();
+  }
+
+  isGone(peer: PeerEntry, now: Instant): boolean {
+    if (this.#exited.size > 0 && this.#exited.has(keyOf(peer))) return true;
+    const closedAt = this.departures.closedAt(peer);
+    if (closedAt === undefined) return false;
+    const isChecked = closedAt > this.recheckedAt || now >= this.recheckedAt + RESTART_CHECK_MS;
+    return isChecked || !canReturn(peer.name);
+  }
+
+  /** Whether the view has a peer that may be running. */
+  hasPeer(now: Instant): boolean {
+    const { view, peers } = this.#options;
+    this.#hasHadPeer ||= view.members.length > 0;
+    return view.members.some((peer) => !this.isGone(entryOf(peer, peers), now));
+  }
+
+  /** Whether there is evidence that no other node runs. */
+  isAlone(now: Instant): boolean {
+    if (this.hasPeer(now) || this.#options.findings().mayFindPeer(now)) return false;
+    const joining = this.#askers.filter(({ at }) => now < at + JOIN_MS);
+    const areGone = [...this.remembered, ...joining].every((peer) => this.isGone(peer, now));
+    return areGone && (this.hasHadPeer || this.isFirst);
+  }
+
+  /** The application may exit next, so peers that can have restarted are tried again. */
+  recheck(now: Instant): void {
+    if (this.isClosing) return;
+    for (const [key, { name }] of this.#exited) if (canReturn(name)) this.#exited.delete(key);
+    this.recheckedAt = now;
+    this.version++;
+  }
+
+  /** Both hand-overs share one `recheck`. */
+  onClosing(now: Instant): void {
+    this.recheck(now);
+    this.isClosing = true;
+  }
+
+  /** Returns whether the failure proves that the peer is gone. */
+  onDialFailed(peer: PeerEntry, reason: StreamFailure | "closed"): boolean {
+    // A dial ends as `malformed` if another node answers, and as `undecryptable` if that node has another label.
+    if (reason !== "refused" && reason !== "malformed" && reason !== "undecryptable") return false;
+    if (!this.#exited.has(keyOf(peer))) this.version++;
+    this.#exited.set(keyOf(peer), peer);
+    return true;
+  }
+
+  onSignOfLife(peer: PeerEntry, now: Instant, run?: number): void {
+    this.#hasHadPeer ||= this.#options.view.members.length > 0;
+    this.departures.onSignOfLife(peer.address, now, run);
+    if (this.#exited.size > 0) this.#exited.delete(keyOf(peer));
+  }
+
+  onAsked({ name, address }: PeerEntry, now: Instant): void {
+    const others = this.#askers.filter((one) => one.address !== address);
+    this.#askers = [...others, { name, address, at: now }].slice(-MAX_ASKERS);
+  }
+
+  /** Forgets the evidence that neither the overlay nor the seeds need. */
+  trim(seeds: () => readonly Address[], now: Instant): void {
+    this.departures.trim(() => [...this.all.map(({ address }) => address), ...seeds()], now);
+    if (this.#exited.size === 0) return;
+    const known = new Set(this.all.map(keyOf));
+    for (const key of this.#exited.keys()) if (!known.has(key)) this.#exited.delete(key);
+  }
+}
+
+function keyOf({ name, address }: PeerEntry): string {
+  return `${address} ${name}`;
+}

@@ -1,0 +1,64 @@
+/**
+ * Tells the nodes that may remember this node that it closes gracefully.
+ *
+ * Nodes that close together learn of each other only now. So the node then passes all that it knows
+ * to a few nodes that stay.
+ * @module
+ */
+import { later, NEVER, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import type { Address, Instant } from "../../core/kernel/index.ts";
+import { notify } from "./context.ts";
+import type { PresenceContext } from "./context.ts";
+import { DEPARTURES } from "./wire.ts";
+import type { PeerInquiries } from "./inquiries.ts";
+import type { KnownPeers } from "./known-peers.ts";
+
+/** Nodes that a closing gossip node tells of its departure. The others learn it from these nodes. */
+const MAX_TOLD = 64;
+const WITNESSES = 4;
+
+export class Leave {
+  deadline: Instant = NEVER;
+  readonly #inquiries: PeerInquiries;
+  readonly #known: KnownPeers;
+  readonly #version: number;
+  readonly #open = new Set<Address>();
+  readonly #staying: Address[] = [];
+  #isRepeating = false;
+
+  constructor(inquiries: PeerInquiries, known: KnownPeers) {
+    this.#inquiries = inquiries;
+    this.#known = known;
+    this.#version = known.version;
+  }
+
+  tell(addresses: readonly Address[], context: PresenceContext): void {
+    this.deadline = later(context.now, ROUND_TRIP_MS);
+    const count = this.#isRepeating ? DEPARTURES.most : DEPARTURES.few;
+    for (const address of [...new Set(addresses)].slice(0, MAX_TOLD)) {
+      this.#open.add(address);
+      this.#inquiries.ask(
+        address,
+        context,
+        (result) => {
+          this.#open.delete(address);
+          if (typeof result === "string" || result.run === 0) return;
+          if (!this.#known.departures.has(result.run)) this.#staying.push(address);
+        },
+        count,
+      );
+    }
+  }
+
+  advance(context: PresenceContext): void {
+    if (this.deadline === NEVER || (this.#open.size > 0 && context.now < this.deadline)) return;
+    if (!this.#isRepeating) {
+      this.#isRepeating = true;
+      const hasLearnt = this.#known.version > this.#version;
+      this.tell(hasLearnt ? this.#staying.slice(0, WITNESSES) : [], context);
+      if (this.#open.size > 0) return;
+    }
+    this.deadline = NEVER;
+    notify(context, { type: "left" });
+  }
+}

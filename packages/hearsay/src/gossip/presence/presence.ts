@@ -1,0 +1,383 @@
+/**
+ * The machine that knows who else may be running.
+ *
+ *     who is listed, and who answers there     seed-search.ts, seed-table.ts, inquiries.ts
+ *     whether this node knows its cluster      formation.ts
+ *     which known peers are gone               known-peers.ts, departures.ts, leave.ts
+ *
+ * This file decides when to search, and watches the contacts between the rounds.
+ * @see docs/protocols/presence.md
+ * @module
+ */
+import {
+  assertNever,
+  CONVERGENCE_MS,
+  earlier,
+  later,
+  MINUTE_MS,
+  NEVER,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  Message,
+  Rng,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import { ASK_MS, MARGIN_MS } from "../bootstrap/protocol/index.ts";
+import type { RefusalOf05 } from "../overlay/index.ts";
+import { notify } from "./context.ts";
+import type { PresenceCommand, PresenceContext, SeedFailure } from "./context.ts";
+import { hashOf } from "./departures.ts";
+import { Formation, hasOnly } from "./formation.ts";
+import { PeerInquiries } from "./inquiries.ts";
+import { INQUIRY_CHANNEL, PHASE } from "./wire.ts";
+import type { Inquired, InquiryReply } from "./wire.ts";
+import type { SeedFindings } from "./known-peers.ts";
+import { Leave } from "./leave.ts";
+import { ENOUGH_INSTANCES, RARE_LOOKUP_MS, SeedSearch } from "./seed-search.ts";
+import type { Round } from "./seed-search.ts";
+import { MAX_GOSSIP_SEEDS, SeedTable } from "./seed-table.ts";
+import type { Seed, SeedTableOptions } from "./seed-table.ts";
+
+interface PresenceOptions extends SeedTableOptions {
+  /** The origin id of this process, which is unique. */
+  readonly origin: string;
+  readonly source: "none" | "seeds" | "discovery";
+  readonly refusal: RefusalOf05;
+  /** The pause after so many searches in a row. */
+  readonly retryMs: (searches: number, rng: Rng) => number;
+  readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps">;
+}
+
+/** The view sends no signal with peer sampling, so it is polled: quickly while the application waits. */
+const POLL_MS = { waiting: 25, idle: RESPONSE_MS } as const;
+/** A search that is still running after this time reports its failures so far. */
+const REPORT_MS = 10 * RESPONSE_MS;
+/** The pause between two inquiries to a silent contact. It is longer than the timeout of a dial. */
+const WATCH_MS = 15 * RESPONSE_MS;
+/** A node with all its contacts tries another address in one of so many minutes, because an answer replaces a link. */
+const MINUTES_PER_TRY = 3;
+
+export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings {
+  readonly name = "inquiries";
+  readonly wire: TenantWire = { channel: INQUIRY_CHANNEL, messages: [] };
+  readonly #options: PresenceOptions;
+  readonly #run: number;
+  readonly #inquiries: PeerInquiries;
+  readonly #table: SeedTable;
+  readonly #search: SeedSearch;
+  readonly #formation: Formation;
+  #leave: Leave | undefined;
+  /** The latest round that has ended. */
+  #last: (Round & { readonly endedAt: Instant }) | undefined;
+  /** The version of the known peers for which a search has found that no listed node runs. */
+  #emptyVersion = -1;
+  #searches = 0;
+  #openJoins = 0;
+  #isReplaced = false;
+  #startedAt = 0;
+  /** When the next round begins: if the node needs a peer, and otherwise. */
+  #searchAt = 0;
+  #refreshAt = 0;
+  #reportAt: number = NEVER;
+  #askPeerAt = 0;
+  #watchAt = 0;
+  #pollAt: Instant = NEVER;
+
+  constructor(options: PresenceOptions) {
+    const run = (this.#run = hashOf(options.origin) || 1);
+    const table = (this.#table = new SeedTable(options));
+    this.#options = options;
+    this.#formation = new Formation(options.source === "discovery");
+    this.#inquiries = new PeerInquiries({
+      ...options,
+      run,
+      seeds: this.#seedAddresses,
+      describe: (now) => ({ ...options.describe(now), phase: this.#phase }),
+    });
+    this.#search = new SeedSearch({
+      ...options,
+      run,
+      table,
+      inquiries: this.#inquiries,
+      onAnswer: (...answer) => this.#onAnswer(...answer),
+      onReplaced: (seed) => this.#onReplaced((seed.reply ?? seed).address),
+    });
+  }
+
+  get deadline(): Instant {
+    return this.#leave?.deadline ?? this.#pollAt;
+  }
+
+  get isReady(): boolean {
+    return this.#formation.isReady;
+  }
+
+  get isFirst(): boolean {
+    const isFirst = this.#formation.isFirst || this.#hasNoList;
+    return isFirst && this.#openJoins === 0 && !this.#options.refusal.isHalted;
+  }
+
+  get silentSeeds(): number {
+    return this.#table.silent.length;
+  }
+
+  mayFindPeer(now: Instant): boolean {
+    const { refusal, known } = this.#options;
+    // A refused node has not exited, so `close()` must report what no peer has confirmed.
+    if (this.#openJoins > 0 || refusal.isHalted || refusal.hasOldNode(now)) return true;
+    return !this.#hasNoList && this.#emptyVersion !== known.version;
+  }
+
+  handle(
+    input: TenantInput<Message, PresenceCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: TenantEffects,
+  ): void {
+    const context = { now, rng, effects };
+    if (input.type === "start") this.#startedAt = now;
+    else if (input.type === "command") this.#onCommand(input.command, context);
+    else this.#inquiries.handle(input, context);
+    if (this.#leave === undefined) this.#review(context);
+    else this.#leave.advance(context);
+  }
+
+  get #hasNoList(): boolean {
+    return this.#options.source === "none" && this.#table.joined.length === 0;
+  }
+
+  get #phase(): number {
+    if (this.isReady) return PHASE.ready;
+    return this.#formation.hasSearched || this.#search.isFollower
+      ? PHASE.searched
+      : PHASE.searching;
+  }
+
+  readonly #seedAddresses = (): Address[] =>
+    this.#table.all.map((one) => (one.reply ?? one).address);
+
+  #onCommand(command: PresenceCommand, context: PresenceContext): void {
+    switch (command.type) {
+      case "listed":
+        return this.#search.onListed(command, context);
+      case "inquire":
+        return this.#inquiries.ask(command.to, context, (result, { effects }) =>
+          effects.notify<Inquired>({ type: "inquired", id: command.id, result }),
+        );
+      case "join":
+        return this.#join(command.id, command.addresses, [], context);
+      case "joining":
+        return void (this.#openJoins += command.change);
+      case "replaced":
+        return this.#onReplaced(command.address);
+      case "close":
+        return this.#options.known.onClosing(context.now);
+      case "leave":
+        return this.#beginLeave(context);
+      case "review":
+        return;
+      default:
+        assertNever(command);
+    }
+  }
+
+  #review(context: PresenceContext): void {
+    const { now, rng } = context;
+    const { known, refusal } = this.#options;
+    const [formation, search] = [this.#formation, this.#search];
+    const hasPeer = known.hasPeer(now);
+    // The view of a closing node can consist of nodes that are silent, or that close too.
+    const isStuck = known.isClosing && now >= known.recheckedAt + ROUND_TRIP_MS;
+    const needsPeer = !hasPeer || isStuck || !(this.isReady || formation.hasMetReady);
+    const ended = search.advance(needsPeer, context);
+    if (ended !== undefined) this.#onRound(ended, context);
+    else if (search.round && now >= this.#reportAt) this.#report(search.round, 0, context);
+    if (!needsPeer) this.#searches = 0;
+    const roundAt = search.round === undefined ? this.#nextRoundAt(needsPeer) : NEVER;
+    if (now >= roundAt) {
+      const isTry = this.#isLarge || rng.below(MINUTES_PER_TRY) === 0;
+      this.#isReplaced = false;
+      this.#reportAt = now + REPORT_MS;
+      search.begin(needsPeer ? Infinity : Number(isTry), context);
+    }
+    if (!this.isReady && !refusal.isHalted) {
+      formation.isReady =
+        (formation.isFirst && this.isFirst) || (hasPeer && formation.mayJoin(now));
+      if (this.isReady) notify(context, { type: "ready" });
+      else if (hasPeer && now >= this.#askPeerAt) this.#askPeer(context);
+    }
+    if (now >= this.#watchAt) this.#watchContacts(context);
+    const isAwaited =
+      known.isClosing || now < known.recheckedAt + RESPONSE_MS || (hasPeer && !this.isReady);
+    const pollAt = later(now, isAwaited ? POLL_MS.waiting : POLL_MS.idle);
+    this.#pollAt = earlier(
+      earlier(pollAt, search.deadline),
+      roundAt > now ? (roundAt as Instant) : NEVER,
+    );
+  }
+
+  get #isLarge(): boolean {
+    const { next, listed } = this.#last ?? {};
+    const isLong = next !== undefined || (listed?.size ?? 0) >= ENOUGH_INSTANCES;
+    return isLong && this.#options.source === "discovery";
+  }
+
+  #nextRoundAt(needsPeer: boolean): number {
+    const { known } = this.#options;
+    if (this.#last === undefined) return -Infinity;
+    const { endedAt, version, hasFailed } = this.#last;
+    if (needsPeer && version !== known.version) return endedAt + POLL_MS.waiting;
+    if (this.#isReplaced && !hasFailed && (needsPeer || !this.#isLarge))
+      return endedAt + ROUND_TRIP_MS;
+    if (!needsPeer) return this.#refreshAt;
+    return known.isClosing ? endedAt + ASK_MS.starting : this.#searchAt;
+  }
+
+  #onRound(round: Round, context: PresenceContext): void {
+    const { now, rng } = context;
+    const { source, retryMs } = this.#options;
+    const formation = this.#formation;
+    const isSearch = round.tries === Infinity;
+    this.#last = { ...round, endedAt: now };
+    this.#emptyVersion =
+      isSearch && hasOnly(round, "own", "refused", "closed", "foreign") ? round.version : -1;
+    formation.onRound(round);
+    const isForming = source === "discovery" && !this.isReady;
+    const backoffMs = retryMs(++this.#searches, rng);
+    const formingMs =
+      round.pages * (now < this.#startedAt + MARGIN_MS ? ASK_MS.starting : ASK_MS.min);
+    const waitMs = isForming && !round.hasFailed ? Math.min(formingMs, backoffMs) : backoffMs;
+    this.#searchAt = isSearch ? Math.min(now + waitMs, formation.listWantedAt) : now;
+    const isRare = this.#isLarge && this.#table.liveContacts.length >= MAX_GOSSIP_SEEDS / 2;
+    this.#refreshAt = now + (isRare ? RARE_LOOKUP_MS : MINUTE_MS) * (0.5 + rng.unit());
+    if (!formation.isListAbsent) this.#report(round, waitMs, context);
+  }
+
+  #report({ unresolved }: Round, retryMs: number, context: PresenceContext): void {
+    const { known, refusal } = this.#options;
+    const table = this.#table;
+    this.#reportAt = NEVER;
+    // The seeds of a node that closes after it has joined may be closing too.
+    if (refusal.isHalted || (known.isClosing && known.hasHadPeer)) return;
+    if (
+      table.liveContacts.length > 0 ||
+      (this.isReady && known.hasPeer(context.now) && table.contacts.length > 0)
+    )
+      return;
+    const seeds = table.all.filter(({ outcome }) => outcome !== "own" && outcome !== "untried");
+    // A list of instances that refuse connections is no failure, even before it has been read to its end.
+    const inDoubt = seeds.filter((seed) => ["silent", "foreign"].includes(table.outcomeOf(seed)));
+    const failed = [...unresolved, ...(this.#options.source === "discovery" ? inDoubt : seeds)]
+      .slice(0, MAX_GOSSIP_SEEDS)
+      .map(({ address, reason }) => ({ address, reason }));
+    if (failed.length > 0) notify(context, { type: "unanswered", failed, retryMs });
+  }
+
+  #onAnswer(seed: Seed, reply: InquiryReply, askedAt: Instant, context: PresenceContext): void {
+    if (this.#options.refusal.isHalted || this.#leave !== undefined) return;
+    this.#emptyVersion = -1;
+    this.#formation.onAnswer(reply.phase);
+    notify(context, { type: "answered", seed: seed.address, reply, askedAt });
+    this.#table.adopt(seed, reply, context);
+  }
+
+  #onReplaced(address: Address): void {
+    this.#table.onReplaced(address);
+    this.#isReplaced = true;
+    this.#emptyVersion = -1;
+  }
+
+  /** A peer may be ready although no list names it, and may know that a silent seed has closed. */
+  #askPeer(context: PresenceContext): void {
+    const { now, rng } = context;
+    const { inView } = this.#options.known;
+    const peer = inView[rng.below(Math.max(1, inView.length))];
+    this.#askPeerAt =
+      now + Math.min(ASK_MS.starting, Math.max(POLL_MS.waiting, now - this.#startedAt));
+    if (peer === undefined) return;
+    this.#inquiries.ask(peer.address, context, (reply, end) => {
+      if (this.isReady || typeof reply === "string" || reply.name !== peer.name) return;
+      this.#formation.onAnswer(reply.phase);
+      notify(end, { type: "answered", seed: peer.address, reply, askedAt: now });
+    });
+  }
+
+  /** Asks a contact that has missed the overlay's probes, which cannot tell an exit from a partition. */
+  #watchContacts(context: PresenceContext): void {
+    const { now } = context;
+    const { known } = this.#options;
+    const { silent, liveContacts } = this.#table;
+    this.#watchAt = now + CONVERGENCE_MS;
+    known.trim(this.#seedAddresses, now);
+    if (!this.isReady) return;
+    const missed = known.remembered.filter(({ isSilent }) => isSilent === true);
+    const suspects = liveContacts.filter(({ reply }) =>
+      missed.some((one) => one.address === reply?.address),
+    );
+    const [next] = [...suspects, ...silent].sort((a, b) => a.askedAt - b.askedAt);
+    if (next !== undefined && now >= next.askedAt + WATCH_MS)
+      this.#search.ask(next, false, context);
+    if (silent.length === 0) return;
+    this.#askPeer(context);
+    // The instance may have been removed. The lookups become rarer while it stays listed.
+    const listedAt = this.#last?.endedAt ?? now;
+    const silentMs = listedAt - Math.max(...silent.map(({ silentSince = 0 }) => silentSince));
+    this.#refreshAt = Math.min(this.#refreshAt, listedAt + Math.max(MINUTE_MS, silentMs / 2));
+  }
+
+  /** Asks a few addresses at a time, until one of them answers. */
+  #join(
+    id: number,
+    addresses: readonly Address[],
+    failed: SeedFailure[],
+    start: PresenceContext,
+  ): void {
+    const table = this.#table;
+    const contacted: Address[] = [];
+    const open = new Set(addresses.slice(0, MAX_GOSSIP_SEEDS));
+    if (open.size === 0) notify(start, { type: "joinEnded", id, contacted, failed });
+    for (const address of open) {
+      this.#inquiries.ask(address, start, (result, context) => {
+        const seed = table.at(address);
+        if (table.record(seed, result, context.now)) {
+          contacted.push(address);
+          table.joined = [...new Set([address, ...table.joined])].slice(0, MAX_GOSSIP_SEEDS);
+          this.#onAnswer(table.add(seed), result, start.now, context);
+        } else failed.push({ address, reason: seed.reason });
+        open.delete(address);
+        if (open.size > 0) return;
+        if (contacted.length > 0) notify(context, { type: "joinEnded", id, contacted, failed });
+        else this.#join(id, addresses.slice(MAX_GOSSIP_SEEDS), failed, context);
+      });
+    }
+  }
+
+  #beginLeave(context: PresenceContext): void {
+    const { known, self, refusal } = this.#options;
+    const table = this.#table;
+    const own = {
+      address: hashOf(self.address),
+      name: hashOf(self.name),
+      run: this.#run,
+      ageMs: 0,
+    };
+    known.departures.add([own], context.now);
+    const peers = [...known.inView, ...known.askers, ...known.remembered].filter(
+      (peer) => !known.isGone(peer, NEVER),
+    );
+    const listed = table.all.filter((seed) => table.outcomeOf(seed) === "answered");
+    const told = refusal.isHalted ? [] : [...table.liveContacts, ...peers, ...listed];
+    this.#leave = new Leave(this.#inquiries, known);
+    this.#leave.tell(
+      told.map(({ address }) => address).filter((one) => one !== self.address),
+      context,
+    );
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * Reads the list of seeds or instances, and asks the listed addresses, in rounds.
+ *
+ *     a node that needs a peer    asks page after page, until a ready node answers or the list ends
+ *     any other node              replaces the contacts that it lacks, or tries one random address
+ *
+ * Each round begins with a lookup, because another application can get an address of an old list.
+ * @module
+ */
+import {
+  later,
+  MINUTE_MS,
+  NEVER,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+  shuffle,
+} from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import { JOINS } from "../bootstrap/protocol/index.ts";
+import { notify } from "./context.ts";
+import type { PresenceContext, SeedFailure, SeedPage } from "./context.ts";
+import { PHASE } from "./wire.ts";
+import type { InquiryReply } from "./wire.ts";
+import type { PeerInquiries } from "./inquiries.ts";
+import { RESTART_CHECK_MS } from "./known-peers.ts";
+import { MAX_GOSSIP_SEEDS } from "./seed-table.ts";
+import type { Outcome, Seed, SeedTable, SeedTableOptions } from "./seed-table.ts";
+
+/** A silent address does not delay the search any longer. Its late answer still counts. */
+export const ATTEMPT_MS: number = 2 * RESPONSE_MS;
+/** Twice the seeds that a node uses, because some instances are starting or have just exited. */
+export const ENOUGH_INSTANCES: number = 2 * MAX_GOSSIP_SEEDS;
+/** The mean time between lookups in a large cluster: 10,000 nodes make 17 lookups a second. */
+export const RARE_LOOKUP_MS: number = 10 * MINUTE_MS;
+
+export interface Round {
+  readonly startedAt: Instant;
+  /** The version of the known peers at the start. */
+  readonly version: number;
+  /** How many addresses of a page are asked if the node has all its contacts. */
+  readonly tries: number;
+  readonly listed: Set<Seed>;
+  readonly unresolved: SeedFailure[];
+  /** Filled when the round ends. */
+  readonly outcomes: Set<Outcome>;
+  pages: number;
+  next: string | undefined;
+  hasFailed: boolean;
+  hasMetReady: boolean;
+}
+
+interface SeedSearchOptions extends SeedTableOptions {
+  readonly run: number;
+  readonly table: SeedTable;
+  readonly inquiries: PeerInquiries;
+  readonly onAnswer: (
+    seed: Seed,
+    reply: InquiryReply,
+    askedAt: Instant,
+    context: PresenceContext,
+  ) => void;
+  readonly onReplaced: (seed: Seed) => void;
+}
+
+export class SeedSearch {
+  /** The round that is running. */
+  round: Round | undefined;
+  readonly #options: SeedSearchOptions;
+  /** The open inquiries of the round, and when each counts as silent. */
+  readonly #pending = new Map<Seed, Instant>();
+  /** The starting nodes with a lower run that have answered. */
+  readonly #leaders = new Set<Seed>();
+  /** The last address is asked first. */
+  #due: Seed[] = [];
+  #isLookingUp = false;
+  #pacedUntil = 0;
+
+  constructor(options: SeedSearchOptions) {
+    this.#options = options;
+  }
+
+  get deadline(): Instant {
+    return Math.min(NEVER, ...this.#pending.values()) as Instant;
+  }
+
+  /** Whether enough other starting nodes search at full speed. Otherwise n nodes would open n² connections. */
+  get isFollower(): boolean {
+    const { known } = this.#options;
+    return this.#leaders.size >= MAX_GOSSIP_SEEDS && !known.isReady && !known.isClosing;
+  }
+
+  /** @param tries see `Round`; `Infinity` for a node that needs a peer */
+  begin(tries: number, context: PresenceContext): void {
+    const { version } = this.#options.known;
+    const progress = { pages: 0, next: undefined, hasFailed: false, hasMetReady: false };
+    this.round = {
+      startedAt: context.now,
+      version,
+      tries,
+      listed: new Set(),
+      outcomes: new Set(),
+      unresolved: [],
+      ...progress,
+    };
+    this.#lookUp(undefined, context);
+  }
+
+  onListed({ addresses, unresolved, next }: SeedPage, { rng }: PresenceContext): void {
+    const { table, self } = this.#options;
+    const round = this.round as Round;
+    this.#isLookingUp = false;
+    Object.assign(round, { next, pages: round.pages + 1, hasFailed: addresses === undefined });
+    round.unresolved.push(...unresolved);
+    const page =
+      addresses && [...addresses, ...table.joined].map((one) => table.add(table.at(one)));
+    let due = [...new Set(page ?? table.all)].filter((seed) => !round.listed.has(seed));
+    for (const seed of due) round.listed.add(seed);
+    // Another address that has led to this node is asked again, because it may be a load balancer.
+    due = due.filter(({ address }) => address !== self.address);
+    shuffle(due, rng);
+    if (round.tries === Infinity) return void (this.#due = due);
+    // A running contact is not asked again, so that a large cluster spares its seeds.
+    const live = table.liveContacts.filter((seed) => round.listed.has(seed));
+    const count = Math.max(round.tries, MAX_GOSSIP_SEEDS - live.length);
+    this.#due = round.hasFailed ? [] : due.filter((seed) => !live.includes(seed)).slice(0, count);
+  }
+
+  /** Asks further addresses. Returns the round if it has ended now. */
+  advance(needsPeer: boolean, context: PresenceContext): Round | undefined {
+    const { now } = context;
+    const { round } = this;
+    const { table } = this.#options;
+    for (const [seed, silentAt] of this.#pending) {
+      if (now < silentAt) continue;
+      this.#pending.delete(seed);
+      table.record(seed, "no answer yet", now);
+    }
+    if (round === undefined || this.#isLookingUp) return undefined;
+    const isSearch = round.tries === Infinity;
+    const isSatisfied = isSearch && (round.hasMetReady || !needsPeer);
+    const isFirstBatch = round.pages === 1 && this.#due.length >= round.listed.size - 1;
+    if (isSatisfied && !isFirstBatch) this.#due = [];
+    const parallel =
+      now < round.startedAt + RESPONSE_MS || isSatisfied ? MAX_GOSSIP_SEEDS : JOINS.max;
+    while (this.#due.length > 0 && this.#pending.size < parallel) {
+      if (this.isFollower && now < this.#pacedUntil) break;
+      this.#pacedUntil = now + ROUND_TRIP_MS;
+      const seed = this.#due.pop() as Seed;
+      this.#pending.set(seed, later(now, table.hasClosed(seed) ? RESTART_CHECK_MS : ATTEMPT_MS));
+      this.ask(seed, !round.hasFailed || table.joined.includes(seed.address), context);
+    }
+    if (this.#due.length > 0 || this.#pending.size > 0) return undefined;
+    const isEnough = isSearch
+      ? isSatisfied
+      : table.liveContacts.some((one) => round.listed.has(one));
+    if (round.next !== undefined && !isEnough) return void this.#lookUp(round.next, context);
+    table.keep(round.listed);
+    for (const seed of table.all) round.outcomes.add(table.outcomeOf(seed));
+    if (round.next !== undefined) round.outcomes.add("untried");
+    this.round = undefined;
+    return round;
+  }
+
+  /** @param isListed whether a new list names the address, so that any run there is trusted */
+  ask(seed: Seed, isListed: boolean, start: PresenceContext): void {
+    const name = seed.reply?.name;
+    const { table, inquiries, run, onAnswer, onReplaced } = this.#options;
+    seed.askedAt = start.now;
+    inquiries.ask(seed.address, start, (result, context) => {
+      const hasFailed = typeof result === "string";
+      if (hasFailed && start.now < seed.askedAt) return;
+      this.#pending.delete(seed);
+      this.#leaders.delete(seed);
+      if (!table.record(seed, result, context.now)) return;
+      if (!isListed && result.name !== name) return onReplaced(seed);
+      if (result.phase !== PHASE.ready && result.run < run) this.#leaders.add(seed);
+      if (result.phase === PHASE.ready && this.round) this.round.hasMetReady = true;
+      onAnswer(seed, result, start.now, context);
+    });
+  }
+
+  #lookUp(from: string | undefined, context: PresenceContext): void {
+    this.#isLookingUp = true;
+    notify(context, { type: "lookUp", from });
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * An inquiry and its reply. Both show whether their sender runs 0.5.
+ *
+ *     [origin, epoch, first, last, reads maps, sender, run, departures] ──▶      on one stream
+ *             ◀── [name, address, overlay, has all, time, maps, phase, run, departures]
+ *
+ * The first four fields and `has all` are unused. They keep the positions that nodes of 0.6 expect.
+ * These nodes skip the last three fields of each message, and do not send them.
+ * @module
+ */
+import {
+  address,
+  bool,
+  channelMessage,
+  int,
+  list,
+  optional,
+  record,
+  text,
+  uint32,
+} from "../../core/codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../../core/kernel/index.ts";
+import type { Address, Channel, MessageType, StreamFailure } from "../../core/kernel/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
+import { PEER_ENTRY } from "../overlay/peer-entry.ts";
+import type { Departure } from "./departures.ts";
+
+/** `searched`: not ready, but the node waits for no listed address. A node of 0.6 counts as ready. */
+export const PHASE = { ready: 0, searching: 1, searched: 2 } as const;
+/** The departures in a message. `few` fit the 1,024 bytes of an inquiry that a node of 0.6 accepts. */
+export const DEPARTURES = { few: 32, most: 256 } as const;
+
+export interface Identity {
+  /** A hash of the sender's origin id. 0 from a node of 0.6. */
+  readonly run: number;
+  readonly departures: readonly Departure[];
+}
+
+interface Inquiry extends Identity {
+  readonly type: "inquiry";
+  readonly origin: string;
+  readonly epoch: number;
+  readonly first: number;
+  readonly last: number;
+  /** False only from a node of 0.5. */
+  readonly readsMaps: boolean;
+  readonly sender: PeerEntry | undefined;
+}
+
+export interface InquiryReply extends PeerEntry, Identity {
+  readonly type: "inquiryReply";
+  readonly overlay: string;
+  readonly hasAll: boolean;
+  /** The stamp of the cluster clock. 0 only from a node of 0.5. */
+  readonly time: number;
+  /** The maps that a joining node must wait for. */
+  readonly maps: readonly string[];
+  readonly phase: number;
+}
+
+export interface InquireCommand {
+  readonly type: "inquire";
+  /** A positive number that the event `inquired` repeats. */
+  readonly id: number;
+  readonly to: Address;
+}
+
+export interface Inquired {
+  readonly type: "inquired";
+  readonly id: number;
+  readonly result: InquiryReply | StreamFailure | "memberNode" | "oldNode";
+}
+
+// No channel letter is free. This channel has no other messages, and only nodes with a member list
+// advertise it.
+export const INQUIRY_CHANNEL: Channel = /* @__PURE__ */ registeredChannel("serfMulticast");
+
+const DEPARTURE = /* @__PURE__ */ record<Departure>({
+  address: uint32(),
+  name: uint32(),
+  run: uint32(),
+  ageMs: int(0),
+});
+
+export const INQUIRY: MessageType<Inquiry> = /* @__PURE__ */ channelMessage<Inquiry>(
+  INQUIRY_CHANNEL,
+  1,
+  "inquiry",
+  {
+    origin: text(MAX_NAME_BYTES),
+    epoch: uint32(),
+    first: uint32(),
+    last: uint32(),
+    readsMaps: bool(),
+    sender: optional(PEER_ENTRY),
+    run: uint32(),
+    departures: list(DEPARTURE, DEPARTURES.most),
+  },
+);
+
+export const REPLY: MessageType<InquiryReply> = /* @__PURE__ */ channelMessage<InquiryReply>(
+  INQUIRY_CHANNEL,
+  2,
+  "inquiryReply",
+  {
+    name: text(MAX_NAME_BYTES),
+    address: address(),
+    overlay: text(MAX_NAME_BYTES),
+    hasAll: bool(),
+    time: int(0),
+    maps: list(text(MAX_NAME_BYTES), 1024),
+    phase: uint32(),
+    run: uint32(),
+    departures: list(DEPARTURE, DEPARTURES.most),
+  },
+);
