@@ -13,6 +13,8 @@ import type { Address, Instant, Message, TenantInput } from "../../core/kernel/i
 import { Plumtree } from "../plumtree/plumtree.ts";
 import { GREATEST_STAMP } from "../broadcast/publication.ts";
 import { resolveRepairConfig } from "../repair/config.ts";
+import { KnownPeers } from "../presence/index.ts";
+import { FixedFindings } from "../presence/test/fixed-findings.ts";
 import { ReliableBroadcast } from "./reliable-broadcast.ts";
 import { MAX_NUMBER_RANGES, READS_SUMMARIES } from "./wire.ts";
 
@@ -27,7 +29,7 @@ function node(maxOrigins = 4) {
     peers,
     overlay: "hyparview",
     view: { size: 1, sample: () => [peer] },
-    remembered: () => [],
+    known: new KnownPeers({ peers, view: { members: [peer] }, remembered: () => [], findings: () => new FixedFindings() }),
     isStandalone: false,
     repair: resolveRepairConfig({ maxOrigins, maxCount: 8 }),
     frameBytes: 1 << 20,

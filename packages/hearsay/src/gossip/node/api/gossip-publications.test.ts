@@ -94,8 +94,10 @@ class Publisher {
     await this.clock.advance();
   }
 
-  /** The peer's address refuses the connection. */
+  /** The link ends, and the peer's address refuses the next connection. */
   async peerRefuses(): Promise<void> {
+    this.node.linkDown("a");
+    this.#dispatch(this.node.confirm());
     this.node.linkDown("a", "refused");
     this.#dispatch(this.node.runUntil(this.clock.now()));
     await this.clock.advance();

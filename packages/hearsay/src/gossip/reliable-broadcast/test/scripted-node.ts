@@ -105,7 +105,7 @@ export class ScriptedNode {
     this.repair = resolveRepairConfig(repair);
     this.#rng = Object.assign(new Sfc32(1), { below: choose });
     Object.assign(this.findings, {
-      isReady: !isJoining,
+      isReady: !isJoining || isStandalone,
       isFirst: isStandalone,
       hasSilentSeed: isJoining && !isStandalone,
     });
