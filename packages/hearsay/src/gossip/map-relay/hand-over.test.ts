@@ -1,6 +1,5 @@
 /** When a closing node may exit, and which hand-overs of other nodes it accepts. */
 import { describe, expect, test } from "vitest";
-import type { Address } from "../../core/kernel/index.ts";
 import { NEVER } from "../../core/kernel/index.ts";
 import type { HandOverAnswer } from "../anti-entropy/index.ts";
 import { STAYING_TICKET } from "./hand-over.ts";
@@ -203,9 +202,9 @@ describe("the last node", () => {
     expect(mayExit(node.shutDown().linkDown("a", "refused").run(2000))).toBe(expected);
   });
 
-  test("waits two seconds for a node that has asked to join", () => {
+  test("waits two seconds for a node of 0.6 that has asked to join", () => {
     const node = writer();
-    node.known.onAsked({ name: "new", address: "10.0.0.99:7946" as Address }, node.now);
+    node.known.onAsked(undefined, node.now);
     expect(node.shutDown().run(3000).timeline("mapsHandedOver")).toEqual([
       "mapsHandedOver at 2025",
     ]);

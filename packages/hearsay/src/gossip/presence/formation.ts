@@ -39,6 +39,8 @@ export class Formation {
   #refusedAt: Instant = NEVER;
   /** When a group stops waiting for silent addresses. */
   #groupAt: Instant = NEVER;
+  /** A group needs a list that is newer than its first peer, because that peer may have a newer list. */
+  #peerAt: Instant = NEVER;
 
   constructor(hasDiscovery: boolean) {
     this.#hasDiscovery = hasDiscovery;
@@ -46,8 +48,12 @@ export class Formation {
 
   /** When a new list could end the wait. */
   get listWantedAt(): number {
-    const times = this.isReady ? [] : [this.#wholeAt, this.#emptyAt, this.#refusedAt];
+    const times = this.isReady ? [] : [this.#peerAt, this.#wholeAt, this.#emptyAt, this.#refusedAt];
     return Math.min(NEVER, ...times.filter((at) => at > this.#listedAt));
+  }
+
+  onPeer(now: Instant): void {
+    this.#peerAt = earlier(this.#peerAt, now);
   }
 
   onAnswer(phase: number): void {
@@ -81,6 +87,8 @@ export class Formation {
   /** Whether a node with a peer may be ready. A peer that still searches may have another list. */
   mayJoin(now: Instant): boolean {
     const isGroup = this.hasSearched && this.#hasMetSearched && this.#listedAt >= this.#wholeAt;
-    return this.hasMetReady || isGroup || now >= this.#groupAt;
+    return (
+      this.hasMetReady || (this.#listedAt >= this.#peerAt && (isGroup || now >= this.#groupAt))
+    );
   }
 }

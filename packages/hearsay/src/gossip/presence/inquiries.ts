@@ -43,6 +43,14 @@ interface InquiriesOptions {
   readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps" | "phase">;
 }
 
+interface Question {
+  readonly to: Address;
+  /** Whether this node will join whichever node answers. */
+  readonly isJoin?: boolean;
+  /** How many departures the inquiry carries at most. */
+  readonly departures?: number;
+}
+
 type OnResult = (result: Inquired["result"], context: PresenceContext) => void;
 
 interface Exchange {
@@ -61,15 +69,19 @@ export class PeerInquiries {
     this.#options = options;
   }
 
-  /** @param departures how many departures the inquiry carries at most */
-  ask(to: Address, { now, effects }: PresenceContext, onResult: OnResult, departures = 0): void {
+  ask(
+    { to, isJoin = false, departures = 0 }: Question,
+    { now, effects }: PresenceContext,
+    onResult: OnResult,
+  ): void {
+    const { self: sender, overlay } = this.#options;
     const id = ++this.#lastId as ExchangeId;
     this.#exchanges.set(id, { remote: to, onResult, received: [] });
     effects.dial(id, to);
     send(
       id,
       INQUIRY,
-      { ...QUESTION, sender: this.#options.self, ...this.#identity(departures, now) },
+      { ...QUESTION, sender, joins: isJoin ? overlay : "", ...this.#identity(departures, now) },
       effects,
     );
   }
@@ -112,11 +124,15 @@ export class PeerInquiries {
     }
     const sender = isReply ? message : message.sender;
     if (known.departures.add(message.departures, now)) known.version++;
-    const isRunning = !known.departures.has(message.run);
     if (sender !== undefined) known.onSignOfLife(sender, now, message.run);
     if (isReply) return this.#end(id, message, context);
-    if (isRunning && sender?.name !== self.name)
-      known.onAsked(sender ?? { name: "", address: remote }, now);
+    if (sender === undefined) known.onAsked(undefined, now);
+    else if (
+      message.joins === overlay &&
+      sender.name !== self.name &&
+      sender.address !== self.address
+    )
+      known.onAsked(sender, now);
     this.#exchanges.delete(id);
     const identity = this.#identity(sender === undefined ? 0 : DEPARTURES.few, now);
     send(

@@ -6,7 +6,7 @@
  * answers at its address. After any other failure, the peer may be running.
  * @module
  */
-import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import { OUTAGE_MS, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant, PeerId, Peers, StreamFailure } from "../../core/kernel/index.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { RememberedPeer } from "../overlay/contacts.ts";
@@ -33,7 +33,7 @@ interface KnownPeersOptions {
 
 /** The time in which a new run at the address of a closed node accepts a connection. */
 export const RESTART_CHECK_MS: number = 2 * ROUND_TRIP_MS;
-/** The time in which a node that has asked this node becomes a neighbour. */
+/** The time in which a node of 0.6, whose inquiry has no name, becomes a neighbour. */
 const JOIN_MS = 2 * RESPONSE_MS;
 /** Senders of inquiries that a gossip node tells when it closes. Beyond the limit, the oldest is forgotten. */
 const MAX_ASKERS = 32;
@@ -49,6 +49,9 @@ export class KnownPeers {
   readonly #exited = new Map<string, PeerEntry>();
   /** The oldest first. */
   #askers: readonly (PeerEntry & { readonly at: Instant })[] = [];
+  /** The askers after this time count as peers, because the overlay may not know them yet. */
+  #joiningSince = -Infinity;
+  #joinExpectedUntil = -Infinity;
   #hasHadPeer = false;
 
   constructor(options: KnownPeersOptions) {
@@ -63,7 +66,7 @@ export class KnownPeers {
     return this.#options.findings().isFirst;
   }
 
-  /** Whether the overlay has known a peer. Other senders do not count, because no hand-over asks them. */
+  /** Whether the node has known a peer. Other senders do not count, because no hand-over asks them. */
   get hasHadPeer(): boolean {
     return (this.#hasHadPeer ||= this.all.length > 0);
   }
@@ -73,17 +76,21 @@ export class KnownPeers {
     return view.members.map((peer) => entryOf(peer, peers));
   }
 
+  /** The peers outside the view. */
   get remembered(): readonly RememberedPeer[] {
-    return this.#options.remembered();
+    return [
+      ...this.#options.remembered(),
+      ...this.#askers.filter(({ at }) => at > this.#joiningSince),
+    ];
   }
 
   get all(): PeerEntry[] {
     return [...this.inView, ...this.remembered];
   }
 
-  /** The nodes that may use this node as a seed, the latest first. Nodes of 0.6 give no name. */
+  /** The nodes that may use this node as a seed, the latest first. */
   get askers(): PeerEntry[] {
-    return this.#askers.filter(({ name }) => name !== "").reverse();
+    return this.#askers.toReversed();
   }
 
   isGone(peer: PeerEntry, now: Instant): boolean {
@@ -104,8 +111,8 @@ export class KnownPeers {
   /** Whether there is evidence that no other node runs. */
   isAlone(now: Instant): boolean {
     if (this.hasPeer(now) || this.#options.findings().mayFindPeer(now)) return false;
-    const joining = this.#askers.filter(({ at }) => now < at + JOIN_MS);
-    const areGone = [...this.remembered, ...joining].every((peer) => this.isGone(peer, now));
+    const areGone =
+      now >= this.#joinExpectedUntil && this.remembered.every((peer) => this.isGone(peer, now));
     return areGone && (this.hasHadPeer || this.isFirst);
   }
 
@@ -138,13 +145,17 @@ export class KnownPeers {
     if (this.#exited.size > 0) this.#exited.delete(keyOf(peer));
   }
 
-  onAsked({ name, address }: PeerEntry, now: Instant): void {
+  /** A node is about to join this node. */
+  onAsked(asker: PeerEntry | undefined, now: Instant): void {
+    if (asker === undefined) return void (this.#joinExpectedUntil = now + JOIN_MS);
+    const { name, address } = asker;
     const others = this.#askers.filter((one) => one.address !== address);
     this.#askers = [...others, { name, address, at: now }].slice(-MAX_ASKERS);
   }
 
   /** Forgets the evidence that neither the overlay nor the seeds need. */
   trim(seeds: () => readonly Address[], now: Instant): void {
+    this.#joiningSince = now - OUTAGE_MS;
     this.departures.trim(() => [...this.all.map(({ address }) => address), ...seeds()], now);
     if (this.#exited.size === 0) return;
     const known = new Set(this.all.map(keyOf));

@@ -34,19 +34,14 @@ export class Leave {
 
   tell(addresses: readonly Address[], context: PresenceContext): void {
     this.deadline = later(context.now, ROUND_TRIP_MS);
-    const count = this.#isRepeating ? DEPARTURES.most : DEPARTURES.few;
+    const departures = this.#isRepeating ? DEPARTURES.most : DEPARTURES.few;
     for (const address of [...new Set(addresses)].slice(0, MAX_TOLD)) {
       this.#open.add(address);
-      this.#inquiries.ask(
-        address,
-        context,
-        (result) => {
-          this.#open.delete(address);
-          if (typeof result === "string" || result.run === 0) return;
-          if (!this.#known.departures.has(result.run)) this.#staying.push(address);
-        },
-        count,
-      );
+      this.#inquiries.ask({ to: address, departures }, context, (result) => {
+        this.#open.delete(address);
+        if (typeof result === "string" || result.run === 0) return;
+        if (!this.#known.departures.has(result.run)) this.#staying.push(address);
+      });
     }
   }
 

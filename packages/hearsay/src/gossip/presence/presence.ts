@@ -168,7 +168,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
       case "listed":
         return this.#search.onListed(command, context);
       case "inquire":
-        return this.#inquiries.ask(command.to, context, (result, { effects }) =>
+        return this.#inquiries.ask(command, context, (result, { effects }) =>
           effects.notify<Inquired>({ type: "inquired", id: command.id, result }),
         );
       case "join":
@@ -193,6 +193,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     const { known, refusal } = this.#options;
     const [formation, search] = [this.#formation, this.#search];
     const hasPeer = known.hasPeer(now);
+    if (hasPeer) formation.onPeer(now);
     // The view of a closing node can consist of nodes that are silent, or that close too.
     const isStuck = known.isClosing && now >= known.recheckedAt + ROUND_TRIP_MS;
     const needsPeer = !hasPeer || isStuck || !(this.isReady || formation.hasMetReady);
@@ -237,7 +238,8 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     if (this.#isReplaced && !hasFailed && (needsPeer || !this.#isLarge))
       return endedAt + ROUND_TRIP_MS;
     if (!needsPeer) return this.#refreshAt;
-    return known.isClosing ? endedAt + ASK_MS.starting : this.#searchAt;
+    const searchAt = known.isClosing ? endedAt + ASK_MS.starting : this.#searchAt;
+    return Math.min(searchAt, this.#formation.listWantedAt);
   }
 
   #onRound(round: Round, context: PresenceContext): void {
@@ -254,7 +256,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     const formingMs =
       round.pages * (now < this.#startedAt + MARGIN_MS ? ASK_MS.starting : ASK_MS.min);
     const waitMs = isForming && !round.hasFailed ? Math.min(formingMs, backoffMs) : backoffMs;
-    this.#searchAt = isSearch ? Math.min(now + waitMs, formation.listWantedAt) : now;
+    this.#searchAt = isSearch ? now + waitMs : now;
     const isRare = this.#isLarge && this.#table.liveContacts.length >= MAX_GOSSIP_SEEDS / 2;
     this.#refreshAt = now + (isRare ? RARE_LOOKUP_MS : MINUTE_MS) * (0.5 + rng.unit());
     if (!formation.isListAbsent) this.#report(round, waitMs, context);
@@ -302,7 +304,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     this.#askPeerAt =
       now + Math.min(ASK_MS.starting, Math.max(POLL_MS.waiting, now - this.#startedAt));
     if (peer === undefined) return;
-    this.#inquiries.ask(peer.address, context, (reply, end) => {
+    this.#inquiries.ask({ to: peer.address }, context, (reply, end) => {
       if (this.isReady || typeof reply === "string" || reply.name !== peer.name) return;
       this.#formation.onAnswer(reply.phase);
       notify(end, { type: "answered", seed: peer.address, reply, askedAt: now });
@@ -344,7 +346,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     const open = new Set(addresses.slice(0, MAX_GOSSIP_SEEDS));
     if (open.size === 0) notify(start, { type: "joinEnded", id, contacted, failed });
     for (const address of open) {
-      this.#inquiries.ask(address, start, (result, context) => {
+      this.#inquiries.ask({ to: address, isJoin: true }, start, (result, context) => {
         const seed = table.at(address);
         if (table.record(seed, result, context.now)) {
           contacted.push(address);

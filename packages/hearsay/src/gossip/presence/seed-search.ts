@@ -166,7 +166,7 @@ export class SeedSearch {
     const name = seed.reply?.name;
     const { table, inquiries, run, onAnswer, onReplaced } = this.#options;
     seed.askedAt = start.now;
-    inquiries.ask(seed.address, start, (result, context) => {
+    inquiries.ask({ to: seed.address, isJoin: isListed }, start, (result, context) => {
       const hasFailed = typeof result === "string";
       if (hasFailed && start.now < seed.askedAt) return;
       this.#pending.delete(seed);

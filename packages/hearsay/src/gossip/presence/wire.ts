@@ -1,11 +1,11 @@
 /**
  * An inquiry and its reply. Both show whether their sender runs 0.5.
  *
- *     [origin, epoch, first, last, reads maps, sender, run, departures] ──▶      on one stream
+ *     [origin, epoch, first, last, reads maps, sender, joins, run, departures] ──▶      on one stream
  *             ◀── [name, address, overlay, has all, time, maps, phase, run, departures]
  *
  * The first four fields and `has all` are unused. They keep the positions that nodes of 0.6 expect.
- * These nodes skip the last three fields of each message, and do not send them.
+ * These nodes skip the fields after `reads maps` and `maps`, and do not send them.
  * @module
  */
 import {
@@ -45,6 +45,8 @@ interface Inquiry extends Identity {
   /** False only from a node of 0.5. */
   readonly readsMaps: boolean;
   readonly sender: PeerEntry | undefined;
+  /** The sender's overlay, if the sender will join whichever node answers. */
+  readonly joins: string;
 }
 
 export interface InquiryReply extends PeerEntry, Identity {
@@ -93,6 +95,7 @@ export const INQUIRY: MessageType<Inquiry> = /* @__PURE__ */ channelMessage<Inqu
     last: uint32(),
     readsMaps: bool(),
     sender: optional(PEER_ENTRY),
+    joins: text(MAX_NAME_BYTES),
     run: uint32(),
     departures: list(DEPARTURE, DEPARTURES.most),
   },

@@ -29,7 +29,12 @@ function node(maxOrigins = 4) {
     peers,
     overlay: "hyparview",
     view: { size: 1, sample: () => [peer] },
-    known: new KnownPeers({ peers, view: { members: [peer] }, remembered: () => [], findings: () => new FixedFindings() }),
+    known: new KnownPeers({
+      peers,
+      view: { members: [peer] },
+      remembered: () => [],
+      findings: () => new FixedFindings(),
+    }),
     isStandalone: false,
     repair: resolveRepairConfig({ maxOrigins, maxCount: 8 }),
     frameBytes: 1 << 20,

@@ -2,15 +2,17 @@
 import { describe, expect, test } from "vitest";
 import { createGossip } from "../../../../hearsay/src/entry/gossip.ts";
 import type { GossipNode } from "../../../../hearsay/src/entry/gossip.ts";
-import { around } from "../index.ts";
+import { around } from "../../network/place.ts";
 import { GossipStage } from "../../test/gossip-stage.ts";
 import type { Listener } from "../../test/gossip-stage.ts";
 import { PagedList } from "../../test/paged-list.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const namesOf = (prefix: string, length: number) => Array.from({ length }, (_, i) => prefix + i);
-const codesOf = (nodes: Listener[]) => nodes.flatMap(({ troubles }) => troubles.map(({ code }) => code));
-const silentSeedsOf = (nodes: Listener[]) => Math.max(...nodes.map(({ gossip }) => gossip.stats().silentSeeds));
+const codesOf = (nodes: Listener[]) =>
+  nodes.flatMap(({ troubles }) => troubles.map(({ code }) => code));
+const silentSeedsOf = (nodes: Listener[]) =>
+  Math.max(...nodes.map(({ gossip }) => gossip.stats().silentSeeds));
 const DISCOVERY = { seeds: [], discovery: "kubernetes" };
 
 /** Starts the nodes together, and ignores the reports of their start. */
@@ -62,7 +64,10 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
   test("close() hands over to a listed node that it has never met", () =>
     GossipStage.run({ protocol }, async (stage) => {
       const seeds = ["n0"];
-      const [seed, node] = [await stage.start("n0"), await stage.start("n1", { seeds: () => seeds })];
+      const [seed, node] = [
+        await stage.start("n0"),
+        await stage.start("n1", { seeds: () => seeds }),
+      ];
       await node.gossip.ready();
       await seed.gossip.close();
       await stage.cluster.sleep("30s");
@@ -86,13 +91,15 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
         await last.gossip.close();
         expect(codesOf([last])).toEqual([]);
         expect(stage.cluster.now() - from).toBeLessThan(3000);
-      }));
+      }),
+    );
 
     test("nodes that close together do not wait for each other's timeouts", () =>
       GossipStage.run({ protocol, ...where }, async (stage) => {
         const nodes = await startAll(stage, namesOf("n", 12));
         await Promise.all(nodes.map(({ gossip }) => gossip.map("flags").ready()));
-        for (const node of nodes) await node.gossip.map("flags").set(node.name, await stage.publish(node));
+        for (const node of nodes)
+          await node.gossip.map("flags").set(node.name, await stage.publish(node));
         const from = stage.cluster.now();
         await remove(stage, nodes);
         expect(codesOf(nodes)).toEqual([]);
@@ -106,7 +113,9 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
         const [zone, rest] = [nodes.slice(0, 4), nodes.slice(4)];
         cluster.partition(zone, rest);
         await cluster.until(() => silentSeedsOf(nodes) > 0, { within: "1m" });
-        await expect(cluster.until(() => silentSeedsOf(nodes) === 0, { within: "3m" })).rejects.toThrow(/within|time/iu);
+        await expect(
+          cluster.until(() => silentSeedsOf(nodes) === 0, { within: "3m" }),
+        ).rejects.toThrow(/within|time/iu);
         cluster.repair();
         await cluster.until(() => silentSeedsOf(nodes) === 0, { within: "1m" });
         await remove(stage, zone);
@@ -115,19 +124,22 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
       }));
   });
 
-  test.each(["seeds", "discovery"])("halves that have never met merge through their %s", (option) => {
-    const racks = [namesOf("a", 10), namesOf("b", 10)];
-    return GossipStage.run({ protocol, seeds: [], [option]: racks.flat() }, async (stage) => {
-      const starting = startAll(stage, racks.flat());
-      stage.cluster.partition(...racks);
-      const nodes = await starting;
-      await stage.cluster.sleep("5m");
-      stage.cluster.repair();
-      await stage.publish(nodes[0]!);
-      await stage.cluster.until(() => nodes.every(({ got }) => got.size === 1), { within: "5m" });
-      expect(nodes.flatMap(({ missed }) => missed)).toEqual([]);
-    });
-  });
+  test.each(["seeds", "discovery"])(
+    "halves that have never met merge through their %s",
+    (option) => {
+      const racks = [namesOf("a", 10), namesOf("b", 10)];
+      return GossipStage.run({ protocol, seeds: [], [option]: racks.flat() }, async (stage) => {
+        const starting = startAll(stage, racks.flat());
+        stage.cluster.partition(...racks);
+        const nodes = await starting;
+        await stage.cluster.sleep("5m");
+        stage.cluster.repair();
+        await stage.publish(nodes[0]!);
+        await stage.cluster.until(() => nodes.every(({ got }) => got.size === 1), { within: "5m" });
+        expect(nodes.flatMap(({ missed }) => missed)).toEqual([]);
+      });
+    },
+  );
 
   test("new nodes that fill the first pages are ready only with the map of an old node", () => {
     return GossipStage.run({ protocol, seeds: [] }, async (stage) => {

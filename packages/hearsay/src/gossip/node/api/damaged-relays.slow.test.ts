@@ -12,6 +12,8 @@ import {
 import type { Address, Instant, MessageType, PeerId, Tenant } from "../../../core/kernel/index.ts";
 import { AggregateRelay } from "../../aggregate-relay/index.ts";
 import { resolveAveragingConfig } from "../../aggregation/protocol/index.ts";
+import { KnownPeers } from "../../presence/index.ts";
+import { FixedFindings } from "../../presence/test/fixed-findings.ts";
 import { MapRelay } from "../../map-relay/index.ts";
 import { resolveGossipMaps } from "./gossip-map-options.ts";
 
@@ -92,9 +94,13 @@ test("no damaged message makes the relay of maps throw", () => {
     create: (place) =>
       new MapRelay({
         ...place,
-        remembered: () => [],
+        known: new KnownPeers({
+          peers,
+          view,
+          remembered: () => [],
+          findings: () => new FixedFindings(),
+        }),
         overlay: undefined,
-        contact: { hasHadPeer: true, hasSilentSeed: false },
         config: resolveGossipMaps().config,
         epoch: 1,
       }),

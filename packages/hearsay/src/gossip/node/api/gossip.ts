@@ -493,7 +493,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const { closeTimeoutMs } = this.#options;
     const startedAt = clock.now();
     this.#running?.seeds.command({ type: "close" });
-    let unconfirmed = "this node's maps, so their latest writes";
+    let unconfirmed = "this node's maps, so the maps or their latest writes";
     const maps = this.#maps.handOver().then(() => {
       unconfirmed = "the messages that this node has published or taken over, so they";
     });
