@@ -94,7 +94,11 @@ export class KnownPeers {
   }
 
   isGone(peer: PeerEntry, now: Instant): boolean {
-    if (this.#exited.size > 0 && this.#exited.has(keyOf(peer))) return true;
+    return (this.#exited.size > 0 && this.#exited.has(keyOf(peer))) || this.hasClosed(peer, now);
+  }
+
+  /** The address of such a peer is often silent, so a dial would only delay the caller. */
+  hasClosed(peer: PeerEntry, now: Instant): boolean {
     const closedAt = this.departures.closedAt(peer);
     if (closedAt === undefined) return false;
     const isChecked = closedAt > this.recheckedAt || now >= this.recheckedAt + RESTART_CHECK_MS;

@@ -78,6 +78,18 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
       expect(successor.got.size).toBe(1);
     }));
 
+  test("publish() waits once for a peer that has crashed and is silent", () =>
+    GossipStage.run({ protocol }, async (stage) => {
+      const { cluster } = stage;
+      const [last] = (await startAll(stage, namesOf("n", 3))) as [Listener];
+      cluster.links.cut(around("n0"));
+      const from = cluster.now();
+      await stage.publish(last, 2200);
+      await last.gossip.map("flags").ready();
+      expect(codesOf([last])).toEqual(["ERR_TIMEOUT"]);
+      expect(cluster.now() - from).toBeLessThan(90_000);
+    }));
+
   describe.each([{}, { seeds: ["n0", "n1", "n2"] }, DISCOVERY])("%j", (where) => {
     test.each([3, 24])("the last node does not wait after a scale-down from %i nodes", (size) =>
       GossipStage.run({ protocol, ...where }, async (stage) => {

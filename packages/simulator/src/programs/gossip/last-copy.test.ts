@@ -56,7 +56,6 @@ describe.for(["plumtree", "pushpull"] as const)("with %s", (protocol) => {
     await cluster.run(async () => {
       const readers = await startReaders("a");
       await start("successor");
-      // With peer sampling, a node makes itself known in the timer that follows `ready()`.
       cluster.pause("successor", "20s");
       await timeToClose(readers);
       expect(troubles).toEqual(["a: ERR_TIMEOUT"]);

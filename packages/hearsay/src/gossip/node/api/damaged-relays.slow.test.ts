@@ -95,8 +95,7 @@ test("no damaged message makes the relay of maps throw", () => {
       new MapRelay({
         ...place,
         known: new KnownPeers({
-          peers,
-          view,
+          ...place,
           remembered: () => [],
           findings: () => new FixedFindings(),
         }),

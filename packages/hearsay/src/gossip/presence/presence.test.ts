@@ -1,0 +1,268 @@
+/** What a gossip node concludes about other nodes. The test plays the list and the listed hosts. */
+import { describe, expect, test } from "vitest";
+import { encode, MAX_NAME_BYTES, MINUTE_MS } from "../../core/kernel/index.ts";
+import type { Address } from "../../core/kernel/index.ts";
+import { departure, entry, hosts, ScriptedPresence } from "./test/scripted-presence.ts";
+import type { Behaviour } from "./test/scripted-presence.ts";
+import { DEPARTURES, INQUIRY, PHASE } from "./wire.ts";
+
+const SEARCHING = { phase: PHASE.searching };
+const SEARCHED = { phase: PHASE.searched };
+const all = (behaviour: Behaviour) => () => behaviour;
+const only = (host: number, own: Behaviour, others: Behaviour) => (one: number) =>
+  one === host ? own : others;
+const discovering = (list: number[], behaviour?: (host: number) => Behaviour) =>
+  new ScriptedPresence("discovery", list, behaviour);
+const joined = (list = [0, 1]) => discovering(list).run(10_000).set({ asked: [], events: [] });
+const closing = (node: ScriptedPresence) => node.command({ type: "close" }).run(1000);
+
+/** A node whose only peer has closed gracefully five seconds ago, and is silent. */
+function survivor(): ScriptedPresence {
+  const node = joined().set({ behaviour: all("silent") });
+  node.askedBy(1, { departures: [departure(1)] });
+  return node.run(5000);
+}
+
+describe("a starting node", () => {
+  test.for([
+    ["seeds", [0], [0]],
+    ["seeds", [0, 1], []],
+    ["discovery", [], [5000]],
+    ["discovery", [0], [5000]],
+    ["discovery", [0, 1, 2], [45_000]],
+  ] as const)(
+    "with the %s %j, which refuse connections, is the first at %j",
+    ([source, list, times]) => {
+      const node = new ScriptedPresence(source, [...list], all("refused")).run(2 * MINUTE_MS);
+      expect(node.timesOf("ready")).toEqual(times);
+      expect(node.timesOf("unanswered").length > 0).toBe(times.length === 0);
+    },
+  );
+
+  test.for<Behaviour>(["silent", "timedOut", "reset", "undecryptable", { overlay: "other" }])(
+    "reports, and is not ready, while one listed instance is %j",
+    (behaviour) => {
+      const node = discovering(hosts(20), only(7, behaviour, "refused")).run(5 * MINUTE_MS);
+      expect([node.machine.isReady, node.isAlone]).toEqual([false, false]);
+      expect(node.timesOf("unanswered")[0]).toBeLessThanOrEqual(2000);
+    },
+  );
+
+  test("restarts its wait after a failed lookup", () => {
+    const node = discovering([]).run(3000).set({ list: undefined }).run(1000).set({ list: [] });
+    expect(node.run(MINUTE_MS).timesOf("ready")[0]).toBeGreaterThan(9000);
+  });
+
+  test("joins a ready node at once, with one page and eight inquiries", () => {
+    const node = discovering(hosts(500)).set({ pageSize: 50 }).run(MINUTE_MS);
+    expect([node.timesOf("ready"), node.timesOf("lookUp"), node.asked.length]).toEqual([
+      [0],
+      [0],
+      8,
+    ]);
+  });
+
+  test("does not wait for a silent address beside a ready node", () => {
+    expect(discovering([1, 2], only(1, {}, "silent")).run(0).machine.isReady).toBe(true);
+  });
+
+  test("reads on until a ready node answers, and makes that node a contact", () => {
+    const node = discovering(hosts(60), only(25, {}, SEARCHED))
+      .set({ pageSize: 10 })
+      .run(0);
+    expect(node.machine.isReady).toBe(false);
+    expect([node.run(10_000).machine.isReady, node.timesOf("lookUp").length]).toEqual([true, 3]);
+    expect(node.contacts).toContainEqual({ address: entry(25).address, expects: "n25" });
+  });
+
+  test.for([16, 1000])(
+    "searches 200 silent addresses in pages of %i, and reports meanwhile",
+    (pageSize) => {
+      const node = discovering(hosts(200), all("silent")).set({ pageSize }).run(30_000);
+      expect(new Set(node.asked.map(({ host }) => host)).size).toBe(200);
+      expect(node.timesOf("unanswered")[0]).toBe(10_000);
+    },
+  );
+
+  test.for<["seeds" | "discovery", Behaviour, Behaviour, number]>([
+    ["seeds", SEARCHED, "refused", 0],
+    ["discovery", SEARCHED, "refused", 5000],
+    ["discovery", SEARCHED, "silent", 30_000],
+    ["seeds", SEARCHING, "refused", 30_000],
+  ])("with %s that are %j and %j is ready in a group at %i ms", ([source, first, second, at]) => {
+    const node = new ScriptedPresence(source, [1, 2], only(1, first, second));
+    expect(node.run(MINUTE_MS).timesOf("ready")).toEqual([at]);
+  });
+
+  test("reads the list again before it forms a group with a node that has found it", () => {
+    const node = discovering([1], all("refused")).run(36_000);
+    node.set({ view: [2], list: [2, 3], behaviour: only(3, {}, SEARCHED), events: [] });
+    const { events } = node.command({ type: "review" });
+    const before = events.slice(0, events.findIndex(({ type }) => type === "ready") + 1);
+    expect(before).toContainEqual(expect.objectContaining({ seed: entry(3).address }));
+  });
+
+  test("is ready beside a ready peer that no list names", () => {
+    const node = discovering([1], only(2, {}, "silent"))
+      .run(1000)
+      .set({ view: [2] });
+    expect(node.command({ type: "review" }).machine.isReady).toBe(true);
+  });
+
+  test("searches slowly among many starting nodes, unless its run is one of the lowest", () => {
+    const askedBeside = (run: number) =>
+      discovering(hosts(300), all({ ...SEARCHING, run })).run(400).asked.length;
+    expect(askedBeside(1)).toBeLessThan(30);
+    expect(askedBeside(0xffff_ffff)).toBeGreaterThanOrEqual(300);
+  });
+
+  test("tells others how far it is", () => {
+    const nodes = (["silent", "refused", {}] as const).map((one) =>
+      discovering([1], all(one)).run(3000),
+    );
+    expect(nodes.map((node) => node.askedBy(9).phase)).toEqual([
+      PHASE.searching,
+      PHASE.searched,
+      PHASE.ready,
+    ]);
+  });
+});
+
+describe("a closing node whose known peers are gone", () => {
+  test.for<[Behaviour, boolean]>([
+    ["refused", true],
+    ["silent", true],
+    ["paused", false],
+    [{ run: 77 }, false],
+    [{ run: 77, name: "next" }, false],
+  ])("finds the address of a closed seed %j, and is alone: %s", ([behaviour, isAlone]) => {
+    const node = survivor();
+    expect(node.isAlone).toBe(true);
+    expect(node.set({ behaviour: all(behaviour) }).command({ type: "close" }).isAlone).toBe(false);
+    expect(node.run(1000).isAlone).toBe(isAlone);
+  });
+
+  test.for<[Behaviour, boolean]>([
+    ["refused", true],
+    ["silent", false],
+    ["timedOut", false],
+    [{}, false],
+  ])("finds a new address on the last page %j, and is alone: %s", ([behaviour, isAlone]) => {
+    const node = survivor().set({
+      list: hosts(9),
+      pageSize: 2,
+      behaviour: only(9, behaviour, "refused"),
+    });
+    expect(closing(node).run(5000).isAlone).toBe(isAlone);
+  });
+
+  test("uses the previous list if the lookup fails", () => {
+    expect(closing(survivor().set({ list: undefined })).isAlone).toBe(true);
+  });
+
+  test.for([
+    ["overlay", false],
+    ["other", true],
+    ["", true],
+  ] as const)("was asked by a node that joins %j, and is alone: %s", ([joins, isAlone]) => {
+    const node = survivor();
+    node.askedBy(5, { joins });
+    expect(closing(node).run(8000).isAlone).toBe(isAlone);
+  });
+});
+
+describe("a departure", () => {
+  test("is passed on with its age", () => {
+    expect(survivor().askedBy(2).departures).toEqual([departure(1, 5000)]);
+  });
+
+  test("does not apply to another name at the address, or to a later run", () => {
+    const node = survivor();
+    expect(node.known.isGone({ ...entry(1), name: "next" }, node.now)).toBe(false);
+    node.askedBy(2, { run: 77 });
+    node.askedBy(3, { departures: [departure(2), departure(4)] });
+    expect([2, 4].map((host) => node.known.isGone(entry(host), node.now))).toEqual([false, true]);
+  });
+
+  test("of a known peer outlasts those of many jobs", () => {
+    const node = survivor();
+    for (const first of [100, 300, 500])
+      node.askedBy(2, { departures: hosts(200, first).map((host) => departure(host)) });
+    expect([node.run(10_000).isAlone, node.known.departures.has(100)]).toEqual([true, false]);
+  });
+
+  test.for<[Behaviour, number]>([
+    [{}, 0],
+    ["silent", 500],
+  ])("goes to seeds, peers and askers that are %j within %i ms", ([behaviour, ms]) => {
+    const node = joined().set({ view: [2], behaviour: all(behaviour) });
+    const { run } = node.askedBy(3, { joins: "overlay" });
+    node.command({ type: "leave" }).run(1000);
+    expect(node.asked).toMatchObject(hosts(3).map((host) => ({ host, departures: [{ run }] })));
+    expect(node.timesOf("left")).toEqual([10_000 + ms]);
+  });
+
+  test("of a node that closes at the same time is repeated to a node that stays", () => {
+    const node = joined([1, 2]).set({ behaviour: only(1, { departures: [departure(1)] }, {}) });
+    expect(node.command({ type: "leave" }).asked.slice(2)).toMatchObject([
+      { host: 2, departures: [{}, departure(1)] },
+    ]);
+  });
+
+  test("fits the inquiries that a node of 0.6 accepts", () => {
+    const [inquiry] = joined().command({ type: "leave" }).asked;
+    const departures = hosts(DEPARTURES.few).map(() => ({
+      ...departure(1, 2 ** 40),
+      run: 2 ** 31,
+    }));
+    const sender = { name: "n".repeat(MAX_NAME_BYTES), address: "[fd00::1]:7946" as Address };
+    expect(encode(INQUIRY, { ...inquiry!, sender, departures }).length).toBeLessThanOrEqual(1024);
+  });
+});
+
+describe("a node with peers", () => {
+  test("does not ask its running seeds again", () => {
+    expect(joined(hosts(3)).run(30 * MINUTE_MS).asked).toEqual([]);
+  });
+
+  test("reads one page of a long list about every ten minutes, and joins one address of it", () => {
+    const node = discovering(hosts(10_000))
+      .set({ pageSize: 50 })
+      .run(0)
+      .set({ asked: [], events: [] });
+    const { length } = node.run(100 * MINUTE_MS).asked;
+    expect(Math.abs(length - 10)).toBeLessThan(4);
+    expect([node.timesOf("lookUp").length, node.timesOf("contacts").length]).toEqual([
+      length,
+      length,
+    ]);
+  });
+
+  test("does not join another node at an address that is no longer listed", () => {
+    const node = joined().set({
+      list: [0],
+      missesProbes: true,
+      behaviour: all({ name: "stranger" }),
+    });
+    expect(node.run(MINUTE_MS).asked).toMatchObject([{ host: 1, joins: "" }]);
+    expect(node.timesOf("contacts")).toEqual([]);
+  });
+
+  test.for<[string, Parameters<ScriptedPresence["set"]>[0], number]>([
+    ["stays silent", {}, 1],
+    ["cannot be looked up", { list: undefined }, 1],
+    ["is no longer listed", { list: [2] }, 0],
+    ["answers", { behaviour: all({}) }, 0],
+    ["refuses connections", { behaviour: all("refused") }, 0],
+    [
+      "has closed, as a peer knows",
+      { behaviour: only(2, { departures: [departure(1)] }, "timedOut") },
+      0,
+    ],
+  ])("counts a silent seed that has answered before, and then %s", ([, change, count]) => {
+    const node = discovering([1, 3], only(1, {}, "timedOut")).run(10_000);
+    node.set({ view: [2], missesProbes: true, behaviour: only(2, {}, "timedOut") });
+    expect(node.run(10_000).machine.silentSeeds).toBe(1);
+    expect(node.set(change).run(70_000).machine.silentSeeds).toBe(count);
+  });
+});
