@@ -104,6 +104,7 @@ function possiblePeers(history: GossipHistory, run: Run): Run[] {
       other !== run &&
       pauses.every(({ side }) => !side.has(other)) &&
       other.readyMs <= run.exitMs &&
+      other.startMs < run.exitMs &&
       // A run that has never joined knows only its seeds.
       (run.readyMs < Infinity || isSeed(other)) &&
       other.exitMs >= run.startMs &&

@@ -99,11 +99,7 @@ class Operator {
   #isSettled(): boolean {
     this.#readState();
     const { lost, vanished, history, diverged, stale, aggregate } = checkGossip(this.#history);
-    const isJoined = this.#history.survivors.every(({ calls }) =>
-      calls.every(
-        ({ calledMs, settledMs }) => settledMs < Infinity || calledMs === this.#cluster.now(),
-      ),
-    );
+    const isJoined = this.#history.survivors.every(({ readyMs }) => readyMs < Infinity);
     return (
       isJoined && (lost ?? vanished ?? history ?? diverged ?? stale ?? aggregate) === undefined
     );
