@@ -6,15 +6,18 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { HearsayNode, NodeOptions } from "hearsay";
 import type { GossipNode, GossipOptions } from "hearsay/gossip";
-import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
+import { around, VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { lacksProgram } from "../../../../../scripts/gate.mjs";
+import { PagedList } from "../../../../simulator/src/test/paged-list.ts";
 import { gossipFamilies, nodeFamilies } from "./metrics.ts";
 import type { Family } from "./metrics.ts";
 
 const RULES = fileURLToPath(
   new URL("../../../../../deploy/prometheus/hearsay-alerts.yaml", import.meta.url),
 );
+
+const SPLIT = 'ALERTS{alertstate="firing",alertname="HearsayGossipSplit"}';
 
 /** Scrapes once a minute, which is the default of Prometheus. */
 class Monitor {
@@ -35,7 +38,7 @@ class Monitor {
   }
 
   async launchGossip(name: string, options: GossipOptions<[]>): Promise<GossipNode> {
-    const gossip = this.cluster.createGossip({ name, discovery: "dns:app", ...options });
+    const gossip = this.cluster.createGossip({ name, ...options });
     gossip.on("trouble", () => {});
     gossip.map("users");
     this.#gossips.push(gossip);
@@ -52,7 +55,9 @@ class Monitor {
     for (let i = 0; i < minutes; i++, this.#minute++) {
       await this.cluster.sleep(60_000);
       for (const node of this.#nodes) this.#scrape(node);
-      for (const gossip of this.#gossips) this.#record(gossip.name, gossipFamilies(gossip));
+      for (const gossip of this.#gossips) {
+        if (gossip.state !== "closed") this.#record(gossip.name, gossipFamilies(gossip));
+      }
     }
     this.#expectations.push({
       expr: `group by (alertname) (${firing})`,
@@ -97,6 +102,47 @@ class Monitor {
   }
 }
 
+/** Gossip nodes in three zones, whose list has pages and lags by 30 s. */
+class Pods {
+  readonly monitor = new Monitor();
+  readonly #list: PagedList;
+  readonly #options: GossipOptions<[]>;
+  #count = 0;
+
+  constructor(options: GossipOptions<[]> = {}) {
+    this.#list = new PagedList(this.monitor.cluster, { pageSize: 8, lagMs: 30_000 });
+    this.#options = options;
+  }
+
+  async add(count: number): Promise<GossipNode[]> {
+    const added: GossipNode[] = [];
+    while (added.length < count) {
+      const [name, zone] = [`p${this.#count}`, `z${this.#count++ % 3}`];
+      this.#list.add(name);
+      added.push(
+        await this.monitor.launchGossip(name, {
+          zone,
+          ...(!this.#options.seeds && { discovery: this.#list.provider }),
+          ...this.#options,
+        }),
+      );
+    }
+    return added;
+  }
+
+  /** The address of a deleted pod is silent. */
+  async delete(pods: readonly GossipNode[], how: "close" | "stop"): Promise<void> {
+    const { cluster } = this.monitor;
+    const remove = async (pod: GossipNode): Promise<void> => {
+      await pod[how]();
+      for (const protocol of ["tcp", "udp"] as const)
+        cluster.links.block(protocol, around(pod.name));
+      this.#list.remove(pod.name);
+    };
+    await cluster.run(() => Promise.all(pods.map(remove)));
+  }
+}
+
 async function fill(node: HearsayNode, keys: number): Promise<void> {
   for (let i = 0; i < keys; i++) await node.map("users").set(`k${i}`, i, { copies: 0 });
 }
@@ -122,7 +168,7 @@ describe.skipIf(lacksProgram("promtool", "prometheus"))("the alerts", () => {
     "fire for a gossip node only if it is isolated or has lost messages: %s",
     async (protocol) => {
       const monitor = new Monitor();
-      const options = { protocol, repair: { maxCount: 16 } };
+      const options = { protocol, discovery: "dns:app", repair: { maxCount: 16 } };
       const a = await monitor.launchGossip("a", options);
       await monitor.after(3, []);
       for (const name of ["b", "c"]) await monitor.launchGossip(name, options);
@@ -136,6 +182,58 @@ describe.skipIf(lacksProgram("promtool", "prometheus"))("the alerts", () => {
       expect(monitor.verify()).toBe("");
     },
   );
+
+  test.each([
+    ["seeds", 6, undefined, { seeds: ["p0", "p1", "p2"] }],
+    ["a router that answers", 6, 1, {}],
+    ["a list with pages", 12, undefined, {}],
+  ] as const)("fire while a zone is cut off: %s", async (_, count, unreachableMs, options) => {
+    const pods = new Pods(options);
+    const { monitor } = pods;
+    const names = (await pods.add(count)).map(({ name }) => name);
+    await monitor.after(3, []);
+    const zone = names.filter((_name, i) => i % 3 === 2);
+    monitor.cluster.links.answerUnreachable(() => unreachableMs);
+    monitor.cluster.partition(
+      zone,
+      names.filter((name) => !zone.includes(name)),
+    );
+    await monitor.after(7, ["GossipSplit"], SPLIT);
+    for (let i = 0; i < 12; i++) await monitor.after(1, ["GossipSplit"], SPLIT);
+    monitor.cluster.repair();
+    await monitor.after(3, []);
+    expect(monitor.verify()).toBe("");
+  });
+
+  test.each([
+    [9, "close"],
+    [12, "stop"],
+  ] as const)(
+    "do not fire for a deployment or a scale-down of %d pods that %s",
+    async (count, how) => {
+      const pods = new Pods();
+      const [old, fresh] = [await pods.add(count), [] as GossipNode[]];
+      await pods.monitor.after(3, []);
+      while (old.length > 0) {
+        fresh.push(...(await pods.add(3)));
+        await pods.monitor.after(1, []);
+        await pods.delete(old.splice(0, 3), how);
+      }
+      await pods.monitor.after(6, []);
+      await pods.delete(fresh.slice(3), how);
+      await pods.monitor.after(8, [], `count_over_time(${SPLIT}[1h])`);
+      expect(pods.monitor.verify()).toBe("");
+    },
+  );
+
+  test("do not fire for seeds that have closed, although they stay listed and silent", async () => {
+    const pods = new Pods({ seeds: ["p0", "p1", "p2"] });
+    const all = await pods.add(9);
+    await pods.monitor.after(2, []);
+    await pods.delete(all.slice(1, 4), "close");
+    await pods.monitor.after(8, [], "count_over_time(ALERTS[1h])");
+    expect(pods.monitor.verify()).toBe("");
+  });
 
   test("fire while a job keeps failing", async () => {
     const monitor = new Monitor();
