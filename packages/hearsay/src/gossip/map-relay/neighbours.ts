@@ -76,7 +76,10 @@ export class MapNeighbours implements PeerSampler {
 
   /** Whether a dial is likely to add a neighbour soon, or is the only hope for a neighbour. */
   isDialing(now: Instant): boolean {
-    return this.size === 0 ? this.dialedAt.size > 0 : this.#recentDials(now) > 0;
+    const { known, view } = this.#options;
+    // The dials to lost peers can overlap forever, and a first node must be able to run alone.
+    const needsDial = this.size === 0 && (view.size > 0 || !known.isFirst);
+    return needsDial ? this.dialedAt.size > 0 : this.#recentDials(now) > 0;
   }
 
   send(peer: PeerId, message: AntiEntropyMessage, context: RelayContext): void {

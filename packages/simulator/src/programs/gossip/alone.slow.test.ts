@@ -78,10 +78,10 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
       expect(successor.got.size).toBe(1);
     }));
 
-  test("publish() waits once for a peer that has crashed and is silent", () =>
+  test("publish() waits once for peers that are silent", () =>
     GossipStage.run({ protocol }, async (stage) => {
       const { cluster } = stage;
-      const [last] = (await startAll(stage, namesOf("n", 3))) as [Listener];
+      const [last] = (await startAll(stage, namesOf("n", 10))) as [Listener];
       cluster.links.cut(around("n0"));
       const from = cluster.now();
       await stage.publish(last, 2200);
