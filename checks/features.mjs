@@ -22,7 +22,7 @@ const programs = below("packages/simulator/src/programs/");
 export const FEATURES = {
   "gossip node": [
     ...gossip("node/", "reliable-broadcast/", "map-relay/", "aggregate-relay/", "topic/"),
-    ...gossip("presence/", "overlay/", "hyparview/", "plumtree/", "rumor-mongering/"),
+    ...gossip("peer-finder/", "overlay/", "hyparview/", "plumtree/", "rumor-mongering/"),
     ...simulator("programs/gossip/", "campaign/gossip", "test/gossip-campaign/"),
   ],
   "overlays and broadcast": [

@@ -66,7 +66,7 @@ const PARTS = {
       "scuttlebutt/protocol",
       "aggregation/protocol",
     ],
-    ["random-links", "peer-sampling", "presence", "ordering", "repair", "maps/protocol"],
+    ["random-links", "peer-sampling", "peer-finder", "ordering", "repair", "maps/protocol"],
     [
       "hyparview",
       "plumtree",

@@ -12,7 +12,7 @@ import type { StreamFailure } from "../../core/kernel/index.ts";
 import type { AntiEntropyMessage } from "../anti-entropy/index.ts";
 import { sampleOf } from "../overlay/view.ts";
 import { entryOf } from "../overlay/index.ts";
-import type { KnownPeers } from "../presence/index.ts";
+import type { KnownPeers } from "../peer-finder/index.ts";
 import type { RelayContext } from "./context.ts";
 import { PacedLink } from "./paced-link.ts";
 

@@ -3,7 +3,7 @@
  *
  * Only bytes that no later gossip node sends identify such a node, so delays and losses cannot:
  *
- *     an inquiry without `readsMaps`, or a reply without `time`    ../presence/inquiries.ts
+ *     an inquiry without `readsMaps`, or a reply without `time`    ../peer-finder/inquiries.ts
  *     the hello of a link without the letter of `addressed`
  *
  * Datagrams identify nothing, because a hand-composed overlay sends the same probes and requests as

@@ -22,7 +22,7 @@ import {
 import type { Instant, PeerId, PeerSampler, StreamFailure } from "../../core/kernel/index.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
-import type { KnownPeers } from "../presence/index.ts";
+import type { KnownPeers } from "../peer-finder/index.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";

@@ -13,8 +13,8 @@ import type { Address, Instant, Message, TenantInput } from "../../core/kernel/i
 import { Plumtree } from "../plumtree/plumtree.ts";
 import { GREATEST_STAMP } from "../broadcast/publication.ts";
 import { resolveRepairConfig } from "../repair/config.ts";
-import { KnownPeers } from "../presence/index.ts";
-import { FixedFindings } from "../presence/test/fixed-findings.ts";
+import { KnownPeers } from "../peer-finder/index.ts";
+import { FixedFindings } from "../peer-finder/test/fixed-findings.ts";
 import { ReliableBroadcast } from "./reliable-broadcast.ts";
 import { MAX_NUMBER_RANGES, READS_SUMMARIES } from "./wire.ts";
 

@@ -178,3 +178,18 @@ test("three nodes find each other among 200 silent addresses", () => {
     expect(stage.cluster.now()).toBeLessThan(60_000);
   });
 });
+
+test.each([1, 8])("%i seeds share one probe from each node every 30 seconds", (count) =>
+  GossipStage.run(
+    { seeds: namesOf("n", count), hyparview: { shuffleIntervalMs: 0 } },
+    async (stage) => {
+      const nodes = await startAll(stage, namesOf("n", 24));
+      // Without shuffles, a node that is no seed sends datagrams only to probe its seeds.
+      const clients = nodes.slice(count);
+      const sent = () => clients.reduce((sum, { gossip }) => sum + gossip.stats().packetsSent, 0);
+      const before = sent();
+      await stage.cluster.sleep("5m");
+      expect(Math.abs((sent() - before) / clients.length - 10)).toBeLessThan(2);
+    },
+  ),
+);

@@ -12,8 +12,8 @@ import {
 import type { Address, Instant, MessageType, PeerId, Tenant } from "../../../core/kernel/index.ts";
 import { AggregateRelay } from "../../aggregate-relay/index.ts";
 import { resolveAveragingConfig } from "../../aggregation/protocol/index.ts";
-import { KnownPeers } from "../../presence/index.ts";
-import { FixedFindings } from "../../presence/test/fixed-findings.ts";
+import { KnownPeers } from "../../peer-finder/index.ts";
+import { FixedFindings } from "../../peer-finder/test/fixed-findings.ts";
 import { MapRelay } from "../../map-relay/index.ts";
 import { resolveGossipMaps } from "./gossip-map-options.ts";
 

@@ -6,7 +6,7 @@ import { HearsayError } from "../../../core/kernel/index.ts";
 import type { Discovery } from "../../../core/kernel/index.ts";
 import { providerOf } from "../../../runtime/options/discovery-options.ts";
 import type { DiscoveryOption } from "../../../runtime/options/discovery-options.ts";
-import { ENOUGH_INSTANCES } from "../../presence/index.ts";
+import { ENOUGH_INSTANCES } from "../../peer-finder/index.ts";
 
 /**
  * @param fromText the platform's providers

@@ -55,7 +55,7 @@ import {
   resolvePeerSamplingConfig,
 } from "../../peer-sampling/index.ts";
 import { seedDelayMs } from "../../bootstrap/api/seeds.ts";
-import { KnownPeers, MemberNodes, Presence } from "../../presence/index.ts";
+import { KnownPeers, MemberNodes, PeerFinder } from "../../peer-finder/index.ts";
 import { RefusalOf05 } from "../../overlay/index.ts";
 import type { HyParViewConfig } from "../../hyparview/index.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
@@ -107,13 +107,13 @@ interface Protocols {
 
 /** What `ReliableBroadcast` needs from every overlay. */
 type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "known" | "overlay"> & {
-  readonly findings: () => Presence;
+  readonly findings: () => PeerFinder;
 };
 
 export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
   readonly table: PeerTable;
-  readonly presence: Presence;
+  readonly finder: PeerFinder;
   readonly refusal: RefusalOf05;
   /** `undefined` if one of the application's protocols has taken its letter. */
   readonly maps: MapRelay | undefined;
@@ -190,7 +190,7 @@ export function makeGossipMachine(
     peers,
     repair,
     frameBytes: composition.maxFrameBytes,
-    findings: () => presence,
+    findings: () => finder,
     isStandalone: Array.isArray(options.seeds) && options.seeds.length === 0,
     wallMs: clock.wallMs?.() ?? 1000 * clock.epochSeconds(),
     now: clock.now(),
@@ -198,7 +198,7 @@ export function makeGossipMachine(
   const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
   const { overlay, broadcast, view, known, reliable, isInZone } = protocols;
   const refusal = new RefusalOf05(overlay, datagramBytes - ADDRESSEE_BYTES);
-  const presence: Presence = new Presence({
+  const finder: PeerFinder = new PeerFinder({
     self,
     origin,
     known,
@@ -244,7 +244,7 @@ export function makeGossipMachine(
   const machine = new NodeMachine({
     ...self,
     peers,
-    tenants: [overlay, broadcast, presence, refusal, new MemberNodes(own), ...relays, ...own],
+    tenants: [overlay, broadcast, finder, refusal, new MemberNodes(own), ...relays, ...own],
     own,
     overlay,
     admission: refusal,
@@ -257,7 +257,7 @@ export function makeGossipMachine(
     ...protocols,
     machine,
     table: peers,
-    presence,
+    finder,
     refusal,
     maps,
     aggregates,

@@ -1,5 +1,5 @@
 /**
- * Connects `Presence` to the rest of a gossip node: it performs the machine's lookups, passes its
+ * Connects `PeerFinder` to the rest of a gossip node: it performs the machine's lookups, passes its
  * contacts to the overlay, and explains failed joins.
  * @module
  */
@@ -15,13 +15,8 @@ import {
 import type { Address } from "../../../core/kernel/index.ts";
 import type { MapRelayCommand } from "../../map-relay/index.ts";
 import type { Contact, PeerEntry } from "../../overlay/index.ts";
-import { ATTEMPT_MS, MAX_GOSSIP_SEEDS } from "../../presence/index.ts";
-import type {
-  Inquired,
-  PresenceCommand,
-  PresenceEvent,
-  SeedFailure,
-} from "../../presence/index.ts";
+import { ATTEMPT_MS, MAX_GOSSIP_SEEDS } from "../../peer-finder/index.ts";
+import type { Inquired, FinderCommand, FinderEvent, SeedFailure } from "../../peer-finder/index.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import {
   describeFailure,
@@ -67,12 +62,12 @@ export class GossipSeeds {
     this.#startedAt = node.ports.clock.now();
   }
 
-  command(command: PresenceCommand): void {
-    const { driver, presence, signal } = this.#node;
-    if (!signal.aborted) driver.command(presence.name, command);
+  command(command: FinderCommand): void {
+    const { driver, finder, signal } = this.#node;
+    if (!signal.aborted) driver.command(finder.name, command);
   }
 
-  deliver({ event }: PresenceEvent): void {
+  deliver({ event }: FinderEvent): void {
     const { driver, maps, refusal } = this.#node;
     switch (event.type) {
       case "lookUp":

@@ -31,7 +31,7 @@ import type {
   OldNodeRefused,
   PeerEntry,
 } from "../../overlay/index.ts";
-import type { InquireCommand, Inquired, PresenceEvent } from "../../presence/index.ts";
+import type { InquireCommand, Inquired, FinderEvent } from "../../peer-finder/index.ts";
 import { Calls } from "../../../runtime/calls/calls.ts";
 import { nameAndOptions } from "../../../runtime/schemas/defined-calls.ts";
 import type { ValueDefinition } from "../../../runtime/schemas/definitions.ts";
@@ -313,7 +313,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       ...(running ? { ...running.machine.stats(), ...running.driver.stats() } : NO_TRAFFIC),
       peers: this.peers().length,
       knownPeers: running?.table.size ?? 0,
-      silentSeeds: running?.presence.silentSeeds ?? 0,
+      silentSeeds: running?.finder.silentSeeds ?? 0,
       crossZoneBytesSent: running?.crossZoneBytesSent() ?? 0,
       published: running?.publications.count ?? 0,
       delivered: this.#topics.delivered,
@@ -447,8 +447,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       case "delivered":
         if ("origin" in event) this.#topics.deliver(event as Delivered);
         break;
-      case "hearsay.presence":
-        return node.seeds.deliver(event as PresenceEvent);
+      case "hearsay.finder":
+        return node.seeds.deliver(event as FinderEvent);
       case "mapRelay":
         return this.#maps.deliver(event as MapRelayEvent);
       case "aggregateRelay":

@@ -6,7 +6,7 @@ import { later, waitFor } from "../../../core/kernel/index.ts";
 import type { AbortSignalLike, Address } from "../../../core/kernel/index.ts";
 import type { ReliableCommand } from "../../reliable-broadcast/index.ts";
 import type { OwnAddress } from "../../bootstrap/api/own-address.ts";
-import type { Inquired } from "../../presence/index.ts";
+import type { Inquired } from "../../peer-finder/index.ts";
 import type { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import type { MachineDriver } from "../../../runtime/driver/driver.ts";

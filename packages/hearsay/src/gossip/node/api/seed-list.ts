@@ -24,8 +24,8 @@ import { ANSWER_MS } from "../../bootstrap/protocol/index.ts";
 import { timedResolver } from "../../../runtime/discovery/timed-resolver.ts";
 import type { Resolver } from "../../../runtime/host/clock.ts";
 import { checkSeeds, DEFAULT_PORT } from "../../../runtime/options/network-options.ts";
-import { RARE_LOOKUP_MS } from "../../presence/index.ts";
-import type { SeedPage } from "../../presence/index.ts";
+import { RARE_LOOKUP_MS } from "../../peer-finder/index.ts";
+import type { SeedPage } from "../../peer-finder/index.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 const LIST_TIMEOUT_MS = 10 * RESPONSE_MS;

@@ -23,8 +23,8 @@ import type {
   TenantInput,
 } from "../../../core/kernel/index.ts";
 import { GREATEST_STAMP } from "../../broadcast/publication.ts";
-import { KnownPeers } from "../../presence/index.ts";
-import { FixedFindings } from "../../presence/test/fixed-findings.ts";
+import { KnownPeers } from "../../peer-finder/index.ts";
+import { FixedFindings } from "../../peer-finder/test/fixed-findings.ts";
 import { resolveRepairConfig } from "../../repair/config.ts";
 import type { RepairConfig } from "../../repair/config.ts";
 import type { EvictionMark } from "../eviction-marks.ts";

@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { encode, MAX_NAME_BYTES, MINUTE_MS } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
-import { departure, entry, hosts, ScriptedPresence } from "./test/scripted-presence.ts";
-import type { Behaviour } from "./test/scripted-presence.ts";
+import { departure, entry, hosts, ScriptedFinder } from "./test/scripted-finder.ts";
+import type { Behaviour } from "./test/scripted-finder.ts";
 import { DEPARTURES, INQUIRY, PHASE } from "./wire.ts";
 
 const SEARCHING = { phase: PHASE.searching };
@@ -12,12 +12,12 @@ const all = (behaviour: Behaviour) => () => behaviour;
 const only = (host: number, own: Behaviour, others: Behaviour) => (one: number) =>
   one === host ? own : others;
 const discovering = (list: number[], behaviour?: (host: number) => Behaviour) =>
-  new ScriptedPresence("discovery", list, behaviour);
+  new ScriptedFinder("discovery", list, behaviour);
 const joined = (list = [0, 1]) => discovering(list).run(10_000).set({ asked: [], events: [] });
-const closing = (node: ScriptedPresence) => node.command({ type: "close" }).run(1000);
+const closing = (node: ScriptedFinder) => node.command({ type: "close" }).run(1000);
 
 /** A node whose only peer has closed gracefully five seconds ago, and is silent. */
-function survivor(): ScriptedPresence {
+function survivor(): ScriptedFinder {
   const node = joined().set({ behaviour: all("silent") });
   node.askedBy(1, { departures: [departure(1)] });
   return node.run(5000);
@@ -33,7 +33,7 @@ describe("a starting node", () => {
   ] as const)(
     "with the %s %j, which refuse connections, is the first at %j",
     ([source, list, times]) => {
-      const node = new ScriptedPresence(source, [...list], all("refused")).run(2 * MINUTE_MS);
+      const node = new ScriptedFinder(source, [...list], all("refused")).run(2 * MINUTE_MS);
       expect(node.timesOf("ready")).toEqual(times);
       expect(node.timesOf("unanswered").length > 0).toBe(times.length === 0);
     },
@@ -90,7 +90,7 @@ describe("a starting node", () => {
     ["discovery", SEARCHED, "silent", 30_000],
     ["seeds", SEARCHING, "refused", 30_000],
   ])("with %s that are %j and %j is ready in a group at %i ms", ([source, first, second, at]) => {
-    const node = new ScriptedPresence(source, [1, 2], only(1, first, second));
+    const node = new ScriptedFinder(source, [1, 2], only(1, first, second));
     expect(node.run(MINUTE_MS).timesOf("ready")).toEqual([at]);
   });
 
@@ -209,12 +209,18 @@ describe("a departure", () => {
     ]);
   });
 
+  test("goes to at most 64 nodes", () => {
+    expect(
+      joined()
+        .set({ view: hosts(100) })
+        .command({ type: "leave" }).asked,
+    ).toHaveLength(64);
+  });
+
   test("fits the inquiries that a node of 0.6 accepts", () => {
     const [inquiry] = joined().command({ type: "leave" }).asked;
-    const departures = hosts(DEPARTURES.few).map(() => ({
-      ...departure(1, 2 ** 40),
-      run: 2 ** 31,
-    }));
+    const largest = { ...departure(1, 2 ** 40), run: 2 ** 31 };
+    const departures = hosts(DEPARTURES.few).map(() => largest);
     const sender = { name: "n".repeat(MAX_NAME_BYTES), address: "[fd00::1]:7946" as Address };
     expect(encode(INQUIRY, { ...inquiry!, sender, departures }).length).toBeLessThanOrEqual(1024);
   });
@@ -222,7 +228,7 @@ describe("a departure", () => {
 
 describe("a node with peers", () => {
   test("does not ask its running seeds again", () => {
-    expect(joined(hosts(3)).run(30 * MINUTE_MS).asked).toEqual([]);
+    expect(joined(hosts(8)).run(30 * MINUTE_MS).asked).toEqual([]);
   });
 
   test("reads one page of a long list about every ten minutes, and joins one address of it", () => {
@@ -238,6 +244,17 @@ describe("a node with peers", () => {
     ]);
   });
 
+  test("tries one further address of many seeds about every three minutes", () => {
+    const node = new ScriptedFinder("seeds", hosts(20)).run(0).set({ asked: [] });
+    expect(Math.abs(node.run(150 * MINUTE_MS).asked.length - 50)).toBeLessThan(15);
+  });
+
+  test("does not report the silent pages before the page of its peer", () => {
+    const node = discovering(hosts(50), only(50, {}, "silent")).set({ pageSize: 5, view: [50] });
+    expect(node.run(5 * MINUTE_MS).timesOf("unanswered")).toEqual([]);
+    expect(node.contacts).toHaveLength(1);
+  });
+
   test("does not join another node at an address that is no longer listed", () => {
     const node = joined().set({
       list: [0],
@@ -248,7 +265,7 @@ describe("a node with peers", () => {
     expect(node.timesOf("contacts")).toEqual([]);
   });
 
-  test.for<[string, Parameters<ScriptedPresence["set"]>[0], number]>([
+  test.for<[string, Parameters<ScriptedFinder["set"]>[0], number]>([
     ["stays silent", {}, 1],
     ["cannot be looked up", { list: undefined }, 1],
     ["is no longer listed", { list: [2] }, 0],

@@ -18,7 +18,7 @@ import {
 import type { Instant } from "../../core/kernel/index.ts";
 import { JOINS } from "../bootstrap/protocol/index.ts";
 import { notify } from "./context.ts";
-import type { PresenceContext, SeedFailure, SeedPage } from "./context.ts";
+import type { FinderContext, SeedFailure, SeedPage } from "./context.ts";
 import { PHASE } from "./wire.ts";
 import type { InquiryReply } from "./wire.ts";
 import type { PeerInquiries } from "./inquiries.ts";
@@ -57,7 +57,7 @@ interface SeedSearchOptions extends SeedTableOptions {
     seed: Seed,
     reply: InquiryReply,
     askedAt: Instant,
-    context: PresenceContext,
+    context: FinderContext,
   ) => void;
   readonly onReplaced: (seed: Seed) => void;
 }
@@ -90,7 +90,7 @@ export class SeedSearch {
   }
 
   /** @param tries see `Round`; `Infinity` for a node that needs a peer */
-  begin(tries: number, context: PresenceContext): void {
+  begin(tries: number, context: FinderContext): void {
     const { version } = this.#options.known;
     const progress = { pages: 0, next: undefined, hasFailed: false, hasMetReady: false };
     this.round = {
@@ -105,7 +105,7 @@ export class SeedSearch {
     this.#lookUp(undefined, context);
   }
 
-  onListed({ addresses, unresolved, next }: SeedPage, { rng }: PresenceContext): void {
+  onListed({ addresses, unresolved, next }: SeedPage, { rng }: FinderContext): void {
     const { table, self } = this.#options;
     const round = this.round as Round;
     this.#isLookingUp = false;
@@ -126,7 +126,7 @@ export class SeedSearch {
   }
 
   /** Asks further addresses. Returns the round if it has ended now. */
-  advance(needsPeer: boolean, context: PresenceContext): Round | undefined {
+  advance(needsPeer: boolean, context: FinderContext): Round | undefined {
     const { now } = context;
     const { round } = this;
     const { table } = this.#options;
@@ -154,7 +154,8 @@ export class SeedSearch {
       ? isSatisfied
       : table.liveContacts.some((one) => round.listed.has(one));
     if (round.next !== undefined && !isEnough) return void this.#lookUp(round.next, context);
-    table.keep(round.listed);
+    // A contact can be on a page that was not read.
+    table.keep(new Set([...round.listed, ...(round.next === undefined ? [] : table.liveContacts)]));
     for (const seed of table.all) round.outcomes.add(table.outcomeOf(seed));
     if (round.next !== undefined) round.outcomes.add("untried");
     this.round = undefined;
@@ -162,7 +163,7 @@ export class SeedSearch {
   }
 
   /** @param isListed whether a new list names the address, so that any run there is trusted */
-  ask(seed: Seed, isListed: boolean, start: PresenceContext): void {
+  ask(seed: Seed, isListed: boolean, start: FinderContext): void {
     const name = seed.reply?.name;
     const { table, inquiries, run, onAnswer, onReplaced } = this.#options;
     seed.askedAt = start.now;
@@ -179,7 +180,7 @@ export class SeedSearch {
     });
   }
 
-  #lookUp(from: string | undefined, context: PresenceContext): void {
+  #lookUp(from: string | undefined, context: FinderContext): void {
     this.#isLookingUp = true;
     notify(context, { type: "lookUp", from });
   }

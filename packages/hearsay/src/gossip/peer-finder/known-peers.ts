@@ -1,6 +1,6 @@
 /**
  * The peers that a gossip node knows, and the evidence that they are gone. Publishing, maps and the
- * hand-overs put their questions to this part of `Presence`, and report their failed dials to it.
+ * hand-overs put their questions to this part of `PeerFinder`, and report their failed dials to it.
  *
  * A peer is gone if it has closed gracefully, if its port refuses connections, or if another run
  * answers at its address. After any other failure, the peer may be running.

@@ -1,12 +1,12 @@
 /**
  * Decides for a gossip node who else may be running.
- * @see docs/protocols/presence.md
+ * @see docs/protocols/peer-finder.md
  * @module
  */
-export type { PresenceCommand, PresenceEvent, SeedFailure, SeedPage } from "./context.ts";
+export type { FinderCommand, FinderEvent, SeedFailure, SeedPage } from "./context.ts";
 export type { InquireCommand, Inquired } from "./wire.ts";
 export { KnownPeers } from "./known-peers.ts";
 export { MemberNodes } from "./member-nodes.ts";
-export { Presence } from "./presence.ts";
+export { PeerFinder } from "./peer-finder.ts";
 export { ATTEMPT_MS, ENOUGH_INSTANCES, RARE_LOOKUP_MS } from "./seed-search.ts";
 export { MAX_GOSSIP_SEEDS } from "./seed-table.ts";

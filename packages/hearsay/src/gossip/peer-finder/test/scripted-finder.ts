@@ -1,4 +1,4 @@
-/** One `Presence`, for whose list, overlay and peers the test speaks. Hosts are numbers, and the node is host 0. */
+/** One `PeerFinder`, for whose list, overlay and peers the test speaks. Hosts are numbers, and the node is host 0. */
 import { PeerTable } from "../../../core/composition/index.ts";
 import { encode, NEVER, NO_CHANNELS, RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
 import type {
@@ -11,11 +11,11 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { RefusalOf05 } from "../../overlay/index.ts";
 import type { Contact, PeerEntry } from "../../overlay/index.ts";
-import type { PresenceCommand, PresenceEvent } from "../context.ts";
+import type { FinderCommand, FinderEvent } from "../context.ts";
 import { hashOf } from "../departures.ts";
 import type { Departure } from "../departures.ts";
 import { KnownPeers } from "../known-peers.ts";
-import { Presence } from "../presence.ts";
+import { PeerFinder } from "../peer-finder.ts";
 import { INQUIRY, PHASE, REPLY } from "../wire.ts";
 import type { InquiryReply } from "../wire.ts";
 
@@ -37,8 +37,8 @@ export function departure(host: number, ageMs = 0): Departure {
   return { name: hashOf(name), address: hashOf(address), run: host, ageMs };
 }
 
-export class ScriptedPresence {
-  readonly machine: Presence;
+export class ScriptedFinder {
+  readonly machine: PeerFinder;
   readonly known: KnownPeers;
   /** With `undefined`, lookups fail. */
   list: number[] | undefined;
@@ -49,11 +49,11 @@ export class ScriptedPresence {
   contacts: readonly Contact[] = [];
   missesProbes = false;
   asked: (Inquiry & { host: number })[] = [];
-  events: (PresenceEvent["event"] & { at: number })[] = [];
+  events: (FinderEvent["event"] & { at: number })[] = [];
   now = 0 as Instant;
   readonly #rng = new Sfc32(1);
   readonly #dialed = new Map<ExchangeId, number>();
-  readonly #inputs: TenantInput<Message, PresenceCommand>[] = [
+  readonly #inputs: TenantInput<Message, FinderCommand>[] = [
     { type: "start", channels: NO_CHANNELS },
   ];
   #reply: InquiryReply | undefined;
@@ -84,7 +84,7 @@ export class ScriptedPresence {
         })),
       findings: () => this.machine,
     });
-    this.machine = new Presence({
+    this.machine = new PeerFinder({
       self: entry(0),
       origin: "self",
       overlay: overlay.name,
@@ -101,7 +101,7 @@ export class ScriptedPresence {
     return this.known.isAlone(this.now);
   }
 
-  timesOf(type: PresenceEvent["event"]["type"]): number[] {
+  timesOf(type: FinderEvent["event"]["type"]): number[] {
     return this.events.filter((event) => event.type === type).map(({ at }) => at);
   }
 
@@ -113,7 +113,7 @@ export class ScriptedPresence {
     return Object.assign(this, changes);
   }
 
-  command(command: PresenceCommand): this {
+  command(command: FinderCommand): this {
     this.#inputs.push({ type: "command", command });
     return this.run(0);
   }
@@ -139,18 +139,18 @@ export class ScriptedPresence {
     return this;
   }
 
-  #handle(input: TenantInput<Message, PresenceCommand>): void {
+  #handle(input: TenantInput<Message, FinderCommand>): void {
     const effects = new RecordedEffects();
     this.machine.handle(input, this.now, this.#rng, effects);
     for (const effect of effects.take()) {
       if (effect.type === "dial") this.#dialed.set(effect.exchange, hostAt(effect.to));
       if (effect.type === "write") this.#onWrite(effect.exchange, effect.bytes);
       if (effect.type === "notify" && "event" in effect.event)
-        this.#onEvent(effect.event as PresenceEvent);
+        this.#onEvent(effect.event as FinderEvent);
     }
   }
 
-  #onEvent({ event }: PresenceEvent): void {
+  #onEvent({ event }: FinderEvent): void {
     this.events.push({ ...event, at: this.now });
     if (event.type === "contacts") {
       this.contacts = event.contacts;

@@ -8,7 +8,7 @@
 import { later, NEVER, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import { notify } from "./context.ts";
-import type { PresenceContext } from "./context.ts";
+import type { FinderContext } from "./context.ts";
 import { DEPARTURES } from "./wire.ts";
 import type { PeerInquiries } from "./inquiries.ts";
 import type { KnownPeers } from "./known-peers.ts";
@@ -32,7 +32,7 @@ export class Leave {
     this.#version = known.version;
   }
 
-  tell(addresses: readonly Address[], context: PresenceContext): void {
+  tell(addresses: readonly Address[], context: FinderContext): void {
     this.deadline = later(context.now, ROUND_TRIP_MS);
     const departures = this.#isRepeating ? DEPARTURES.most : DEPARTURES.few;
     for (const address of [...new Set(addresses)].slice(0, MAX_TOLD)) {
@@ -45,7 +45,7 @@ export class Leave {
     }
   }
 
-  advance(context: PresenceContext): void {
+  advance(context: FinderContext): void {
     if (this.deadline === NEVER || (this.#open.size > 0 && context.now < this.deadline)) return;
     if (!this.#isRepeating) {
       this.#isRepeating = true;

@@ -1,5 +1,5 @@
 /**
- * The commands and events of `Presence`, and what its parts get with each input.
+ * The commands and events of `PeerFinder`, and what its parts get with each input.
  * @module
  */
 import type { Address, Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
@@ -19,7 +19,7 @@ export interface SeedPage {
   readonly next?: string | undefined;
 }
 
-export type PresenceCommand =
+export type FinderCommand =
   | InquireCommand
   /** The answer to `lookUp`. */
   | ({ readonly type: "listed" } & SeedPage)
@@ -37,8 +37,8 @@ export type PresenceCommand =
   | { readonly type: "leave" };
 
 /** Events are wrapped, because the application's own protocols can emit the same types. */
-export interface PresenceEvent {
-  readonly type: "hearsay.presence";
+export interface FinderEvent {
+  readonly type: "hearsay.finder";
   readonly event:
     | { readonly type: "ready" }
     | { readonly type: "left" }
@@ -63,12 +63,12 @@ export interface PresenceEvent {
       };
 }
 
-export interface PresenceContext {
+export interface FinderContext {
   readonly now: Instant;
   readonly rng: Rng;
   readonly effects: TenantEffects;
 }
 
-export function notify({ effects }: PresenceContext, event: PresenceEvent["event"]): void {
-  effects.notify<PresenceEvent>({ type: "hearsay.presence", event });
+export function notify({ effects }: FinderContext, event: FinderEvent["event"]): void {
+  effects.notify<FinderEvent>({ type: "hearsay.finder", event });
 }

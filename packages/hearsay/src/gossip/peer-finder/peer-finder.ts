@@ -6,7 +6,7 @@
  *     which known peers are gone               known-peers.ts, departures.ts, leave.ts
  *
  * This file decides when to search, and watches the contacts between the rounds.
- * @see docs/protocols/presence.md
+ * @see docs/protocols/peer-finder.md
  * @module
  */
 import {
@@ -32,7 +32,7 @@ import type {
 import { ASK_MS, MARGIN_MS } from "../bootstrap/protocol/index.ts";
 import type { RefusalOf05 } from "../overlay/index.ts";
 import { notify } from "./context.ts";
-import type { PresenceCommand, PresenceContext, SeedFailure } from "./context.ts";
+import type { FinderCommand, FinderContext, SeedFailure } from "./context.ts";
 import { hashOf } from "./departures.ts";
 import { Formation, hasOnly } from "./formation.ts";
 import { PeerInquiries } from "./inquiries.ts";
@@ -45,7 +45,7 @@ import type { Round } from "./seed-search.ts";
 import { MAX_GOSSIP_SEEDS, SeedTable } from "./seed-table.ts";
 import type { Seed, SeedTableOptions } from "./seed-table.ts";
 
-interface PresenceOptions extends SeedTableOptions {
+interface FinderOptions extends SeedTableOptions {
   /** The origin id of this process, which is unique. */
   readonly origin: string;
   readonly source: "none" | "seeds" | "discovery";
@@ -64,10 +64,10 @@ const WATCH_MS = 15 * RESPONSE_MS;
 /** A node with all its contacts tries another address in one of so many minutes, because an answer replaces a link. */
 const MINUTES_PER_TRY = 3;
 
-export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings {
+export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings {
   readonly name = "inquiries";
   readonly wire: TenantWire = { channel: INQUIRY_CHANNEL, messages: [] };
-  readonly #options: PresenceOptions;
+  readonly #options: FinderOptions;
   readonly #run: number;
   readonly #inquiries: PeerInquiries;
   readonly #table: SeedTable;
@@ -90,7 +90,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
   #watchAt = 0;
   #pollAt: Instant = NEVER;
 
-  constructor(options: PresenceOptions) {
+  constructor(options: FinderOptions) {
     const run = (this.#run = hashOf(options.origin) || 1);
     const table = (this.#table = new SeedTable(options));
     this.#options = options;
@@ -136,7 +136,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
   }
 
   handle(
-    input: TenantInput<Message, PresenceCommand>,
+    input: TenantInput<Message, FinderCommand>,
     now: Instant,
     rng: Rng,
     effects: TenantEffects,
@@ -163,7 +163,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
   readonly #seedAddresses = (): Address[] =>
     this.#table.all.map((one) => (one.reply ?? one).address);
 
-  #onCommand(command: PresenceCommand, context: PresenceContext): void {
+  #onCommand(command: FinderCommand, context: FinderContext): void {
     switch (command.type) {
       case "listed":
         return this.#search.onListed(command, context);
@@ -188,7 +188,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     }
   }
 
-  #review(context: PresenceContext): void {
+  #review(context: FinderContext): void {
     const { now, rng } = context;
     const { known, refusal } = this.#options;
     const [formation, search] = [this.#formation, this.#search];
@@ -242,7 +242,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     return Math.min(searchAt, this.#formation.listWantedAt);
   }
 
-  #onRound(round: Round, context: PresenceContext): void {
+  #onRound(round: Round, context: FinderContext): void {
     const { now, rng } = context;
     const { source, retryMs } = this.#options;
     const formation = this.#formation;
@@ -262,17 +262,18 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     if (!formation.isListAbsent) this.#report(round, waitMs, context);
   }
 
-  #report({ unresolved }: Round, retryMs: number, context: PresenceContext): void {
+  #report({ unresolved, outcomes }: Round, retryMs: number, context: FinderContext): void {
     const { known, refusal } = this.#options;
     const table = this.#table;
     this.#reportAt = NEVER;
     // The seeds of a node that closes after it has joined may be closing too.
     if (refusal.isHalted || (known.isClosing && known.hasHadPeer)) return;
-    if (
-      table.liveContacts.length > 0 ||
-      (this.isReady && known.hasPeer(context.now) && table.contacts.length > 0)
-    )
-      return;
+    // A node that others have joined reports only a list that is useless as a whole.
+    const isUseless =
+      outcomes.size + unresolved.length > 0 &&
+      !outcomes.has("untried") &&
+      table.contacts.length === 0;
+    if (table.liveContacts.length > 0 || (known.hasPeer(context.now) && !isUseless)) return;
     const seeds = table.all.filter(({ outcome }) => outcome !== "own" && outcome !== "untried");
     // A list of instances that refuse connections is no failure, even before it has been read to its end.
     const inDoubt = seeds.filter((seed) => ["silent", "foreign"].includes(table.outcomeOf(seed)));
@@ -282,7 +283,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     if (failed.length > 0) notify(context, { type: "unanswered", failed, retryMs });
   }
 
-  #onAnswer(seed: Seed, reply: InquiryReply, askedAt: Instant, context: PresenceContext): void {
+  #onAnswer(seed: Seed, reply: InquiryReply, askedAt: Instant, context: FinderContext): void {
     if (this.#options.refusal.isHalted || this.#leave !== undefined) return;
     this.#emptyVersion = -1;
     this.#formation.onAnswer(reply.phase);
@@ -297,7 +298,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
   }
 
   /** A peer may be ready although no list names it, and may know that a silent seed has closed. */
-  #askPeer(context: PresenceContext): void {
+  #askPeer(context: FinderContext): void {
     const { now, rng } = context;
     const { inView } = this.#options.known;
     const peer = inView[rng.below(Math.max(1, inView.length))];
@@ -312,7 +313,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
   }
 
   /** Asks a contact that has missed the overlay's probes, which cannot tell an exit from a partition. */
-  #watchContacts(context: PresenceContext): void {
+  #watchContacts(context: FinderContext): void {
     const { now } = context;
     const { known } = this.#options;
     const { silent, liveContacts } = this.#table;
@@ -339,7 +340,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     id: number,
     addresses: readonly Address[],
     failed: SeedFailure[],
-    start: PresenceContext,
+    start: FinderContext,
   ): void {
     const table = this.#table;
     const contacted: Address[] = [];
@@ -361,7 +362,7 @@ export class Presence implements Tenant<Message, PresenceCommand>, SeedFindings 
     }
   }
 
-  #beginLeave(context: PresenceContext): void {
+  #beginLeave(context: FinderContext): void {
     const { known, self, refusal } = this.#options;
     const table = this.#table;
     const own = {

@@ -97,7 +97,7 @@ export class Departures {
       ]),
     ]
       .slice(0, count)
-      .map(({ at, ...one }) => ({ ...one, ageMs: Math.ceil(now - at) }));
+      .map(({ address, name, run, at }) => ({ address, name, run, ageMs: Math.ceil(now - at) }));
   }
 
   /** Applies the limit, but keeps the latest evidence about these addresses. */

@@ -13,7 +13,7 @@ import type {
   TenantInput,
 } from "../../core/kernel/index.ts";
 import type { PeerEntry, RefusalOf05 } from "../overlay/index.ts";
-import type { PresenceContext } from "./context.ts";
+import type { FinderContext } from "./context.ts";
 import type { KnownPeers } from "./known-peers.ts";
 import { DEPARTURES, INQUIRY, REPLY } from "./wire.ts";
 import type { Identity, Inquired, InquiryReply } from "./wire.ts";
@@ -51,7 +51,7 @@ interface Question {
   readonly departures?: number;
 }
 
-type OnResult = (result: Inquired["result"], context: PresenceContext) => void;
+type OnResult = (result: Inquired["result"], context: FinderContext) => void;
 
 interface Exchange {
   readonly remote: Address;
@@ -71,7 +71,7 @@ export class PeerInquiries {
 
   ask(
     { to, isJoin = false, departures = 0 }: Question,
-    { now, effects }: PresenceContext,
+    { now, effects }: FinderContext,
     onResult: OnResult,
   ): void {
     const { self: sender, overlay } = this.#options;
@@ -86,7 +86,7 @@ export class PeerInquiries {
     );
   }
 
-  handle(input: TenantInput, context: PresenceContext): void {
+  handle(input: TenantInput, context: FinderContext): void {
     if (!("exchange" in input)) return;
     const id = input.exchange;
     if (input.type === "accepted") this.#exchanges.set(id, { remote: input.from, received: [] });
@@ -110,7 +110,7 @@ export class PeerInquiries {
     }
   }
 
-  #read(id: ExchangeId, { remote, received }: Exchange, context: PresenceContext): void {
+  #read(id: ExchangeId, { remote, received }: Exchange, context: FinderContext): void {
     const { self, overlay, known, refusal, describe } = this.#options;
     const { now, effects } = context;
     const bytes = Uint8Array.from(received);
@@ -148,13 +148,13 @@ export class PeerInquiries {
     return { run, departures: count === 0 ? [] : known.departures.latest(count, seeds, now, run) };
   }
 
-  #refuse(id: ExchangeId, context: PresenceContext): void {
+  #refuse(id: ExchangeId, context: FinderContext): void {
     context.effects.drop("badInquiry");
     context.effects.abort(id);
     this.#end(id, "malformed", context);
   }
 
-  #end(id: ExchangeId, result: Inquired["result"], context: PresenceContext): void {
+  #end(id: ExchangeId, result: Inquired["result"], context: FinderContext): void {
     const exchange = this.#exchanges.get(id);
     this.#exchanges.delete(id);
     exchange?.onResult?.(result, context);

@@ -5,7 +5,7 @@
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
 import { notify } from "./context.ts";
-import type { PresenceContext } from "./context.ts";
+import type { FinderContext } from "./context.ts";
 import { PHASE } from "./wire.ts";
 import type { Inquired, InquiryReply } from "./wire.ts";
 import type { KnownPeers } from "./known-peers.ts";
@@ -125,7 +125,7 @@ export class SeedTable {
   }
 
   /** Makes a listed node a contact. Only a node that is ready displaces a running contact. */
-  adopt(seed: Seed, { name, address, phase }: InquiryReply, context: PresenceContext): void {
+  adopt(seed: Seed, { name, address, phase }: InquiryReply, context: FinderContext): void {
     const { known, streamsOnly } = this.#options;
     const contacts = this.#contacts;
     const hasPeer = known.hasPeer(context.now);
@@ -140,11 +140,11 @@ export class SeedTable {
     contacts.set(seed, { name, address });
     // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
     // Only that probe makes a node with peers connect to the seed, which merges two clusters.
-    const all = [...contacts].map(([one, contact]) => ({
-      address: contact.address,
-      expects: contact.name,
-      ...(streamsOnly && !hasPeer && one.outcome === "answered" && { name: contact.name }),
-    }));
+    const all = [...contacts].map(([{ outcome }, { address: at, name: expects }]) =>
+      streamsOnly && !hasPeer && outcome === "answered"
+        ? { address: at, expects, name: expects }
+        : { address: at, expects },
+    );
     notify(context, { type: "contacts", contacts: all });
   }
 
