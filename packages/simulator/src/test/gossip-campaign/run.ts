@@ -253,13 +253,15 @@ class Operator {
 
   /** Prepares the exit of a node. Returns false if the plan needs the node as its last seed. */
   #remove(node: GossipInstance, mayLoseSeeds = this.#plan.mayLoseSeeds): boolean {
-    const hasOtherSeed = this.#history.survivors.some(
-      (run) => run !== node.run && Math.max(run.listedMs, run.readyMs) <= this.#cluster.now(),
+    const seeds = this.#history.survivors.filter(
+      (run) => run !== node.run && run.listedMs <= this.#cluster.now(),
     );
-    if (!hasOtherSeed && isSeed(node.run)) {
+    if (isSeed(node.run) && seeds.every(({ readyMs }) => readyMs === Infinity)) {
       if (!mayLoseSeeds) return false;
-      const { side } = this.#active("no seed") ?? this.#begin("no seed");
-      for (const run of this.#history.runs) if (run.readyMs === Infinity) side.add(run);
+      const outage = this.#active("no seed") ?? this.#begin("no seed");
+      for (const run of this.#history.runs) if (run.readyMs === Infinity) outage.side.add(run);
+      // The next seed has already started, so the cluster begins to recover.
+      if (seeds.length > 0) this.#end(outage);
     }
     return this.#available.delete(node);
   }
