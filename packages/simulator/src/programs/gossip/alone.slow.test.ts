@@ -124,12 +124,14 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
         const nodes = await startAll(stage, namesOf("n", 12));
         const [zone, rest] = [nodes.slice(0, 4), nodes.slice(4)];
         cluster.partition(zone, rest);
-        await cluster.until(() => silentSeedsOf(nodes) > 0, { within: "1m" });
-        await expect(
-          cluster.until(() => silentSeedsOf(nodes) === 0, { within: "3m" }),
-        ).rejects.toThrow(/within|time/iu);
+        await cluster.sleep("1m");
+        for (let i = 0; i < 24; i++) {
+          expect(silentSeedsOf(nodes)).toBeGreaterThan(0);
+          await cluster.sleep("5s");
+        }
         cluster.repair();
-        await cluster.until(() => silentSeedsOf(nodes) === 0, { within: "1m" });
+        await cluster.sleep("1m");
+        expect(silentSeedsOf(nodes)).toBe(0);
         await remove(stage, zone);
         await cluster.sleep("2m");
         expect(silentSeedsOf(rest)).toBe(0);
