@@ -65,7 +65,9 @@ export class Formation {
   onRound(round: Round): void {
     const { startedAt, outcomes } = round;
     const hasDiscovery = this.#hasDiscovery;
-    const isRead = round.unresolved.length === 0;
+    // While its provider fails, a ready node relies on the previous list.
+    const isRead =
+      round.unresolved.length === 0 || (round.hasFailed && hasDiscovery && this.isReady);
     const after = (ms: number): Instant => later(startedAt, hasDiscovery && !this.isReady ? ms : 0);
     const isEmpty = isRead && hasOnly(round, "own");
     // A provider also lists instances that have exited or not started, whereas a seed must answer.

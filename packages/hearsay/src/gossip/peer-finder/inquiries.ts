@@ -55,11 +55,14 @@ type OnResult = (result: Inquired["result"], context: FinderContext) => void;
 
 interface Exchange {
   readonly remote: Address;
+  readonly askedAt?: Instant;
   readonly onResult?: OnResult;
   received: readonly number[];
 }
 
 export class PeerInquiries {
+  /** How long the latest reply has taken. */
+  replyMs = 0;
   readonly #options: InquiriesOptions;
   /** Accepted exchanges have negative ids. */
   readonly #exchanges = new Map<ExchangeId, Exchange>();
@@ -76,7 +79,7 @@ export class PeerInquiries {
   ): void {
     const { self: sender, overlay } = this.#options;
     const id = ++this.#lastId as ExchangeId;
-    this.#exchanges.set(id, { remote: to, onResult, received: [] });
+    this.#exchanges.set(id, { remote: to, askedAt: now, onResult, received: [] });
     effects.dial(id, to);
     send(
       id,
@@ -110,7 +113,7 @@ export class PeerInquiries {
     }
   }
 
-  #read(id: ExchangeId, { remote, received }: Exchange, context: FinderContext): void {
+  #read(id: ExchangeId, { remote, received, askedAt }: Exchange, context: FinderContext): void {
     const { self, overlay, known, refusal, describe } = this.#options;
     const { now, effects } = context;
     const bytes = Uint8Array.from(received);
@@ -125,6 +128,7 @@ export class PeerInquiries {
     const sender = isReply ? message : message.sender;
     if (known.departures.add(message.departures, now)) known.version++;
     if (sender !== undefined) known.onSignOfLife(sender, now, message.run);
+    if (askedAt !== undefined) this.replyMs = now - askedAt;
     if (isReply) return this.#end(id, message, context);
     if (sender === undefined) known.onAsked(undefined, now);
     else if (

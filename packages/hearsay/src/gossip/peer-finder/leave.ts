@@ -5,7 +5,7 @@
  * to a few nodes that stay.
  * @module
  */
-import { later, NEVER, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import { notify } from "./context.ts";
 import type { FinderContext } from "./context.ts";
@@ -33,7 +33,8 @@ export class Leave {
   }
 
   tell(addresses: readonly Address[], context: FinderContext): void {
-    this.deadline = later(context.now, ROUND_TRIP_MS);
+    const waitMs = Math.min(RESPONSE_MS, Math.max(ROUND_TRIP_MS, this.#inquiries.replyMs));
+    this.deadline = later(context.now, waitMs);
     const departures = this.#isRepeating ? DEPARTURES.most : DEPARTURES.few;
     for (const address of [...new Set(addresses)].slice(0, MAX_TOLD)) {
       this.#open.add(address);

@@ -157,7 +157,17 @@ describe("a closing node whose known peers are gone", () => {
   });
 
   test("uses the previous list if the lookup fails", () => {
-    expect(closing(survivor().set({ list: undefined })).isAlone).toBe(true);
+    const node = closing(survivor().set({ list: undefined }));
+    expect([node.isAlone, node.machine.isFirst]).toEqual([true, true]);
+  });
+
+  test("does not take the first page of the previous list for the whole list", () => {
+    const node = discovering([1, 2])
+      .set({ pageSize: 1 })
+      .run(10_000)
+      .set({ list: undefined, behaviour: all("refused") });
+    node.askedBy(1, { departures: [departure(1)] });
+    expect(closing(node).isAlone).toBe(false);
   });
 
   test.for([
@@ -207,6 +217,11 @@ describe("a departure", () => {
     expect(node.command({ type: "leave" }).asked.slice(2)).toMatchObject([
       { host: 2, departures: [{}, departure(1)] },
     ]);
+  });
+
+  test("goes to a seed that has not answered yet", () => {
+    const node = discovering([1], all("paused")).run(10).command({ type: "leave" });
+    expect(node.asked.map(({ departures }) => departures.length)).toEqual([0, 1]);
   });
 
   test("goes to at most 64 nodes", () => {

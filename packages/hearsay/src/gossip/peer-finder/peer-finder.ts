@@ -375,7 +375,10 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const peers = [...known.inView, ...known.askers, ...known.remembered].filter(
       (peer) => !known.isGone(peer, NEVER),
     );
-    const listed = table.all.filter((seed) => table.outcomeOf(seed) === "answered");
+    // A seed whose answer is still in flight already expects this node.
+    const listed = table.all.filter(
+      (seed) => seed.askedAt > -Infinity && ["answered", "untried"].includes(table.outcomeOf(seed)),
+    );
     const told = refusal.isHalted ? [] : [...table.liveContacts, ...peers, ...listed];
     this.#leave = new Leave(this.#inquiries, known);
     this.#leave.tell(

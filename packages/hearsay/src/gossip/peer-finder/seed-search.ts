@@ -35,8 +35,8 @@ export const RARE_LOOKUP_MS: number = 10 * MINUTE_MS;
 
 export interface Round {
   readonly startedAt: Instant;
-  /** The version of the known peers at the start. */
-  readonly version: number;
+  /** The version of the known peers before the first inquiry. */
+  version: number;
   /** How many addresses of a page are asked if the node has all its contacts. */
   readonly tries: number;
   readonly listed: Set<Seed>;
@@ -73,6 +73,8 @@ export class SeedSearch {
   /** The last address is asked first. */
   #due: Seed[] = [];
   #isLookingUp = false;
+  /** Whether the latest lookup that has succeeded reached the end of the list. */
+  #isWhole = false;
   #pacedUntil = 0;
 
   constructor(options: SeedSearchOptions) {
@@ -106,10 +108,13 @@ export class SeedSearch {
   }
 
   onListed({ addresses, unresolved, next }: SeedPage, { rng }: FinderContext): void {
-    const { table, self } = this.#options;
+    const { table, self, known } = this.#options;
     const round = this.round as Round;
     this.#isLookingUp = false;
     Object.assign(round, { next, pages: round.pages + 1, hasFailed: addresses === undefined });
+    // A provider that hangs must not delay a close twice.
+    if (round.hasFailed) round.version = known.version;
+    else this.#isWhole = next === undefined;
     round.unresolved.push(...unresolved);
     const page =
       addresses && [...addresses, ...table.joined].map((one) => table.add(table.at(one)));
@@ -157,7 +162,7 @@ export class SeedSearch {
     // A contact can be on a page that was not read.
     table.keep(new Set([...round.listed, ...(round.next === undefined ? [] : table.liveContacts)]));
     for (const seed of table.all) round.outcomes.add(table.outcomeOf(seed));
-    if (round.next !== undefined) round.outcomes.add("untried");
+    if (!this.#isWhole) round.outcomes.add("untried");
     this.round = undefined;
     return round;
   }

@@ -171,6 +171,16 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
   });
 });
 
+test("a departure crosses a slow network", () =>
+  GossipStage.run({}, async (stage) => {
+    stage.cluster.links.setLatency([260, 260]);
+    const [last, ...others] = (await startAll(stage, namesOf("n", 2))) as [Listener];
+    await remove(stage, others);
+    await stage.publish(last);
+    await last.gossip.close();
+    expect(codesOf([last])).toEqual([]);
+  }));
+
 test("three nodes find each other among 200 silent addresses", () => {
   const names = namesOf("n", 3);
   const discovery = [...namesOf("10.9.0.", 200), ...names];
