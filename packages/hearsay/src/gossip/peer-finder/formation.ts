@@ -8,15 +8,13 @@
  * The margins and the rule for groups are those of `Bootstrap`.
  * @module
  */
-import { earlier, later, NEVER, SECOND_MS } from "../../core/kernel/index.ts";
+import { earlier, later, NEVER } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { MARGIN_MS, STARTING_MS } from "../bootstrap/protocol/index.ts";
 import { PHASE } from "./wire.ts";
 import type { Round } from "./seed-search.ts";
+import { STALE_LIST_MS } from "./seed-table.ts";
 import type { Outcome } from "./seed-table.ts";
-
-/** DNS can list only former instances for 30 s. */
-const STALE_LIST_MS = 45 * SECOND_MS;
 
 export function hasOnly({ outcomes }: Round, ...allowed: Outcome[]): boolean {
   return [...outcomes].every((outcome) => allowed.includes(outcome));

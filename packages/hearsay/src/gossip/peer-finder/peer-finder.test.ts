@@ -224,6 +224,13 @@ describe("a departure", () => {
     expect(node.asked.map(({ departures }) => departures.length)).toEqual([0, 1]);
   });
 
+  test("does not apply to an address that the provider lists again later", () => {
+    const node = survivor()
+      .set({ list: [0] })
+      .run(MINUTE_MS);
+    expect(closing(node.set({ list: [0, 1] })).run(5000).isAlone).toBe(false);
+  });
+
   test("goes to at most 64 nodes", () => {
     expect(
       joined()

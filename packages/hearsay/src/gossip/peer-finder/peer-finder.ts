@@ -48,7 +48,6 @@ import type { Seed, SeedTableOptions } from "./seed-table.ts";
 interface FinderOptions extends SeedTableOptions {
   /** The origin id of this process, which is unique. */
   readonly origin: string;
-  readonly source: "none" | "seeds" | "discovery";
   readonly refusal: RefusalOf05;
   /** The pause after so many searches in a row. */
   readonly retryMs: (searches: number, rng: Rng) => number;
@@ -348,7 +347,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     if (open.size === 0) notify(start, { type: "joinEnded", id, contacted, failed });
     for (const address of open) {
       this.#inquiries.ask({ to: address, isJoin: true }, start, (result, context) => {
-        const seed = table.at(address);
+        const seed = table.at(address, context.now);
         if (table.record(seed, result, context.now)) {
           contacted.push(address);
           table.joined = [...new Set([address, ...table.joined])].slice(0, MAX_GOSSIP_SEEDS);

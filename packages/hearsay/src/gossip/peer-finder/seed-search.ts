@@ -107,7 +107,7 @@ export class SeedSearch {
     this.#lookUp(undefined, context);
   }
 
-  onListed({ addresses, unresolved, next }: SeedPage, { rng }: FinderContext): void {
+  onListed({ addresses, unresolved, next }: SeedPage, { now, rng }: FinderContext): void {
     const { table, self, known } = this.#options;
     const round = this.round as Round;
     this.#isLookingUp = false;
@@ -117,7 +117,7 @@ export class SeedSearch {
     else this.#isWhole = next === undefined;
     round.unresolved.push(...unresolved);
     const page =
-      addresses && [...addresses, ...table.joined].map((one) => table.add(table.at(one)));
+      addresses && [...addresses, ...table.joined].map((one) => table.add(table.at(one, now)));
     let due = [...new Set(page ?? table.all)].filter((seed) => !round.listed.has(seed));
     for (const seed of due) round.listed.add(seed);
     // Another address that has led to this node is asked again, because it may be a load balancer.

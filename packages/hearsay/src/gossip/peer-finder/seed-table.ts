@@ -2,6 +2,7 @@
  * What runs at each listed address, and which of these nodes are the overlay's contacts.
  * @module
  */
+import { SECOND_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
 import { notify } from "./context.ts";
@@ -12,6 +13,8 @@ import type { KnownPeers } from "./known-peers.ts";
 
 /** Seeds that a gossip node uses at a time. It chooses at random from a longer list. */
 export const MAX_GOSSIP_SEEDS = 8;
+/** DNS can list only former instances for 30 s. */
+export const STALE_LIST_MS: number = 45 * SECOND_MS;
 
 /** `silent`: a peer may be running there. `foreign`: a node answers that cannot be a peer. */
 export type Outcome = "untried" | "answered" | "silent" | "refused" | "closed" | "foreign" | "own";
@@ -19,6 +22,8 @@ export type Outcome = "untried" | "answered" | "silent" | "refused" | "closed" |
 export interface Seed {
   /** It may differ from the address that the node advertises. */
   readonly address: Address;
+  /** When the address has appeared in the list. */
+  readonly listedAt: Instant;
   outcome: Outcome;
   reason: string;
   /** The latest answer, until the port refuses connections. */
@@ -33,6 +38,7 @@ export interface SeedTableOptions {
   readonly self: PeerEntry;
   readonly overlay: string;
   readonly known: KnownPeers;
+  readonly source: "none" | "seeds" | "discovery";
   readonly streamsOnly: boolean;
 }
 
@@ -68,7 +74,7 @@ export class SeedTable {
   }
 
   /** Returns the entry of an address, which is new if the address is not listed. */
-  at(address: Address): Seed {
+  at(address: Address, now: Instant): Seed {
     const outcome = address === this.#options.self.address ? "own" : "untried";
     const blank = {
       reason: "is this node",
@@ -76,7 +82,7 @@ export class SeedTable {
       askedAt: -Infinity,
       silentSince: undefined,
     };
-    return this.#seeds.get(address) ?? { address, outcome, ...blank };
+    return this.#seeds.get(address) ?? { address, listedAt: now, outcome, ...blank };
   }
 
   add(seed: Seed): Seed {
@@ -105,7 +111,11 @@ export class SeedTable {
   /** Whether the last known run at the address has closed gracefully. */
   hasClosed(seed: Seed): boolean {
     const { address } = seed.reply ?? seed;
-    return this.#options.known.departures.closedAt({ address }) !== undefined;
+    const { known, source } = this.#options;
+    const closedAt = known.departures.closedAt({ address });
+    if (closedAt === undefined) return false;
+    // A provider that adds the address so much later has given it to a new instance.
+    return source !== "discovery" || seed.listedAt < closedAt + STALE_LIST_MS;
   }
 
   /** Returns whether a node has answered that can be a peer. */
