@@ -347,6 +347,8 @@ test.each<Case>([
   ],
   ["errors", "a wait for a silent peer that has closed", (s) => s.exit(s.b, 300_000).stall()],
   ["nothing", "a wait for a silent peer that has crashed", (s) => s.kill(s.b, 300_000).stall()],
+  ["nothing", "a group that searches for a minute", (s) => (s.a.readyMs = s.b.readyMs = 60_000)],
+  ["silentWait", "a group that searches for longer", (s) => (s.a.readyMs = s.b.readyMs = 130_000)],
   ["silentWait", "a long start without a report", ({ c }) => (c.readyMs = 240_000)],
   [
     "falseAlarm",

@@ -7,9 +7,11 @@ import {
   faultsAround,
   hasLongSeparation,
   hasSteadySeed,
+  isRunningThroughout,
   mayHaveMetWrongClock,
   REFUSALS_MS,
   wasHandedOver,
+  wereSeparated,
 } from "./faults.ts";
 import { nameOf } from "./history.ts";
 import type { Checker, GossipHistory, Publication, Run } from "./history.ts";
@@ -22,6 +24,8 @@ const AGE_SLACK_MS = 1000;
 const HISTORY_SLACK_MS = 15_000;
 /** A node reports within 30 s that it cannot join. */
 const JOIN_REPORT_MS = 31_000;
+/** A node that another starting node answers has nothing to report while it searches the list. */
+const SEARCH_MS = 120_000;
 
 const CHECKERS = {
   *repeated({ runs }) {
@@ -131,7 +135,18 @@ const CHECKERS = {
       const mayMeetRefusals =
         history.plan.discovery !== undefined &&
         !hasSteadySeed(history, run, startMs, startMs + JOIN_REPORT_MS);
-      const dueMs = startMs + JOIN_REPORT_MS + (mayMeetRefusals ? REFUSALS_MS : 0);
+      const reportMs = startMs + JOIN_REPORT_MS;
+      const isInGroup = history.runs.some(
+        (other) =>
+          other !== run &&
+          other.listedMs <= reportMs &&
+          other.readyMs > startMs &&
+          isRunningThroughout(other, reportMs, reportMs) &&
+          !wereSeparated(history, run, other, startMs, reportMs),
+      );
+      const dueMs = isInGroup
+        ? startMs + SEARCH_MS
+        : reportMs + (mayMeetRefusals ? REFUSALS_MS : 0);
       const faults = faultsAround(history, startMs, dueMs);
       if (Math.min(readyMs, closeMs, exitMs) <= dueMs) continue;
       if (faults.some(({ kind, side }) => kind === "pause" && side.has(run))) continue;
