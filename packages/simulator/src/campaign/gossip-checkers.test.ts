@@ -239,6 +239,19 @@ test.each<Case>([
     "a loss if all peers that were not paused have exited",
     (s) => s.vanish().pause(s.a, 90_000, 190_000).exit(s.b, 170_000),
   ],
+  [
+    "vanished",
+    "a loss if the only peer starts before close()",
+    (s) => s.vanish().exit(s.a, 99_500).exit(s.b, 99_500).start("d", 103_900),
+    SMALL_LOG,
+  ],
+  [
+    "nothing",
+    "a loss if the only peer starts during close()",
+    (s) =>
+      s.write(s.job).exit(s.a, 99_500).exit(s.b, 99_500).read(s.start("d", 104_100), undefined),
+    SMALL_LOG,
+  ],
   ["nothing", "a loss with a killed peer", (s) => s.vanish().kill(s.b, 106_000)],
   [
     "nothing",

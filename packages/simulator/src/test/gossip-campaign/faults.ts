@@ -142,6 +142,11 @@ export function wasHandedOver(history: GossipHistory, sender: Run, fromMs: numbe
 export function havePeersSurvived(history: GossipHistory, sender: Run, fromMs: number): boolean {
   const safeMs = spreadMs(history, sender.exitMs);
   const peers = possiblePeers(history, sender);
+  // A node whose peers are all gone does not wait, even if one of them restarts a moment later.
+  const { readyMs, closeMs } = sender;
+  const isAbsent = (run: Run): boolean => run.exitMs < closeMs || closeMs < run.startMs;
+  if (!sender.wasKilled && readyMs < closeMs && peers.length > 0 && peers.every(isAbsent))
+    return false;
   if (peers.length === 0 && mayBeFirst(history, sender)) return false;
   if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
   return !history.runs.some(
