@@ -21,7 +21,7 @@ const ONCE_FAILED_WITH_MAPS = [
   1, 58, 385, 413, 417, 565, 635, 881_080, 881_660, 881_831, 7_002_202,
 ];
 /** Together with the seeds above, these wide plans reach everything, whichever other seeds run. */
-const FIXED_WIDE = [7, 14, 18, 20, 25, 39, 52];
+const FIXED_WIDE = [7, 14, 18, 20, 25, 39, 52, 143];
 const ONCE_FAILED_WIDE = [138, 272, 273, 351, 485, 547];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
