@@ -181,6 +181,10 @@ describe("a closing node whose known peers are gone", () => {
   });
 });
 
+test("a closing node that names no map does not answer as ready", () => {
+  expect(joined().command({ type: "close" }).askedBy(9).phase).toBe(PHASE.searching);
+});
+
 describe("a departure", () => {
   test("is passed on with its age", () => {
     expect(survivor().askedBy(2).departures).toEqual([departure(1, 5000)]);

@@ -98,7 +98,12 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       ...options,
       run,
       seeds: this.#seedAddresses,
-      describe: (now) => ({ ...options.describe(now), phase: this.#phase }),
+      describe: (now) => {
+        const { time, maps } = options.describe(now);
+        // A node that has handed its maps over names none, which must not prove that none exist.
+        const mayHideMaps = options.known.isClosing && maps.length === 0;
+        return { time, maps, phase: mayHideMaps ? PHASE.searching : this.#phase };
+      },
     });
     this.#search = new SeedSearch({
       ...options,
