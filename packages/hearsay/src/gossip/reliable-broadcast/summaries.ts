@@ -78,7 +78,8 @@ export class SummaryExchange {
     if (theirs.old === undefined) return;
     const order = compareTallies(old, theirs.old);
     if (order > 0) {
-      const mayKnowMore = startStamp <= horizon && !log.hadOld(theirs.old);
+      // A newcomer that has forgotten more than this node may have outlived the source of its history.
+      const mayKnowMore = (startStamp <= horizon || horizon > log.horizon) && !log.hadOld(theirs.old);
       if (mayKnowMore) this.#losses.suspectEverywhere(horizon, "", context);
       return this.#send(peer, { ...this.#summaryOf(theirs, context), isFinal: true }, context);
     }
