@@ -187,6 +187,12 @@ describe("if only the forgotten messages differ", () => {
     },
   );
 
+  test("a newcomer's unknown smaller tally is a loss if the newcomer has the later horizon", () => {
+    const summary = { ...agedNode([3]).summary(), startStamp: HORIZON + 1 };
+    const node = agedNode([1, 2], { maxOrigins: 2 });
+    expect(node.receive(summary).missed).toEqual(["some of anyone"]);
+  });
+
   test("nothing follows while the peer's tally is unknown", () => {
     expect(agedNode().receive({ ...agedNode().summary(), old: undefined }).all).toEqual([]);
   });
