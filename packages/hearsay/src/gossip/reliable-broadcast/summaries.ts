@@ -79,7 +79,8 @@ export class SummaryExchange {
     const order = compareTallies(old, theirs.old);
     if (order > 0) {
       // A newcomer that has forgotten more than this node may have outlived the source of its history.
-      const mayKnowMore = (startStamp <= horizon || horizon > log.horizon) && !log.hadOld(theirs.old);
+      const mayKnowMore =
+        (startStamp <= horizon || horizon > log.horizon) && !log.hadOld(theirs.old);
       if (mayKnowMore) this.#losses.suspectEverywhere(horizon, "", context);
       return this.#send(peer, { ...this.#summaryOf(theirs, context), isFinal: true }, context);
     }
