@@ -263,7 +263,14 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     this.#searchAt = isSearch ? now + waitMs : now;
     const isRare = this.#isLarge && this.#table.liveContacts.length >= MAX_GOSSIP_SEEDS / 2;
     this.#refreshAt = now + (isRare ? RARE_LOOKUP_MS : MINUTE_MS) * (0.5 + rng.unit());
-    if (!formation.isListAbsent) this.#report(round, waitMs, context);
+    // A round that has skipped addresses has only old outcomes for them.
+    const hasSkipped =
+      !round.hasFailed &&
+      [...round.listed].some(
+        ({ outcome, askedAt }) => outcome !== "own" && askedAt < round.startedAt,
+      );
+    if (!formation.isListAbsent && !hasSkipped && !round.hasMetReady)
+      this.#report(round, waitMs, context);
   }
 
   #report({ unresolved, outcomes }: Round, retryMs: number, context: FinderContext): void {
