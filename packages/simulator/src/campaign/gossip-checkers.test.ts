@@ -310,6 +310,16 @@ test.each<Case>([
     "a deletion on one node",
     (s) => s.write(s.a).write(s.job, 0).kill(s.job, 105_000).read(s.a, 0).read(s.b, undefined),
   ],
+  [
+    "nothing",
+    "an expiry within the difference of two clocks",
+    (s) => s.write(s.a, 190_000).read(s.a, 0).read(s.b, undefined).step(0, -20_000),
+  ],
+  [
+    "diverged",
+    "an expiry beyond that difference",
+    (s) => s.write(s.a, 190_000).read(s.a, 0).read(s.b, undefined).step(0, -5000),
+  ],
   ["invented", "a value without a write", (s) => s.read(s.a, 7)],
   ["stale", "an earlier write that wins", (s) => s.write(s.a).write(s.b).read(s.a, 0)],
   ["stale", "a deleted key that returns", (s) => s.write(s.a).write(s.b, 0).read(s.a, 0)],

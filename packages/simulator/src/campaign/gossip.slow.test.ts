@@ -22,7 +22,7 @@ const ONCE_FAILED_WITH_MAPS = [
 ];
 /** Together with the seeds above, these wide plans reach everything, whichever other seeds run. */
 const FIXED_WIDE = [7, 14, 18, 20, 25, 39, 52, 143];
-const ONCE_FAILED_WIDE = [138, 272, 273, 351, 485, 547, 10_905];
+const ONCE_FAILED_WIDE = [138, 272, 273, 351, 485, 547, 10_905, 20_524];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
   const { discovery, size, staleEntries, formerAddresses, steps } = plan;
@@ -59,7 +59,9 @@ async function runAll(plans: GossipPlan[]): Promise<string[]> {
 /** The fixed seeds come first, so that the first batch reaches everything. */
 const PLANS = [
   ...seeds(0, 0, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS]).map((seed) => planGossip(seed)),
-  ...seeds(40, 1000, [...FIXED_WIDE, ...ONCE_FAILED_WIDE]).toReversed().map(planWideGossip),
+  ...seeds(40, 1000, [...FIXED_WIDE, ...ONCE_FAILED_WIDE])
+    .toReversed()
+    .map(planWideGossip),
 ];
 /** A test's timeout is meant for a hang, and a thousand seeds in one test would come close to it. */
 const BATCH = 200;

@@ -11,7 +11,7 @@ const MERGE_MS = 75_000;
 /** Without faults, a write of a node that has joined is everywhere after this time. */
 const FLOOD_MS = 2000;
 /** A node follows a step of its clock up to this size, and ignores a larger step. */
-const MAX_DRIFT_MS = 60_000;
+export const MAX_DRIFT_MS = 60_000;
 /** With discovery, a node is the first if no other instance is listed for this long. */
 const EMPTY_LIST_MS = 5000;
 /** It is also the first if all listed instances refuse connections for this long. */
@@ -144,7 +144,8 @@ export function havePeersSurvived(history: GossipHistory, sender: Run, fromMs: n
   const peers = possiblePeers(history, sender);
   // A node whose peers are all gone does not wait, even if one of them restarts a moment later.
   const { readyMs, closeMs } = sender;
-  const isAbsent = (run: Run): boolean => run.exitMs < closeMs || closeMs < run.startMs;
+  const isAbsent = (run: Run): boolean =>
+    run.exitMs < closeMs || closeMs < (isSeed(run) ? run.startMs : run.readyMs);
   if (!sender.wasKilled && readyMs < closeMs && peers.length > 0 && peers.every(isAbsent))
     return false;
   if (peers.length === 0 && mayBeFirst(history, sender)) return false;

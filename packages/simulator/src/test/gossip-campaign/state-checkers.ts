@@ -5,6 +5,7 @@
 import {
   floodedMs,
   havePeersSurvived,
+  MAX_DRIFT_MS,
   mayHaveJoinedNewcomers,
   mayHaveLostAllCopies,
   wasHandedOver,
@@ -35,8 +36,11 @@ export const STATE_CHECKERS: Record<StateChecker, Checker> = {
     for (const map of maps) {
       const first = maps.find(({ name }) => name === map.name) as SeenMap;
       if (map !== first) yield map.atEnd?.size ?? 0;
-      for (const key of differingKeys(map.atEnd, first.atEnd))
+      for (const key of differingKeys(map.atEnd, first.atEnd)) {
+        const ids = [map, first].flatMap(({ atEnd }) => atEnd?.get(key) ?? []);
+        if (ids.length === 1 && ids.every((id) => isExpiring(history, id))) continue;
         yield `${describe(map, key)}, but ${describe(first, key)}`;
+      }
     }
   },
 
@@ -169,6 +173,13 @@ function mayOverride(wrongMs: number, one: Write, other: Write): boolean {
   if (one.map !== other.map || one.key !== other.key || one.call.error) return false;
   if (one.id >= other.id || other.call.settledMs >= wrongMs) return true;
   return one.writer !== other.writer && other.call.calledMs - one.call.settledMs < TIE_MS;
+}
+
+/** Whether clocks that differ by a tolerated amount can disagree on the expiry of a write. */
+function isExpiring({ writes, clockSteps, readMs }: GossipHistory, id: number): boolean {
+  const write = writes[id];
+  const leftMs = write === undefined ? Infinity : Math.abs(endOf(write) - readMs);
+  return clockSteps.some(({ byMs }) => leftMs <= Math.abs(byMs) && Math.abs(byMs) <= MAX_DRIFT_MS);
 }
 
 function endOf({ call, lifeMs }: Write): number {
