@@ -121,7 +121,7 @@ class Operator {
         return this.#kill(node);
       },
       pause: (node, forMs) => this.#pause(node, forMs),
-      until: (condition, everyMs) => this.#until(condition, 60_000, everyMs),
+      until: (condition, { everyMs }) => this.#until(condition, 60_000, everyMs),
     });
   }
 

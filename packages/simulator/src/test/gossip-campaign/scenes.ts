@@ -21,7 +21,7 @@ interface Stage {
   kill(node: GossipInstance): Promise<void>;
   pause(node: GossipInstance, forMs: number): Promise<void>;
   /** Gives up silently after a minute. */
-  until(condition: () => boolean, everyMs: number): Promise<void>;
+  until(condition: () => boolean, options: { everyMs: number }): Promise<void>;
 }
 
 type Play = (stage: Stage, seed: GossipInstance, other: GossipInstance) => Promise<void>;
@@ -35,7 +35,9 @@ const PLAYS: Record<Scene, Play> = {
       if (!plan.discovery) await close(old);
       const node = await join(plan.discovery ? `${old.run.name}r` : old.run.name);
       node?.state?.load();
-      await until(() => !node?.run.calls.some(({ settledMs }) => settledMs === Infinity), 250);
+      await until(() => !node?.run.calls.some(({ settledMs }) => settledMs === Infinity), {
+        everyMs: 250,
+      });
       if (plan.discovery) await close(old);
     };
     const batch = Math.ceil(nodes.length / 4);
@@ -64,7 +66,7 @@ const PLAYS: Record<Scene, Play> = {
     await kill(writer);
     await cluster.sleep("20s");
     const successor = (await join()) as GossipInstance;
-    await until(() => successor.run.readyMs < Infinity, 5);
+    await until(() => successor.run.readyMs < Infinity, { everyMs: 5 });
     await Promise.all([pause(successor, 2000), close(last)]);
   },
 

@@ -93,7 +93,7 @@ export interface BootstrapOptions {
 /** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
 export const MARGIN_MS = 5000;
 /** A provider that has not answered by then counts as failed. */
-export const ANSWER_MS: number = MARGIN_MS;
+export const ANSWER_MS = 5000;
 /**
  * Time between two questions: while the node starts, and later. A provider gets about five a second
  * from a large cluster.
