@@ -22,7 +22,7 @@ const ONCE_FAILED_WITH_MAPS = [
 ];
 /** Together with the seeds above, these wide plans reach everything, whichever other seeds run. */
 const FIXED_WIDE = [7, 14, 18, 20, 25, 39, 52, 143];
-const ONCE_FAILED_WIDE = [138, 272, 273, 351, 485, 547, 10_905, 20_524];
+const ONCE_FAILED_WIDE = [138, 272, 273, 351, 485, 547, 10_905, 20_524, 30_045];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
   const { discovery, size, staleEntries, formerAddresses, steps } = plan;

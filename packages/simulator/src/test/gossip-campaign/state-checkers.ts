@@ -17,6 +17,8 @@ import type { Checker, Contents, GossipHistory, Run, SeenMap, Write } from "./hi
 
 /** Timestamps are whole milliseconds. */
 const TIE_MS = 2;
+/** A value expires within about a second of its time, as docs/protocols/maps.md states. */
+const EXPIRY_MS = 1000;
 const TOLERANCE = { count: 0.05, mean: 0.01, max: 0 } as const;
 
 export type StateChecker =
@@ -179,7 +181,9 @@ function mayOverride(wrongMs: number, one: Write, other: Write): boolean {
 function isExpiring({ writes, clockSteps, readMs }: GossipHistory, id: number): boolean {
   const write = writes[id];
   const leftMs = write === undefined ? Infinity : Math.abs(endOf(write) - readMs);
-  return clockSteps.some(({ byMs }) => leftMs <= Math.abs(byMs) && Math.abs(byMs) <= MAX_DRIFT_MS);
+  return clockSteps.some(
+    ({ byMs }) => leftMs <= Math.abs(byMs) + EXPIRY_MS && Math.abs(byMs) <= MAX_DRIFT_MS,
+  );
 }
 
 function endOf({ call, lifeMs }: Write): number {
