@@ -47,6 +47,20 @@ test.each(["tree", "flood", "rumor", "mail"] as Delivery[])(
   },
 );
 
+test("a node that leaves faster than a cycle of rumors sends its rumor first", async () => {
+  const cluster = new VirtualCluster({ seed: 3 });
+  await cluster.run(async () => {
+    const heard = listen(cluster, await cluster.form(["a", "b"]), "t");
+    const topics = { rumor: { intervalMs: 800 } };
+    const script = await cluster.launch({ name: "script", topics });
+    await script.join("a");
+    await script.topic<number>("t", { delivery: "rumor" }).publish(cluster.now());
+    await script.leave();
+    await script.stop();
+    await cluster.until(() => heard.length === 2, { within: "5s" });
+  });
+});
+
 test("a node that stops right after it has published sends what it has published first", async () => {
   const cluster = new VirtualCluster({ seed: 5 });
   await cluster.run(async () => {

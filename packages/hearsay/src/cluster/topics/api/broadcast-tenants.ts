@@ -21,6 +21,7 @@ import { NO_PEER, registeredChannel } from "../../../core/kernel/index.ts";
 import type {
   Channel,
   DirectoryView,
+  Instant,
   PeerId,
   Peers,
   Rng,
@@ -67,6 +68,7 @@ export class BroadcastTenants {
   readonly overlay: OnDemandOverlay;
   readonly all: readonly Tenant[];
   readonly #links: RandomLinks | HyParView;
+  readonly #rumors: RumorMongering;
   readonly #peers: Peers;
   readonly #overlayMembers: Speakers;
   readonly #frameBytes: number;
@@ -95,11 +97,13 @@ export class BroadcastTenants {
     this.#frameBytes = frameBytes;
     this.#datagramBytes = datagramBytes;
     this.overlay = new OnDemandOverlay(this.#links, directory);
+    const rumorReaders = readers(RUMOR_CHANNEL);
+    this.#rumors = new RumorMongering({ name, epoch, sampler: rumorReaders, config: rumor });
     this.all = [
       this.overlay,
       new PlumtreeSink(),
       new Flood({ name, epoch, overlay, frameBytes }),
-      new RumorMongering({ name, epoch, sampler: readers(RUMOR_CHANNEL), config: rumor }),
+      this.#rumors,
       new DirectMail({ name, epoch, sampler: readers(MAIL_CHANNEL), config: mail }),
     ];
   }
@@ -107,6 +111,11 @@ export class BroadcastTenants {
   /** Whether this node has a link, and the other members have had time to open theirs. */
   get canFlood(): boolean {
     return this.overlay.hasStarted && this.#neighbours.length > 0;
+  }
+
+  /** When the rumors that this node spreads are sent next; `undefined` without any. */
+  get rumorsLeaveAt(): Instant | undefined {
+    return this.#rumors.hotCount > 0 ? this.#rumors.deadline : undefined;
   }
 
   /** Whether any other live member runs the overlay. */

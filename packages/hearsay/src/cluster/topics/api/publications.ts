@@ -405,8 +405,9 @@ export class Publications {
     const published = this.#broadcast;
     if (published === this.#confirmed) return;
     const { clock } = this.#ports;
-    // The last publications of a burst leave when the machine wakes next.
-    await waitFor<void>(({ resolve }) => clock.wake(later(clock.now(), 1), resolve));
+    // The last publications of a burst leave when the machine wakes next, and rumors with their next cycle.
+    const sentAt = later(broadcast.rumorsLeaveAt ?? clock.now(), 1);
+    await waitFor<void>(({ resolve }) => clock.wake(sentAt, resolve));
     if (this.#host.running === undefined) return;
     await waitFor<void>(({ resolve }) => driver.whenCaughtUp(resolve));
     await this.#flush(broadcast.view(() => 0).neighbours.map(({ name }) => name));
