@@ -16,13 +16,13 @@ const NAMES = ["a", "b", "c", "d", "e"] as const;
 const KEYS: readonly string[] = Array.from({ length: 20 }, (_, i) => `key-${i}`);
 
 /** A cluster with a ring, whose nodes act for their keys every 20 ms. */
-async function start(policy: RingPolicy, seed: number) {
+async function start(policy: RingPolicy, seed: number, options = {}) {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
   /** Who acted for each key last, and when. */
   const acts = new Map<string, { readonly name: string; readonly at: number }>();
   const doubles = new Set<string>();
   const actedAt = new Map<string, number>();
-  await cluster.form(NAMES, { preset: "local" }, async (node, platform) => {
+  await cluster.form(NAMES, { preset: "local", ...options }, async (node, platform) => {
     const ring = node.ring("jobs", { policy });
     for (;;) {
       await platform.sleep(20);
@@ -46,8 +46,8 @@ async function start(policy: RingPolicy, seed: number) {
 }
 
 /** The same, once the members have agreed on who belongs to the ring. */
-async function startAgreed(policy: RingPolicy, seed: number): ReturnType<typeof start> {
-  const started = await start(policy, seed);
+async function startAgreed(...given: Parameters<typeof start>): ReturnType<typeof start> {
+  const started = await start(...given);
   const { nodes } = started.cluster;
   await started.cluster.run(() => Promise.all(nodes.map((node) => node.ring("jobs").ready())));
   return started;
@@ -145,7 +145,8 @@ test("no lease lapses while a member's traffic stalls for less than its lease al
 
 // Retransmissions can stall a stream for any time, so no rule keeps a single lease under loss.
 test("lost packets stop no majority, and all members act again within a lease", async () => {
-  const { cluster, doubles, acting } = await startAgreed("majority", 5);
+  // This much loss can make a member degraded, which then owns no keys for minutes, despite its lease.
+  const { cluster, doubles, acting } = await startAgreed("majority", 5, { degradation: false });
   await cluster.sleep("5s");
   cluster.links.setLoss(0.2);
   for (let i = 0; i < 60; i++) {
