@@ -326,7 +326,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       name,
       limits: config,
       liveCount: () => table.liveCount,
-      isJoining: () => this.joins.isFirst || (this.channels & FORMING) !== 0,
+      isJoining: () => this.joins.size > 0 || (this.channels & FORMING) !== 0,
       member: (other) => table.get(other),
       isStreamsOnly: () =>
         pinger.streamsOnly && table.all().some((one) => !pinger.getsPackets(one)),

@@ -77,3 +77,29 @@ test.for([1, 2, 3, 4])(
     });
   },
 );
+
+test("a newcomer exchanges its list with one of three seeds, and each seed gets its share", async () => {
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 2] } });
+  await cluster.run(async () => {
+    // In a cluster of up to ten, a newcomer then makes itself known to each member.
+    const seeds = (await cluster.form([..."abcdefghijk"])).slice(0, 3);
+    // The members' own joins are followed by a few exchanges.
+    await cluster.sleep("10s");
+    const asked = new Set<string>();
+    for (let i = 0; i < 12; i++) {
+      const name = `n${i}`;
+      const exchanges: string[] = [];
+      for (const seed of seeds) {
+        seed.on("join", ({ reason, member }) => {
+          const isExchange = reason.type === "heardAlive" && reason.from.via === "pushPull";
+          if (isExchange && member.name === name) exchanges.push(seed.name);
+        });
+      }
+      await (await cluster.launch({ name, seeds: ["a", "b", "c"] })).ready();
+      await cluster.sleep(10);
+      expect(exchanges).toHaveLength(1);
+      asked.add(exchanges[0]!);
+    }
+    expect(asked.size).toBe(3);
+  });
+});

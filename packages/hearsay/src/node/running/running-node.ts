@@ -48,6 +48,7 @@ import {
   Seeds,
 } from "../../gossip/bootstrap/api/seeds.ts";
 import type { JoinResult, SeedSource } from "../../gossip/bootstrap/api/seeds.ts";
+import { joinSeeds } from "../../gossip/bootstrap/api/seed-join.ts";
 import { timedResolver } from "../../runtime/discovery/timed-resolver.ts";
 import { detached } from "../../runtime/host/clock.ts";
 import { asPromise } from "../../runtime/calls/listener.ts";
@@ -271,6 +272,12 @@ function seedSourceOf(
   const startedAt = clock.now();
   const hasOthers = (): boolean => knowsOthers(membership);
   const seedPorts = SeedPorts.of(options, { ...ports, resolver: shared.resolver }, address);
+  const membersAmong = (addresses: readonly Address[]): Address[] => {
+    const live = new Set(membership.livingPeers().map((member) => member.address));
+    return addresses.filter((one) => live.has(one));
+  };
+  const join = (addresses: readonly Address[]): Promise<JoinResult> =>
+    joinSeeds(addresses, { clock, rng, exchange: host.exchange, membersAmong });
   return new Seeds({
     seeds,
     ...shared,
@@ -290,11 +297,9 @@ function seedSourceOf(
     self: address,
     join: async (addresses) => {
       setStateSeeds(seedPorts?.toAsk(addresses, true) ?? addresses);
-      const joining = seedPorts?.join(addresses, host.exchange) ?? host.exchange(addresses);
-      const result = await readiness.awaitSeeds(joining, () => {
-        const known = membership.livingPeers().filter((one) => addresses.includes(one.address));
-        return Math.min(1, known.length / addresses.length);
-      });
+      const joining = seedPorts?.join(addresses, join) ?? join(addresses);
+      const knownShare = (): number => membersAmong(addresses).length / addresses.length;
+      const result = await readiness.awaitSeeds(joining, knownShare);
       if (result.contacted.length > 0 && hasOthers()) readiness.become("joined");
       return result;
     },

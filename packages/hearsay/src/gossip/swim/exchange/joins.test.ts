@@ -124,14 +124,3 @@ test("restored joins try an address again at the same time, and know how often t
     '{"type":"joined","id":4,"contacted":[],"failed":[{"address":"a","reason":"reset"}]}',
   ]);
 });
-
-test("joins count as the first until one of them has succeeded", () => {
-  const { joins, start, done } = joinsOf(2);
-  const wereFirst = [{ reason: "refused" } as const, undefined, undefined].map((failure, i) => {
-    start(i, "a");
-    const { isFirst } = joins;
-    done(i + 1, failure);
-    return isFirst;
-  });
-  expect(wereFirst).toEqual([true, true, false]);
-});

@@ -45,7 +45,6 @@ export class Joins {
   readonly #config: JoinsConfig;
   private readonly byExchange = new LazyMap<ExchangeId, Attempt>();
   private readonly retries = new Deadlines<Attempt>();
-  private hasJoined = false;
   /** Running joins. */
   size = 0;
 
@@ -56,11 +55,6 @@ export class Joins {
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
     return this.retries.next;
-  }
-
-  /** Whether a join is in flight, and none has succeeded before. */
-  get isFirst(): boolean {
-    return this.size > 0 && !this.hasJoined;
   }
 
   /** Whether a join has an exchange in flight with this address. */
@@ -115,7 +109,6 @@ export class Joins {
     if (join.open > 0) return;
     this.size--;
     const { id, contacted, failed } = join;
-    this.hasJoined ||= contacted.length > 0;
     effects.notify({ type: "joined", id, contacted, failed });
   }
 }
