@@ -41,7 +41,7 @@ import { EVERY_ZONE, AckedMulticasts } from "../../core/multicast/index.ts";
 import type { GroupDirectory, MulticastTree } from "../../core/multicast/index.ts";
 import { MemberRing } from "./member-ring.ts";
 import { MissingRows, MULTICAST_GRACE_MS } from "./missing-rows.ts";
-import { isWholeRow, JOIN_GOSSIP_MS, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
+import { isWholeRow, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
 import { OwnRow } from "./own-row.ts";
 import { PacedPosts } from "./paced-posts.ts";
 import { directoryKey, DirectoryTable, namesAmong, versionHash } from "./table.ts";
@@ -357,7 +357,7 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
       return this.multicasts.finish(multicast, versions, context);
     }
     this.delayed.set(multicast, { origin, versions });
-    this.delayedUntil.set(multicast, later(context.now, JOIN_GOSSIP_MS));
+    this.delayedUntil.set(multicast, later(context.now, this.newcomers.joinGossipMs));
   }
 
   #release(multicast: number, context: DirectoryContext): void {

@@ -8,6 +8,8 @@ import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../../core/m
 
 export class MemberRing implements MemberPlaces {
   zone = "";
+  /** The most members so far. A partition can remove them all at once. */
+  largestSize = 0;
   readonly #self: string;
   readonly #place: number;
   readonly #peers: Peers;
@@ -82,6 +84,7 @@ export class MemberRing implements MemberPlaces {
   add(peer: PeerId): boolean {
     if (this.#peers.understands(peer, HAS_DIRECTORY)) {
       this.members.add(peer);
+      this.largestSize = Math.max(this.largestSize, this.size);
       this.#renewZoneOf(peer);
       this.#tree?.add(peer);
     }

@@ -32,8 +32,9 @@ const ANSWER_MS = RESPONSE_MS;
 /** The source may itself still wait for the row the first time. */
 const ATTEMPTS_AT_SOURCE = 2;
 /**
- * Versions that a node keeps of members that it does not know to be alive. Beyond the limit, the
- * oldest version is forgotten, and its row waits for the next periodic check.
+ * Versions that a node keeps of members that it does not know to be alive, in addition to one for
+ * each member that the cluster had at its largest. Beyond the limit, the oldest version is
+ * forgotten, and its row waits for the next periodic check.
  */
 const MAX_EARLY_VERSIONS = 1024;
 
@@ -102,8 +103,9 @@ export class MissingRows {
 
   #keepEarly(member: string, version: number, source: PeerId): void {
     this.early.set(member, { version, source });
+    if (this.early.size <= MAX_EARLY_VERSIONS + this.#ring.largestSize) return;
     const [oldest = member] = this.early.keys();
-    if (this.early.size > MAX_EARLY_VERSIONS) this.early.delete(oldest);
+    this.early.delete(oldest);
   }
 
   /** The row of this member has changed, or the member is gone. */

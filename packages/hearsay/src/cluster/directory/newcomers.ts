@@ -12,8 +12,9 @@ import type { Instant } from "../../core/kernel/index.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { RowChanges, RowVersion } from "./wire.ts";
 
-/** How long a join may take to become known: gossip takes about a second among 500 members. */
-export const JOIN_GOSSIP_MS = 2000;
+/** Gossip of a join takes about a second among 500 members. */
+const JOIN_GOSSIP_MS = 2000;
+const JOIN_GOSSIP_MEMBERS = 500;
 /** Marks a newcomer in an acknowledgement. Every row is at least this new. */
 export const NEWCOMER_VERSION = 1;
 
@@ -35,6 +36,11 @@ export class Newcomers {
     this.#ring = ring;
   }
 
+  /** How long a join may take to become known. In a mass start, the gossip queues grow with the cluster. */
+  get joinGossipMs(): number {
+    return Math.ceil(JOIN_GOSSIP_MS * Math.max(1, this.#ring.size / JOIN_GOSSIP_MEMBERS));
+  }
+
   /** Whether the multicast of this node waits for the gossip about a join. */
   get areAwaited(): boolean {
     return this.unknown.size > 0;
@@ -49,7 +55,7 @@ export class Newcomers {
     this.#sweep(now);
     if (changes.base === 0 || isFirstWithKeys(changes)) {
       this.recent.delete(origin);
-      this.recent.set(origin, later(now, JOIN_GOSSIP_MS));
+      this.recent.set(origin, later(now, this.joinGossipMs));
     }
     if (!isDirect || !isFirstWithKeys(changes)) return [];
     const others = [...this.recent.keys()].filter((member) => member !== origin);
@@ -66,7 +72,7 @@ export class Newcomers {
     if (this.#ring.named(member) !== undefined) this.hasMissed ||= this.joined.has(member);
     else {
       this.unknown.add(member);
-      this.deadline = later(now, JOIN_GOSSIP_MS);
+      this.deadline = later(now, this.joinGossipMs);
     }
   }
 

@@ -12,8 +12,8 @@ import type { MemberRing } from "./member-ring.ts";
 import type { DirectoryContext, DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
 /**
- * Rows of the directory whose members are not known to be alive. Beyond the limit, the oldest row
- * is removed.
+ * Rows of the directory whose members are not known to be alive, in addition to one for each member
+ * that the cluster had at its largest. Beyond the limit, the oldest row is removed.
  */
 const MAX_ABSENT_ROWS = 1024;
 /**
@@ -144,8 +144,9 @@ export class DirectoryTable {
 
   /** Forgets the rows of members that have been absent for long, or of too many. */
   sweep(now: Instant): void {
+    const limit = MAX_ABSENT_ROWS + this.#ring.largestSize;
     for (const [member, until] of this.absent) {
-      if (until > now && this.absent.size <= MAX_ABSENT_ROWS) return;
+      if (until > now && this.absent.size <= limit) return;
       this.absent.delete(member);
       this.rows.delete(member);
     }
