@@ -3,7 +3,7 @@
  * It prints what a node costs in each phase, and exits with 1 if a check fails.
  *
  *     npm run build && node --expose-gc --max-old-space-size=14000 bench/thousand/thousand.mjs [--nodes 1100] [--seed 1]
- *         [--phases idle,crash,deployment,partition,loss] [--replaced 110] [--limits low] [--plant tags,state,…]
+ *         [--phases idle,join,crash,deployment,partition,loss] [--replaced 110] [--limits low] [--plant tags,state,…]
  *
  * Every run begins with the start. `--plant` makes the named checks fail, to show that they can. `--limits low` lowers the
  * limits of queues and of lost members, so that 30 nodes exceed them.
@@ -176,6 +176,14 @@ const PHASES = {
     };
   },
 
+  /** The last three seconds let the gossip of the join finish. */
+  async join(fleet) {
+    await fleet.launch(false);
+    const seconds = await fleet.untilWhole("a join");
+    await fleet.cluster.sleep("3s");
+    return { "s until all see each other": seconds };
+  },
+
   async crash(fleet) {
     fleet.lose(fleet.instances.slice(-1));
     return { "s until all notice": await fleet.untilWhole("a crash") };
@@ -256,14 +264,29 @@ async function run(fleet, phase) {
   console.log(
     `${phase}: ${cells.map(([name, value]) => `${name} ${Number(value?.toPrecision(3))}`).join("; ")}`,
   );
-  if (phase !== "idle" && phase !== "crash")
+  if (!["idle", "join", "crash"].includes(phase))
     await checkFeatures(fleet, phase, (check) => planted.includes(check));
+  const failures = sum(Object.values(fleet.failures));
+  console.log(`  ${failures} failures so far; drops so far: ${JSON.stringify(drops(fleet))}`);
+}
+
+/** What the running nodes have dropped, by reason. It shows which limits the cluster has exceeded. */
+function drops({ instances }) {
+  const total = {};
+  for (const { node } of instances) {
+    const { drops: counts, queues } = node.stats();
+    const full = Object.entries(queues).map(([name, { dropped }]) => [`${name} queue`, dropped]);
+    for (const [reason, count] of [...Object.entries(counts), ...full]) {
+      if (count > 0) total[reason] = (total[reason] ?? 0) + count;
+    }
+  }
+  return total;
 }
 
 const args = process.argv.slice(2);
 const size = Number(option(args, "nodes", 1100));
 const seed = Number(option(args, "seed", 1));
-const phases = option(args, "phases", "idle,crash,deployment,partition,loss")
+const phases = option(args, "phases", "idle,join,crash,deployment,partition,loss")
   .split(",")
   .filter(Boolean);
 const replaced = Number(option(args, "replaced", Math.max(VOTERS, Math.round(size / 10))));
@@ -272,7 +295,7 @@ const planted = option(args, "plant", "").split(",");
 const isPhase = (phase) => phase !== "start" && Object.hasOwn(PHASES, phase);
 if (args.length > 0 || !(size >= 15) || !(replaced >= 0) || !phases.every(isPhase)) {
   console.error(
-    `expected --nodes with at least 15, --replaced or --seed with a number, --plant, or --phases with some of idle,crash,deployment,partition,loss; got ${process.argv.slice(2).join(" ")}`,
+    `expected --nodes with at least 15, --replaced or --seed with a number, --plant, or --phases with some of idle,join,crash,deployment,partition,loss; got ${process.argv.slice(2).join(" ")}`,
   );
   process.exit(2);
 }
