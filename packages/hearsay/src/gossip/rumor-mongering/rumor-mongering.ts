@@ -145,6 +145,14 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     return this.rumors?.size ?? 0;
   }
 
+  /** Whether one of this node's own rumors waits for its first contact. @internal */
+  get hasUnsent(): boolean {
+    const { origin } = this.publisher.next;
+    const isUnsent = ({ rumor, pushes }: HotRumor): boolean =>
+      pushes === 0 && rumor.origin === origin;
+    return this.rumors?.all.some(isUnsent) === true;
+  }
+
   /** Whether this node has received the publication. */
   hasSeen(id: PublicationId): boolean {
     return this.publisher.hasSeen(id);

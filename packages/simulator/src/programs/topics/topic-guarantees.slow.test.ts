@@ -61,6 +61,19 @@ test("a node that leaves faster than a cycle of rumors sends its rumor first", a
   });
 });
 
+test("a node that closes sends each rumor of a burst, one packet in each cycle", async () => {
+  const cluster = new VirtualCluster({ seed: 3 });
+  await cluster.run(async () => {
+    const [script, other] = await cluster.form(["script", "other"]);
+    let heard = 0;
+    other.topic("t").subscribe(() => heard++);
+    const topic = script.topic("t", { delivery: "rumor" });
+    for (let i = 0; i < 10; i++) await topic.publish("x".repeat(900));
+    await script.close();
+    expect(heard).toBe(10);
+  });
+});
+
 test("a node that stops right after it has published sends what it has published first", async () => {
   const cluster = new VirtualCluster({ seed: 5 });
   await cluster.run(async () => {

@@ -69,6 +69,7 @@ export class BroadcastTenants {
   readonly all: readonly Tenant[];
   readonly #links: RandomLinks | HyParView;
   readonly #rumors: RumorMongering;
+  readonly #rumorReaders: Speakers;
   readonly #peers: Peers;
   readonly #overlayMembers: Speakers;
   readonly #frameBytes: number;
@@ -97,8 +98,8 @@ export class BroadcastTenants {
     this.#frameBytes = frameBytes;
     this.#datagramBytes = datagramBytes;
     this.overlay = new OnDemandOverlay(this.#links, directory);
-    const rumorReaders = readers(RUMOR_CHANNEL);
-    this.#rumors = new RumorMongering({ name, epoch, sampler: rumorReaders, config: rumor });
+    this.#rumorReaders = readers(RUMOR_CHANNEL);
+    this.#rumors = new RumorMongering({ name, epoch, sampler: this.#rumorReaders, config: rumor });
     this.all = [
       this.overlay,
       new PlumtreeSink(),
@@ -113,9 +114,10 @@ export class BroadcastTenants {
     return this.overlay.hasStarted && this.#neighbours.length > 0;
   }
 
-  /** When the rumors that this node spreads are sent next; `undefined` without any. */
-  get rumorsLeaveAt(): Instant | undefined {
-    return this.#rumors.hotCount > 0 ? this.#rumors.deadline : undefined;
+  /** When more of this node's own rumors leave; `undefined` if all have been sent once, or no member reads rumors. */
+  rumorsLeaveAt(rng: Rng): Instant | undefined {
+    const isDue = this.#rumors.hasUnsent && this.#rumorReaders.sample(1, NO_PEER, rng).length > 0;
+    return isDue ? this.#rumors.deadline : undefined;
   }
 
   /** Whether any other live member runs the overlay. */

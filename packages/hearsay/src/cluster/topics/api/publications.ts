@@ -23,7 +23,7 @@ import {
   Waiters,
   waitFor,
 } from "../../../core/kernel/index.ts";
-import type { Waiter } from "../../../core/kernel/index.ts";
+import type { Instant, Waiter } from "../../../core/kernel/index.ts";
 import {
   MAX_RUN_MESSAGES,
   packedSize,
@@ -404,11 +404,17 @@ export class Publications {
   async #handOnBroadcasts({ driver, broadcast }: TopicNode): Promise<void> {
     const published = this.#broadcast;
     if (published === this.#confirmed) return;
-    const { clock } = this.#ports;
-    // The last publications of a burst leave when the machine wakes next, and rumors with their next cycle.
-    const sentAt = later(broadcast.rumorsLeaveAt ?? clock.now(), 1);
-    await waitFor<void>(({ resolve }) => clock.wake(sentAt, resolve));
-    if (this.#host.running === undefined) return;
+    const { clock, rng } = this.#ports;
+    // The last publications of a burst leave when the machine wakes next, and rumors one packet in each cycle.
+    for (
+      let at: Instant | undefined = clock.now();
+      at !== undefined;
+      at = broadcast.rumorsLeaveAt(rng)
+    ) {
+      const sentAt = later(Math.max(at, clock.now()) as Instant, 1);
+      await waitFor<void>(({ resolve }) => clock.wake(sentAt, resolve));
+      if (this.#host.running === undefined) return;
+    }
     await waitFor<void>(({ resolve }) => driver.whenCaughtUp(resolve));
     await this.#flush(broadcast.view(() => 0).neighbours.map(({ name }) => name));
     this.#confirmed = Math.max(this.#confirmed, published);
