@@ -987,6 +987,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   /** The other live members, for discovery. @internal */
   livingPeers(): {
     readonly address: Address;
+    readonly incarnation: Incarnation;
     readonly isForming: boolean;
     readonly wasForming: boolean;
   }[] {
@@ -995,8 +996,9 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       .all()
       .filter((one) => one !== self && (one.state === "alive" || one.state === "suspect"))
       .filter(({ name }) => this.old?.has(name) !== true)
-      .map(({ address, meta }) => ({
+      .map(({ address, incarnation, meta }) => ({
         address,
+        incarnation,
         isForming: hasFormingTag(meta),
         wasForming: this.formingPartners.has(address),
       }));

@@ -67,6 +67,7 @@ test.for([1, 2, 3, 4])(
     const cluster = new VirtualCluster({ seed });
     await cluster.run(async () => {
       await cluster.form(["a", "b"]);
+      await cluster.sleep("15s");
       await cluster.launch({ name: "silent", seeds: [] });
       const node = cluster.createNode({ name: "newcomer", seeds: ["silent", "a", "b"] });
       cluster.partition(["silent"], ["a", "b", "newcomer"]);
@@ -77,6 +78,42 @@ test.for([1, 2, 3, 4])(
     });
   },
 );
+
+test.for([1, 2, 3])(
+  "two restarted seeds do not make a newcomer ready while the third is paused: seed %i",
+  async (seed) => {
+    const cluster = new VirtualCluster({ seed });
+    await cluster.run(async () => {
+      const [old] = await cluster.form(["old"]);
+      await old.map("flags").set("dark", true);
+      await cluster.sleep("15s");
+      await cluster.launch({ name: "a", seeds: [] });
+      await (await cluster.launch({ name: "b", seeds: ["a"] })).ready();
+      cluster.pause(old);
+      cluster.setTimeout(() => cluster.resume(old), 1500);
+      const node = await cluster.launch({ name: "newcomer", seeds: ["a", "b", "old"] });
+      await node.map("flags").ready();
+      expect(node.map("flags").get("dark")).toBe(true);
+    });
+  },
+);
+
+test("a silent seed does not delay nodes for 10 s that start just before the other seeds", async () => {
+  const cluster = new VirtualCluster({ seed: 3, network: { latencyMs: [1, 1] } });
+  await cluster.run(async () => {
+    await cluster.launch({ name: "silent" });
+    const names = ["x", "y", "z", "a", "b"];
+    const nodes = names.map((name) => cluster.createNode({ name, seeds: ["silent", "a", "b"] }));
+    cluster.partition(["silent"], names);
+    const starts = nodes.map(async (node, i) => {
+      if (i >= 3) await cluster.sleep(50);
+      await node.start();
+      await node.ready();
+    });
+    await Promise.all(starts);
+    expect(cluster.now()).toBeLessThan(2500);
+  });
+});
 
 test("a newcomer exchanges its list with one of three seeds, and each seed gets its share", async () => {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 2] } });

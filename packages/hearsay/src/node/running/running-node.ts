@@ -40,6 +40,7 @@ import { BootstrapRunner } from "../../gossip/bootstrap/api/bootstrap-runner.ts"
 import { ExitWitnesses } from "../../gossip/exits/api/exit-witnesses.ts";
 import type { Troubles } from "../../runtime/events/troubles.ts";
 import { SeedPorts } from "./seed-ports.ts";
+import { listWaitMs } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import {
   knowsOthers,
@@ -272,12 +273,22 @@ function seedSourceOf(
   const startedAt = clock.now();
   const hasOthers = (): boolean => knowsOthers(membership);
   const seedPorts = SeedPorts.of(options, { ...ports, resolver: shared.resolver }, address);
-  const membersAmong = (addresses: readonly Address[]): Address[] => {
-    const live = new Set(membership.livingPeers().map((member) => member.address));
-    return addresses.filter((one) => live.has(one));
+  const membersAt = (addresses: readonly Address[]): ReturnType<Membership["livingPeers"]> => {
+    const wanted = new Set(addresses);
+    return membership.livingPeers().filter((member) => wanted.has(member.address));
   };
   const join = (addresses: readonly Address[]): Promise<JoinResult> =>
-    joinSeeds(addresses, { clock, rng, exchange: host.exchange, membersAmong });
+    joinSeeds(addresses, {
+      clock,
+      rng,
+      exchange: async (some) => {
+        const result = await host.exchange(some);
+        // Gossip may have brought all members first, and the list then causes no event.
+        for (const from of hasOthers() ? result.contacted : []) readiness.onList(from);
+        return result;
+      },
+      membersAmong: (some) => membersAt(some).map((member) => member.address),
+    });
   return new Seeds({
     seeds,
     ...shared,
@@ -298,8 +309,10 @@ function seedSourceOf(
     join: async (addresses) => {
       setStateSeeds(seedPorts?.toAsk(addresses, true) ?? addresses);
       const joining = seedPorts?.join(addresses, join) ?? join(addresses);
-      const knownShare = (): number => membersAmong(addresses).length / addresses.length;
-      const result = await readiness.awaitSeeds(joining, knownShare);
+      const result = await readiness.awaitSeeds(joining, () => {
+        const starts = membersAt(addresses).map(({ incarnation }) => incarnation);
+        return listWaitMs(addresses.length, starts, clock.epochSeconds());
+      });
       if (result.contacted.length > 0 && hasOthers()) readiness.become("joined");
       return result;
     },

@@ -40,6 +40,21 @@ export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
 /** How long maps wait for the `seeds` of a node without discovery. A second more than the wait for the first join. */
 const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
 
+/** A seed that has run for this time has tried to reach the other seeds, until its exchanges timed out. */
+const ESTABLISHED_SECONDS = 10;
+
+/**
+ * How long a newcomer waits for the seeds that its list lacks. A list with most seeds is very likely
+ * the cluster's, so one dead seed delays a start little, unless those seeds have just restarted too.
+ * `incarnations` are those of the listed seeds, which count from each seed's start in seconds since 1970,
+ * and `epoch` is this node's time in that unit.
+ */
+export function listWaitMs(seeds: number, incarnations: readonly number[], epoch: number): number {
+  if (incarnations.length >= seeds) return 0;
+  const isEstablished = incarnations.some((start) => epoch - start > ESTABLISHED_SECONDS);
+  return isEstablished && incarnations.length > seeds / 2 ? ROUND_TRIP_MS : FIRST_JOIN_MS;
+}
+
 export class Readiness implements Subsystem {
   /** Set when a node that shuts down looks for a successor. Hand-overs wait for it. */
   successorSearch: Promise<void> | undefined;
@@ -58,7 +73,7 @@ export class Readiness implements Subsystem {
   #firstJoin: Latch | undefined;
   #cancelFirstJoin: (() => void) | undefined;
   /** Set while the seeds are being joined. */
-  #knownShare: (() => number) | undefined;
+  #listWaitMs: (() => number) | undefined;
   /** The sender of the latest list, and the wait for the seeds that all lists so far have lacked. */
   #uncertain:
     | { readonly from: string; readonly until: Instant; readonly cancel: () => void }
@@ -160,34 +175,33 @@ export class Readiness implements Subsystem {
   }
 
   /**
-   * While the seeds are being joined, a list that lacks some of them makes the node ready only when they have had time to answer.
-   * `knownShare` returns the share of the seeds that are members, from 0 to 1.
+   * While the seeds are being joined, a list that lacks some of them makes the node ready only when
+   * they have had `waitMs` to answer.
    */
-  async awaitSeeds<T>(joining: Promise<T>, knownShare: () => number): Promise<T> {
-    this.#knownShare = knownShare;
+  async awaitSeeds<T>(joining: Promise<T>, waitMs: () => number): Promise<T> {
+    this.#listWaitMs = waitMs;
     try {
       return await joining;
     } finally {
-      this.#knownShare = undefined;
+      this.#listWaitMs = undefined;
     }
   }
 
   deliver(event: NodeEvent): boolean {
     if (event.type !== "join" || this.#dependencies.hasDiscovery) return false;
     const from = senderOfList(event as MemberEvent);
-    const isNew = from !== undefined && from !== this.#uncertain?.from;
-    if (isNew && (this.#by ?? "alone") === "alone") this.#onList(from);
+    if (from !== undefined) this.onList(from);
     return false;
   }
 
-  #onList(from: string): void {
+  /** Another member has sent its whole member list. */
+  onList(from: string): void {
+    if (from === this.#uncertain?.from || (this.#by ?? "alone") !== "alone") return;
     const { clock } = this.#dependencies;
-    const share = this.#knownShare?.() ?? 1;
+    const waitMs = this.#listWaitMs?.() ?? 0;
     this.hasSeveralLists ||= this.#uncertain !== undefined;
-    if (share === 1) return this.become("joined");
-    // A list with most seeds is very likely the cluster's, so one dead seed delays a start little.
-    const at = later(clock.now(), share > 1 / 2 ? ROUND_TRIP_MS : FIRST_JOIN_MS);
-    const until = earlier(at, this.#uncertain?.until ?? NEVER);
+    if (waitMs === 0) return this.become("joined");
+    const until = earlier(later(clock.now(), waitMs), this.#uncertain?.until ?? NEVER);
     this.#uncertain?.cancel();
     this.#uncertain = { from, until, cancel: clock.wake(until, () => this.become("joined")) };
   }

@@ -1,7 +1,7 @@
 /**
  * One attempt to join the seeds. Each exchange transfers the whole member list, so a newcomer asks
  * one random seed, and then only the seeds that its list lacks, which may form a cluster of their own.
- * A silent seed delays the others by one round trip, as in Happy Eyeballs (RFC 8305).
+ * A silent seed delays further seeds by one round trip, as in Happy Eyeballs (RFC 8305).
  * @module
  */
 import { later, ROUND_TRIP_MS, within } from "../../../core/kernel/index.ts";
@@ -17,27 +17,56 @@ export interface SeedJoinDependencies {
   readonly membersAmong: (addresses: readonly Address[]) => readonly Address[];
 }
 
+/** Seeds that are asked together if the first has not answered. A name in DNS can stand for all members. */
+const BATCH = 16;
+
 /** A seed that the first list has counts as contacted. */
 export async function joinSeeds(
   seeds: readonly Address[],
   { clock, rng, exchange, membersAmong }: SeedJoinDependencies,
 ): Promise<JoinResult> {
   if (seeds.length < 2) return exchange(seeds);
-  const others = [...seeds];
-  const first = exchange(others.splice(Math.floor(rng.unit() * seeds.length), 1));
-  const hasList = await within(
-    first.then(({ contacted }) => contacted.length > 0),
-    { deadline: { clock, at: later(clock.now(), ROUND_TRIP_MS), onTimeout: () => false } },
-  );
-  const listed = hasList ? membersAmong(others) : [];
-  const missing = others.filter((seed) => !listed.includes(seed));
-  const results = await Promise.all(missing.length > 0 ? [first, exchange(missing)] : [first]);
-  return {
-    contacted: [...results.flatMap(({ contacted }) => contacted), ...listed],
-    failed: results
-      .flatMap(({ failed }) => failed)
-      .toSorted(
-        (a, b) => seeds.indexOf(a.address as Address) - seeds.indexOf(b.address as Address),
-      ),
+  const unasked = [...seeds];
+  const results = new Map<Address, JoinResult>();
+  const attempts: Promise<void>[] = [];
+  let onList: (hasList: true) => void;
+  const list = new Promise<true>((resolve) => (onList = resolve));
+  const ask = async (seed: Address): Promise<void> => {
+    results.delete(seed);
+    const result = await exchange([seed]);
+    results.set(seed, result);
+    if (result.contacted.length > 0) onList(true);
   };
+  /** Resolves with true at the first list, with false if all have failed, and with `undefined` at the timeout. */
+  const outcome = (waitMs: number): Promise<boolean | undefined> => {
+    const deadline = { clock, at: later(clock.now(), waitMs), onTimeout: () => undefined };
+    const ended = Promise.race([list, Promise.all(attempts).then(() => false)]);
+    return within<boolean | undefined>(ended, { deadline });
+  };
+
+  let hasList: boolean | undefined;
+  for (let count = 1; hasList !== true && unasked.length > 0; count = BATCH) {
+    attempts.push(...takeRandom(unasked, count, rng).map(ask));
+    hasList = await outcome(ROUND_TRIP_MS);
+  }
+  // A silent seed takes many seconds to fail. A seed that has refused may start meanwhile.
+  for (let waitMs = 2 * ROUND_TRIP_MS; hasList === undefined; waitMs *= 2) {
+    const refusing = seeds.filter((seed) => results.get(seed)?.failed[0]?.reason === "refused");
+    attempts.push(...takeRandom(refusing, BATCH, rng).map(ask));
+    hasList = await outcome(waitMs);
+  }
+  const listed = membersAmong(unasked);
+  const missing = unasked.filter((seed) => !listed.includes(seed));
+  const [rest] = await Promise.all([exchange(missing), ...attempts]);
+  const all = [...seeds.flatMap((seed) => results.get(seed) ?? []), rest];
+  return {
+    contacted: [...all.flatMap(({ contacted }) => contacted), ...listed],
+    failed: all.flatMap(({ failed }) => failed),
+  };
+}
+
+function takeRandom(seeds: Address[], count: number, rng: Pick<Rng, "unit">): Address[] {
+  if (count >= seeds.length) return seeds.splice(0);
+  const take = (): Address[] => seeds.splice(Math.floor(rng.unit() * seeds.length), 1);
+  return Array.from({ length: count }, take).flat();
 }
