@@ -306,3 +306,22 @@ test("two hundred nodes join one at the same moment: it has no room for all, and
   });
   expect(outcomes).toEqual(Array.from({ length: 200 }, () => 1));
 });
+
+test.for([1, 2, 3])(
+  "verdicts that are still in gossip when a partition heals kill no member of the own side: seed %i",
+  (seed) => {
+    const who = names(30);
+    const isFew = (name: string): boolean => who.indexOf(name) % 3 === 0;
+    const cluster = clusterOf(who, { seed });
+    const { world } = cluster;
+    world.partition([who.filter(isFew), who.filter((name) => !isFew(name))]);
+    world.run(16 * SECOND_MS);
+    world.repair();
+    expect(cluster.runUntilAgreed(MINUTE_MS)).toBe(true);
+    const areOwnSide = world.events.flatMap(({ node, event }) => {
+      const known = event as MembershipEvent;
+      return known.type === "fail" ? [isFew(node) === isFew(known.member.name)] : [];
+    });
+    expect(new Set(areOwnSide)).toEqual(new Set([false]));
+  },
+);

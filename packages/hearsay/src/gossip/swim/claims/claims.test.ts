@@ -611,3 +611,32 @@ test.each<[string, (scene: ClaimsScene) => void]>([
   expect(scene.table.get("b")?.incarnation).toBe(2);
   expect(scene.claims.history.of("b")[0]).toEqual(join);
 });
+
+describe("a verdict from the other side of a partition", () => {
+  const suspected = (scene: ClaimsScene) => scene.suspect("c", 1, "d");
+  const lost = (scene: ClaimsScene) => scene.dead("c", 1, "d");
+
+  test.for([suspected, lost])("is only a suspicion, also after its author is back: %#", (fail) => {
+    for (const [backMs, state] of [
+      [undefined, "suspect"],
+      [23_999, "suspect"],
+      [24_000, "dead"],
+    ] as const) {
+      const scene = new ClaimsScene();
+      fail(scene);
+      if (backMs !== undefined) {
+        scene.alive("c", 2);
+        scene.wait(backMs);
+      }
+      scene.dead("b", 1, "c");
+      expect(scene.table.get("b")?.state).toBe(state);
+    }
+  });
+
+  test("does not include a leave", () => {
+    const scene = new ClaimsScene();
+    suspected(scene);
+    scene.dead("c", 1, "c");
+    expect(scene.table.get("c")?.state).toBe("left");
+  });
+});

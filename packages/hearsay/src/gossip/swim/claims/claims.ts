@@ -8,6 +8,7 @@
  *              a known name at another address    a move, or a name conflict: see `takeovers.ts`
  *     suspect  a failed probe, or an accusation   suspect; further accusers shorten the suspicion
  *              suspect or dead in a state         suspect
+ *              dead, says a partitioned member    suspect
  *     dead     the suspicion expires              dead
  *              another member declares it dead    dead
  *              its process has exited             dead
@@ -28,6 +29,8 @@ import {
   addressPort,
   formatAddress,
   HearsayError,
+  later,
+  LazyMap,
   NO_CHANNELS,
   retransmitLimit,
   Throttle,
@@ -47,6 +50,7 @@ import type { CurrentCall } from "../current-call.ts";
 import type { Declarations } from "../degradation/declarations.ts";
 import type { Symptoms } from "../degradation/symptoms.ts";
 import type { MemberEvent, MembershipEvent } from "../events.ts";
+import { suspicionTimeout } from "../formulas.ts";
 import { candidateOf } from "../hooks.ts";
 import type { MembershipHooks } from "../hooks.ts";
 import { Forgotten } from "../members/forgotten.ts";
@@ -114,6 +118,8 @@ export class Claims implements SuspicionEffects {
   readonly history: History;
   /** Whether the current input has sent a claim about this node directly to every member. */
   hasSentOwnClaim = false;
+  /** Until when the verdicts of each returned member count only as suspicions, roughly the earliest first. */
+  private readonly returned = new LazyMap<string, Instant>();
   private readonly notices: Throttle;
   /** When this node last joined another. */
   private joinedAt = -Infinity;
@@ -474,8 +480,33 @@ export class Claims implements SuspicionEffects {
     if (node === by) {
       return this.#depart(member, claim, { type: "left", from });
     }
+    if (this.#wasUnreachable(by)) return this.handleSuspect({ ...claim, type: "suspect" }, source);
     const reason = { type: "declaredDead", by, from } as const;
     this.#fail(member, claim, reason);
+  }
+
+  /**
+   * Whether this node has recently suspected or lost a member. When a partition heals, the gossip of
+   * the other side still says that the members of this side are dead.
+   */
+  #wasUnreachable(name: string): boolean {
+    if (!this.#config.suspicion) return false;
+    const state = this.#table.get(name)?.state;
+    if (state === "suspect" || state === "dead" || this.lost.get(name) !== undefined) return true;
+    return this.#call.now < (this.returned.get(name) ?? -Infinity);
+  }
+
+  /** A suspect or lost member is alive. Its old claims can circulate for as long as a suspicion lasts. */
+  #markReturned(name: string): void {
+    const { now } = this.#call;
+    const { suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
+    const minMs = suspicionTimeout(suspicionMult, this.#table.liveCount, probeIntervalMs);
+    this.returned.delete(name);
+    for (const [other, until] of this.returned) {
+      if (until > now) break;
+      this.returned.delete(other);
+    }
+    this.returned.set(name, later(now, suspicionMaxTimeoutMult * minMs));
   }
 
   /**
@@ -625,7 +656,7 @@ export class Claims implements SuspicionEffects {
     this.#old?.handleMember(member);
     this.#symptoms?.start(this.#call.now);
     this.#learnFeatures(member);
-    this.lost.remove(member.name);
+    if (this.lost.remove(member.name)) this.#markReturned(member.name);
     this.gone.remove(member.name);
     this.#spread(member.aliveClaim);
     this.#signal("peerUp", member);
@@ -664,7 +695,7 @@ export class Claims implements SuspicionEffects {
     this.#old?.handleMember(member);
     this.#learnFeatures(member);
     this.#declarations?.handleMember(member);
-    this.lost.remove(member.name);
+    if (this.lost.remove(member.name) || previous === "suspect") this.#markReturned(member.name);
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
     if (previous === "dead" || previous === "left") {

@@ -176,11 +176,24 @@ describe("the last calls", () => {
     }
   });
 
-  test("are never more in a probe interval than there may be; the next has calls of its own", () => {
-    const { calls, suspicions, timeout } = storm(5000);
-    expect(calls).toHaveLength(MAX_LAST_CALLS);
-    suspicions.start(memberNamed("b"), "a", 3, at(10_000));
-    expect(called(timeout, 13_000, 14_000)).toBe(10);
+  test("are limited in each probe interval, and no suspect dies without its final call", () => {
+    const { suspicions, timeout } = suspicionsOf(withCalls);
+    for (let i = 0; i < 1200; i++) suspicions.start(memberNamed(`m${i}`), "a", 3, at(0));
+    const batches: string[] = [];
+    for (let now; (now = suspicions.deadline) < NEVER;) {
+      const lines = timeout(now);
+      const calls = lines.filter((line) => line.startsWith("call ")).length;
+      const deaths = lines.filter((line) => line.includes("is dead")).length;
+      if (calls + deaths > 0) batches.push(`${now}: ${calls} calls, ${deaths} dead`);
+    }
+    expect(batches).toEqual([
+      `3900: ${MAX_LAST_CALLS} calls, 0 dead`,
+      "4000: 0 calls, 512 dead",
+      "5000: 512 calls, 0 dead",
+      "5100: 0 calls, 512 dead",
+      "6100: 176 calls, 0 dead",
+      "6200: 0 calls, 176 dead",
+    ]);
   });
 
   test("move with the end, and are not cut off by a confirmation that comes late", () => {

@@ -15,7 +15,7 @@
  *
  * Just before the timeout, the suspect gets the suspicion directly several times ("last calls").
  * The gossip or the refutation may have been lost. When hundreds are suspected at once, as in a
- * partition, each gets fewer last calls or none.
+ * partition, each gets fewer last calls, and its suspicion lasts until it has had the final one.
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
@@ -177,8 +177,16 @@ export class Suspicions {
       if (suspicion.callsLeft > 0) {
         const roomFor = Math.max(Math.ceil((endOf(suspicion) - now) / this.#callMs) - 1, 0);
         suspicion.callsLeft = Math.min(suspicion.callsLeft - 1, roomFor);
+        const mayCall = this.#mayCall(suspicion, now);
+        if (!mayCall && suspicion.callsLeft === 0) {
+          suspicion.callsLeft = 1;
+          suspicion.heldUntil = later(
+            this.callsSince,
+            this.#config.probeIntervalMs + 2 * this.#callMs,
+          );
+        }
         this.#schedule(member, now);
-        if (this.#mayCall(suspicion, now)) effects.lastCall(member);
+        if (mayCall) effects.lastCall(member);
         else effects.drop("tooManyLastCalls");
       } else {
         this.running.delete(member);
