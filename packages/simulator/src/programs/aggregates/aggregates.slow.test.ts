@@ -23,17 +23,18 @@ function least(values: readonly number[], share: number): number {
   return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] as number;
 }
 
+// On a slow network, the worst of 500 results varies by a factor of two, so only its stated error bounds it.
 test.each([
-  [1, 0, 0.001],
-  [150, 0, 0.1],
-  [150, 0.05, 0.2],
+  [1, 0, 1, 0.001],
+  [150, 0, 0.95, 0.05],
+  [150, 0.05, 0.95, 0.1],
 ])(
   "%i ms one way and a loss of %f: results are about right, and say how far they are off",
-  async (latencyMs, loss, tolerance) => {
+  async (latencyMs, loss, share, tolerance) => {
     const results = await resultsAt(latencyMs, loss);
     expect(results.length).toBeGreaterThan(10 * NODES);
     const offs = results.map(({ mean }) => Math.abs(mean - MEAN));
-    expect(Math.max(...offs) / MEAN).toBeLessThan(tolerance);
+    expect(least(offs, share) / MEAN).toBeLessThan(tolerance);
     const ofStated = results.map(({ mean, meanError }) => Math.abs(mean - MEAN) / meanError);
     expect(least(ofStated, 0.95)).toBeLessThan(2);
     expect(Math.max(...ofStated)).toBeLessThan(4);
