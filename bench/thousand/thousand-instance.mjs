@@ -14,16 +14,16 @@ export class Instance {
   membersWhenReady = 0;
   runsJob = false;
 
-  /** `onFail` gets the name of each member that the node declares dead. A voter takes part in the job's ring. */
+  /** `onFail` gets each member that the node declares dead, and the reason. A voter takes part in the job's ring. */
   constructor(node, { isVoter, onFail, onTrouble }) {
     this.node = node;
     this.name = node.name;
     this.isVoter = isVoter;
     node.on("join", ({ isSelf }) => isSelf || this.others++);
     node.on("leave", ({ isSelf, member }) => isSelf || this.#gone(member.name));
-    node.on("fail", ({ member }) => {
+    node.on("fail", ({ member, reason }) => {
       this.#gone(member.name);
-      onFail(member.name);
+      onFail(member.name, reason.type);
     });
     node.on("join", ({ member }) => this.#dead.delete(member.name));
     node.on("trouble", ({ error }) => onTrouble(error));

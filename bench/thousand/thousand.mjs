@@ -20,8 +20,6 @@ const SEEDS = ["node-0", "node-1", "node-2"];
 const VOTERS = 5;
 const STARTS_PER_SECOND = 50;
 const WAVES = 5;
-/** What has not happened after this time counts as a failure. */
-const PATIENCE_MS = 180_000;
 const POLL_MS = 250;
 /** The links of the start close within 90 s. */
 const REST_MS = 90_000;
@@ -59,7 +57,7 @@ class Fleet {
   async expect(what, holds) {
     const began = this.cluster.now();
     while (!holds()) {
-      if (this.cluster.now() - began > PATIENCE_MS) return void this.fail(what);
+      if (this.cluster.now() - began > patienceMs) return void this.fail(what);
       await this.cluster.sleep(POLL_MS);
       if (this.runners() > 1) this.fail("two instances run the job");
     }
@@ -83,7 +81,7 @@ class Fleet {
   async launch(isVoter, name = `node-${this.#names++}`) {
     const instance = new Instance(this.cluster.createNode({ name, seeds: SEEDS, ...limits }), {
       isVoter,
-      onFail: (dead) => this.#onFail(name, dead),
+      onFail: (dead, reason) => this.#onFail(name, dead, reason),
       onTrouble: ({ code }) => (this.troubles[code] = (this.troubles[code] ?? 0) + 1),
     });
     // These members have been known for long enough that each seed lists them.
@@ -95,11 +93,11 @@ class Fleet {
     }
   }
 
-  #onFail(observer, dead) {
+  #onFail(observer, dead, reason) {
     const isApart = (sides) => sides.get(observer) !== sides.get(dead);
     if (isApart(this.#sides) || isApart(this.#formerSides)) return;
     this.fail(
-      `death: ${observer} declared ${dead} dead at ${Math.round(this.cluster.now() / 1000)} s`,
+      `death: ${observer} declared ${dead} dead at ${Math.round(this.cluster.now() / 1000)} s (${reason})`,
     );
   }
 
@@ -166,7 +164,7 @@ const PHASES = {
   /** Lasts one interval of membership's state exchange, which grows with the cluster. */
   async idle(fleet) {
     await fleet.cluster.sleep(REST_MS);
-    const seconds = 30 * Math.max(1, Math.ceil(Math.log2(size) - 5) + 1);
+    const seconds = exchangeSeconds;
     const before = sum(bytesSent(fleet).values());
     await fleet.cluster.sleep(1000 * seconds);
     return {
@@ -285,6 +283,10 @@ function drops({ instances }) {
 
 const args = process.argv.slice(2);
 const size = Number(option(args, "nodes", 1100));
+/** The interval of membership's state exchange, which repairs what gossip has missed. */
+const exchangeSeconds = 30 * Math.max(1, Math.ceil(Math.log2(size) - 5) + 1);
+/** What has not happened after this time counts as a failure. */
+const patienceMs = 1000 * Math.max(180, exchangeSeconds + 60);
 const seed = Number(option(args, "seed", 1));
 const phases = option(args, "phases", "idle,join,crash,deployment,partition,loss")
   .split(",")
