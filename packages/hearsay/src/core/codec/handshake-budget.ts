@@ -8,8 +8,7 @@ import type { Address } from "../kernel/index.ts";
 
 /**
  * Handshakes from one IP address that were answered and not completed. More are refused
- * (`tooManyHandshakes`). The limit is twice the size of the largest cluster, which may run on one
- * host.
+ * (`tooManyHandshakes`). The limit is twice the 500 nodes that a test may run on one host.
  */
 export const MAX_UNFINISHED_HANDSHAKES = 1024;
 
