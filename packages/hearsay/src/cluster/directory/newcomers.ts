@@ -55,7 +55,8 @@ export class Newcomers {
     this.#sweep(now);
     if (changes.base === 0 || isFirstWithKeys(changes)) {
       this.recent.delete(origin);
-      this.recent.set(origin, later(now, this.joinGossipMs));
+      // This time is fixed, because each acknowledgement names all recent newcomers.
+      this.recent.set(origin, later(now, JOIN_GOSSIP_MS));
     }
     if (!isDirect || !isFirstWithKeys(changes)) return [];
     const others = [...this.recent.keys()].filter((member) => member !== origin);

@@ -200,8 +200,9 @@ export interface LifeguardOptions {
   readonly buddy: boolean;
   /**
    * Whether a suspicion is resent to the suspected member several times during its last
-   * `probeIntervalMs`, and nodes answer outdated suspicions immediately. This extension is specific
-   * to hearsay.
+   * `probeIntervalMs`, and nodes answer outdated suspicions immediately. A death that a recently
+   * unreachable member reports then also counts only as a suspicion. This extension is specific to
+   * hearsay.
    * @default true
    */
   readonly lastCall: boolean;

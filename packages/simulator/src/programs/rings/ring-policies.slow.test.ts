@@ -19,7 +19,7 @@ const KEYS: readonly string[] = Array.from({ length: 20 }, (_, i) => `key-${i}`)
 async function start(policy: RingPolicy, seed: number, options = {}) {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
   /** Who acted for each key last, and when. */
-  const acts = new Map<string, { readonly name: string; readonly at: number }>();
+  const acts = new Map<string, { name: string; at: number; isMine: () => boolean }>();
   const doubles = new Set<string>();
   const actedAt = new Map<string, number>();
   await cluster.form(NAMES, { preset: "local", ...options }, async (node, platform) => {
@@ -29,8 +29,10 @@ async function start(policy: RingPolicy, seed: number, options = {}) {
       for (const key of KEYS.filter((each) => ring.isMine(each))) {
         const last = acts.get(key);
         const at = cluster.now();
-        if (last !== undefined && last.name !== node.name && at - last.at < 20) doubles.add(key);
-        acts.set(key, { name: node.name, at });
+        // An owner that gives a key up can be followed within 20 ms.
+        const isRival = last !== undefined && last.name !== node.name && at - last.at < 20;
+        if (isRival && last.isMine()) doubles.add(key);
+        acts.set(key, { name: node.name, at, isMine: () => ring.isMine(key) });
         actedAt.set(node.name, at);
       }
     }

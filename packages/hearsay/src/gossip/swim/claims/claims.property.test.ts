@@ -23,8 +23,6 @@ interface Row {
   address: Address;
   changedAt: number;
   expiresAt: number;
-  /** Until this time, the member's verdicts are suspicions. */
-  distrustedUntil: number;
 }
 
 /** The rules of transition as a table-less, event-less, timer-less paraphrase. */
@@ -68,19 +66,13 @@ class Model {
       row.incarnation = incarnation + 1;
       return;
     }
-    if (step.type === "dead" && (step.from === node || this.#isTrusted(step.from))) {
+    if (step.type === "dead") {
       const state = step.from === node ? "left" : "dead";
       Object.assign(row, { state, incarnation, changedAt: this.now });
     } else if (row.state === "alive") {
       const expiresAt = this.now + suspicionTimeout(4, this.rows.size, 1000);
       Object.assign(row, { state: "suspect", incarnation, changedAt: this.now, expiresAt });
     }
-  }
-
-  #isTrusted(name: string): boolean {
-    const row = this.rows.get(name);
-    if (row === undefined) return true;
-    return row.state !== "suspect" && row.state !== "dead" && this.now >= row.distrustedUntil;
   }
 
   #farewellOf(node: string): number {
@@ -105,10 +97,7 @@ class Model {
   }
 
   #put(name: string, incarnation: number, address: Address): void {
-    const old = this.rows.get(name);
-    const isBack = old?.state === "suspect" || old?.state === "dead";
     this.rows.set(name, {
-      distrustedUntil: isBack ? this.now + 24_000 : (old?.distrustedUntil ?? 0),
       state: "alive",
       incarnation,
       address,

@@ -613,6 +613,7 @@ test.each<[string, (scene: ClaimsScene) => void]>([
 });
 
 describe("a verdict from the other side of a partition", () => {
+  const withLastCalls = () => new ClaimsScene("bcd", 0, 100, undefined, true);
   const suspected = (scene: ClaimsScene) => scene.suspect("c", 1, "d");
   const lost = (scene: ClaimsScene) => scene.dead("c", 1, "d");
 
@@ -622,7 +623,7 @@ describe("a verdict from the other side of a partition", () => {
       [23_999, "suspect"],
       [24_000, "dead"],
     ] as const) {
-      const scene = new ClaimsScene();
+      const scene = withLastCalls();
       fail(scene);
       if (backMs !== undefined) {
         scene.alive("c", 2);
@@ -633,8 +634,15 @@ describe("a verdict from the other side of a partition", () => {
     }
   });
 
-  test("does not include a leave", () => {
+  test("is accepted without `lastCall`, as in the paper", () => {
     const scene = new ClaimsScene();
+    suspected(scene);
+    scene.dead("b", 1, "c");
+    expect(scene.table.get("b")?.state).toBe("dead");
+  });
+
+  test("does not include a leave", () => {
+    const scene = withLastCalls();
     suspected(scene);
     scene.dead("c", 1, "c");
     expect(scene.table.get("c")?.state).toBe("left");

@@ -490,7 +490,7 @@ export class Claims implements SuspicionEffects {
    * the other side still says that the members of this side are dead.
    */
   #wasUnreachable(name: string): boolean {
-    if (!this.#config.suspicion) return false;
+    if (!this.#config.suspicion || !this.#config.lastCall) return false;
     const state = this.#table.get(name)?.state;
     if (state === "suspect" || state === "dead" || this.lost.get(name) !== undefined) return true;
     return this.#call.now < (this.returned.get(name) ?? -Infinity);

@@ -62,6 +62,7 @@ export class ClaimsScene {
     deadNodeReclaimMs = 0,
     maxMembers = 100,
     admit?: MembershipHooks["admit"],
+    lastCall = false,
   ) {
     const config = {
       ...MEMBERSHIP_PRESETS.lan,
@@ -72,7 +73,7 @@ export class ClaimsScene {
       forgottenMs: 60_000,
       // Confirmations are the suspicions' affair: here they run for a fixed time.
       confirmations: false,
-      lastCall: false,
+      lastCall,
     };
     const { peers } = this;
     const call = Object.assign(this.#call, { now: 0, rng: new Sfc32(1), effects: this });
