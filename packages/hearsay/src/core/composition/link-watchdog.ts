@@ -159,8 +159,10 @@ export class LinkWatchdog implements StreamOwner {
   received(peer: PeerId, bytes: number): void {
     const watch = this.watches.get(peer);
     if (watch === undefined) return;
-    if (watch.phase === "reached") {
-      // The end of the grace period may be later than the next deadline.
+    // The end of a grace period may be later than the next deadline. On a quiet link, a needless
+    // wake-up costs more than a new timer.
+    const isQuiet = watch.hasTimer && this.#call.now - watch.heardAt >= RESPONSE_MS;
+    if (watch.phase === "reached" || isQuiet) {
       this.timers.delete(peer);
       watch.hasTimer = false;
     }

@@ -294,6 +294,23 @@ test("a node with stable views skips shuffles until it loses a neighbour", () =>
   expect([7, 8].filter(shuffles)).toEqual([7]);
 });
 
+test("such a node asks one spare after a shuffle for its last place, and all after a loss", () => {
+  const bench = new Bench({}, "", 3);
+  for (const name of "abcd") bench.hears(name, { type: "neighbour", priority: PRIORITY.low });
+  /** Refuses every request, and returns their number. */
+  const refuseAll = (first: string[]): number => {
+    const asked = first.find((line) => line.startsWith("link "))?.slice(5);
+    if (asked === undefined) return 0;
+    bench.up(asked);
+    return 1 + refuseAll(bench.hears(asked, { type: "refused" }));
+  };
+  const spares = [..."pqrstuvw"].map(entry);
+  expect(refuseAll(bench.hears("a", { type: "shuffleReply", entries: spares }))).toBe(5);
+  expect(refuseAll(bench.at(10_000))).toBe(1);
+  bench.hears("e", { type: "neighbour", priority: PRIORITY.low });
+  expect(refuseAll(bench.down("a"))).toBe(7);
+});
+
 describe("who wants to be a neighbour", () => {
   test("with low priority is refused when there is no place", () => {
     const bench = withNeighbours("abcde");

@@ -101,7 +101,11 @@ export interface HyParViewOptions {
    * @default 5000; 0 with `sampler` and `swapMs`, because swaps with members heal the overlay
    */
   readonly rejoinMs?: number;
-  /** Shuffles that a node skips in a row while its views are stable. @default 0 @internal */
+  /**
+   * Shuffles that a node skips in a row while its views are stable. Such a node also asks only one
+   * peer after each shuffle to fill its last free place.
+   * @default 0 @internal
+   */
   readonly skippedShuffles?: number;
   /** Creates the bias of a gossip node with a zone. @internal */
   readonly bias?: (overlay: BiasedOverlay) => ZoneBias;
@@ -168,6 +172,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   readonly #self: ZonedEntry;
   readonly #sampler: PeerSampler | undefined;
   private isAwake: boolean;
+  /** Requests that the node may still make for its last free place. Most peers refuse, and each request costs a connection. */
+  private requestsLeft: number;
   private swapAt: Instant = NEVER;
   private redialAt: Instant = NEVER;
   private dueAt: Instant = NEVER;
@@ -182,6 +188,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.#skippedShuffles = options.skippedShuffles ?? 0;
     this.#sampler = sampler;
     this.isAwake = options.awake ?? true;
+    this.requestsLeft = config.activeSize;
     this.activeView = new View(config.activeSize, peers);
     this.passiveView = new View(config.passiveSize, peers);
     this.requests = new PendingRequests(config, peers);
@@ -433,12 +440,16 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
 
   /** Asks random passive peers to become neighbours, one at a time, while the active view has room. */
   #fillActiveView(now: Instant, rng: Rng, effects: Effects): void {
-    if (this.activeView.isFull || this.requests.isWaiting) return;
+    const { size, limit, isFull } = this.activeView;
+    if (isFull || this.requests.isWaiting) return;
+    const isRationed = this.#skippedShuffles > 0 && size === limit - 1 && size > 1;
+    if (isRationed && this.requestsLeft === 0) return;
     const candidate = this.requests.choose(this.#candidates(), rng);
     if (candidate === NO_PEER) {
       if (this.activeView.size === 0) this.#join(now, rng, effects);
       return;
     }
+    if (isRationed) this.requestsLeft--;
     const priority = this.activeView.size === 0 ? PRIORITY.high : PRIORITY.low;
     this.requests.request(candidate, priority, now, effects);
   }
@@ -508,6 +519,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     shuffler.hasSkipped = shuffler.skips > 0;
     if (shuffler.hasSkipped) return void shuffler.skips--;
     this.requests.clearBackoffs();
+    this.requestsLeft ||= 1;
     const next = this.activeView.pick(NO_PEER, rng);
     if (next === NO_PEER) return;
     shuffler.skips = this.#skippedShuffles;
@@ -593,6 +605,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     // Refusals from before skipped shuffles are too old to delay the replacement.
     if (this.shuffler.hasSkipped) this.requests.clearBackoffs();
     this.shuffler.skips = 0;
+    this.requestsLeft = this.passiveView.size + 1;
     this.keepAlive?.forget(peer);
     this.#bias?.onNeighbourDown(peer);
     return true;

@@ -51,6 +51,7 @@ import type { Sequencer } from "../broadcast/publisher.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { RepairConfig } from "../repair/config.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
+import { QuietRounds } from "../repair/quiet-rounds.ts";
 import { ClusterClock, TICK_MS } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { RepairContext, RepairState } from "./context.ts";
@@ -100,7 +101,7 @@ type Arrival = FetchedPublication & Stamped;
  */
 const MAX_SUMMARIES = 16;
 /** Rounds without a summary from an established peer, after which a node also asks a seed. */
-const QUIET_ROUNDS = 4;
+const ROUNDS_UNTIL_SEED = 4;
 /** Larger messages of repair would delay others on their link. */
 const PAGE_BYTES: number = 64 << 10;
 /** The longest pause between two checks for losses, idle links and publishers to forget. */
@@ -129,7 +130,9 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   private roundAt: Instant = NEVER;
   private sweepAt: Instant = NEVER;
   private answers = 0;
-  private quietRounds = 0;
+  private roundsWithoutSummary = 0;
+  /** Only on links. Datagrams can be lost, and their rounds also heal partitions. */
+  private readonly quiet: QuietRounds | undefined;
   /** Until the node meets its cluster, its messages stay here, and their stamps can be corrected. */
   private isIsolated = true;
 
@@ -151,6 +154,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const shared = { log, clock, links, peers, pageBytes: Math.min(PAGE_BYTES, frameBytes / 2) };
     this.#options = options;
     this.#inner = inner;
+    this.quiet = options.overlay === undefined ? undefined : new QuietRounds(now);
     this.#ownTypes = new Set(own.map(({ type }) => type));
     this.#shared = shared;
     this.#losses = new Losses(shared);
@@ -210,9 +214,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       case "timeout":
         return this.#onTimeout(context);
       case "signal":
-        if (input.signal.type !== "neighbourUp" || input.signal.overlay !== this.#options.overlay)
-          return;
-        return this.#onNeighbour(input.signal.peer, context);
+        if (!("overlay" in input.signal) || input.signal.overlay !== this.#options.overlay) return;
+        this.quiet?.restart(now);
+        if (input.signal.type === "neighbourUp") this.#onNeighbour(input.signal.peer, context);
+        return;
       case "linkUp":
         links.onUp(input.peer, now);
         this.#onSignOfLife(input.peer, now);
@@ -265,11 +270,16 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       if (message.type !== "summary") return effects.drop("misplacedType");
       if (++this.answers > MAX_SUMMARIES) return effects.drop("tooManyDigests");
     }
+    const isRoutine =
+      message.type === "summary" &&
+      !message.isFinal &&
+      message.lostUntil === this.#losses.lostUntil;
+    if (!isRoutine) this.quiet?.restart(context.now);
     switch (message.type) {
       case "summary":
         this.#meet(message.time, context);
         if ((message.time - message.startStamp) * TICK_MS >= this.#options.repair.intervalMs) {
-          this.quietRounds = 0;
+          this.roundsWithoutSummary = 0;
         }
         return this.#summaries.onSummary(message, peer, context);
       case "compare":
@@ -297,10 +307,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (now >= this.roundAt) {
       this.roundAt = later(now, repair.intervalMs);
       this.answers = 0;
-      for (const peer of view.sample(1, NO_PEER, rng)) {
+      for (const peer of this.quiet?.begins(now) === false ? [] : view.sample(1, NO_PEER, rng)) {
         this.#summaries.begin(peer, now - IN_FLIGHT_MS, context);
       }
-      if (++this.quietRounds > QUIET_ROUNDS) this.#compareWithSeed(context);
+      if (++this.roundsWithoutSummary > ROUNDS_UNTIL_SEED) this.#compareWithSeed(context);
     }
     if (now >= this.sweepAt) this.#sweep(context);
     else if (now >= this.#handOver.deadline) this.#handOver.search(context);
@@ -451,6 +461,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const since = later(now, -ageMs);
     const entry = { origin, epoch, number, topic, payload, hops, since, at: now, stamp, rank };
     this.log.add(record, entry, now);
+    this.quiet?.restart(now);
     context.effects.notify(message);
     this.#losses.limitGaps(record, context);
     return entry;

@@ -2,11 +2,32 @@
 import { describe, expect, test } from "vitest";
 import { NO_TALLY } from "./tally.ts";
 import { agedNode, HORIZON, ScriptedNode, START, summaryOf, upTo } from "./test/scripted-node.ts";
+import type { SummaryMessage } from "./wire.ts";
 
 describe("a node sends a summary", () => {
   test("to one peer in each round, beginning at a random time", () => {
     const node = new ScriptedNode({ view: ["a", "b"], intervalMs: 3000, choose: () => 99 });
     expect(node.runUntil(7000).schedule("summary")).toEqual(["a at 100", "a at 3100", "a at 6100"]);
+  });
+
+  test.for<[string, (node: ScriptedNode, equal: SummaryMessage) => unknown]>([
+    ["a message", (node) => node.publish()],
+    ["a new neighbour", (node) => node.neighbourUp("b")],
+    ["a difference", (node, equal) => node.receive({ ...equal, isFinal: true })],
+    ["a loss", (node, equal) => node.receive({ ...equal, lostUntil: START + 1 })],
+  ])("on a link every 20 s while nothing changes, and in each round after %s", ([, change]) => {
+    const node = new ScriptedNode();
+    const equal = node.summary();
+    node.runUntil(60_000);
+    node.receive(equal);
+    expect(node.runUntil(120_000).schedule("summary")).toHaveLength(3);
+    change(node, equal);
+    expect(node.runUntil(128_000).schedule("summary")).toHaveLength(4);
+  });
+
+  test("in a datagram in every round, because datagrams can be lost", () => {
+    const node = new ScriptedNode({ hasDatagrams: true });
+    expect(node.runUntil(60_000).schedule("summary")).toHaveLength(30);
   });
 
   test.for([
