@@ -23,6 +23,7 @@ export const FEATURES = {
   "gossip node": [
     ...gossip("node/", "reliable-broadcast/", "map-relay/", "aggregate-relay/", "topic/"),
     ...gossip("peer-finder/", "overlay/", "hyparview/", "plumtree/", "rumor-mongering/"),
+    ...gossip("spanning-tree/"),
     ...simulator("programs/gossip/", "campaign/gossip", "test/gossip-campaign/"),
   ],
   "overlays and broadcast": [

@@ -62,6 +62,7 @@ const PARTS = {
       "broadcast",
       "messaging",
       "anti-entropy",
+      "spanning-tree",
       "crdt",
       "scuttlebutt/protocol",
       "aggregation/protocol",

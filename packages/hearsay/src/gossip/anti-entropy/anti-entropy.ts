@@ -409,9 +409,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     for (const name of chosen) this.#tend(name, context);
     this.summaries.round(context);
     if (this.#unlisted.size === 0) return;
-    for (const peer of this.#unlisted.sample(1, NO_PEER, context.rng)) {
-      this.#compare(chosen, peer, context);
-    }
+    const neighbours = this.#neighbours;
+    const due = chosen.filter((store) => neighbours?.beginsRound(store) !== false);
+    const peer = neighbours?.partner() ?? this.#unlisted.sample(1, NO_PEER, context.rng)[0];
+    if (peer !== undefined) this.#compare(due, peer, context);
   }
 
   /** Starts comparisons on request, in addition to those of the rounds. */

@@ -101,7 +101,7 @@ export class Changes {
     isOneOfMany: boolean,
     context: InputContext,
   ): number {
-    const { config, replicas } = this.#parts;
+    const { config, replicas, neighbours } = this.#parts;
     const { sender, tree, offers } = this;
     if (wanted?.isForAll === true) {
       this.multicasts.start(store, delta, wanted.ticket, context);
@@ -111,8 +111,11 @@ export class Changes {
     }
     if (wanted === undefined) {
       if (config.newsFanout === 0) return 0;
-      const { size } = tree.start(store, delta, undefined, context);
       const update: News = { type: "news", store, hops, delta };
+      if (neighbours !== undefined) {
+        return this.#postTo(neighbours.receivers(store, NO_PEER, true), update, context);
+      }
+      const { size } = tree.start(store, delta, undefined, context);
       return size + sender.gossip(update, sender.fanout, NO_PEER, isOneOfMany, context);
     }
     const offer: Offer = { type: "offer", store, hops, delta, ticket: wanted.ticket };
@@ -149,13 +152,24 @@ export class Changes {
     this.multicasts.onMulticast(multicast, from, isRefused, context);
   }
 
-  /** Merges a change, and relays it if it was new and has hops left. Neighbours count no hops. */
+  /** Merges a change, and relays it if it was new and has hops left. Among neighbours, their protocol decides. */
   onUpdate({ store, hops, delta }: News | Offer, from: PeerId, context: InputContext): void {
     const { config, neighbours } = this.#parts;
+    const isNew = this.#merge(store, delta, context);
     const hopsLeft = neighbours === undefined ? Math.min(hops, config.newsHops) - 1 : 0;
-    if (!this.#merge(store, delta, context) || hopsLeft < 0) return;
     const update: News = { type: "news", store, hops: hopsLeft, delta };
-    this.sender.gossip(update, this.sender.fanout, from, false, context);
+    if (neighbours !== undefined) {
+      this.#postTo(neighbours.receivers(store, from, isNew), update, context);
+    } else if (isNew && hopsLeft >= 0) {
+      this.sender.gossip(update, this.sender.fanout, from, false, context);
+    }
+  }
+
+  /** Returns the number of peers that get the change. */
+  #postTo(peers: readonly PeerId[], update: News, context: InputContext): number {
+    let told = 0;
+    for (const peer of peers) if (this.sender.post(update, peer, context)) told++;
+    return told;
   }
 
   /**

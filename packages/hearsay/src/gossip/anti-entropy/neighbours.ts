@@ -1,7 +1,8 @@
 /**
  * The interface through which a protocol without a member list runs `AntiEntropy` among a few
- * neighbours, each on a reliable link. Anti-entropy then floods changes without a limit of hops,
- * and sends every message with `post`, so it uses neither datagrams nor streams of its own.
+ * neighbours, each on a reliable link. That protocol chooses where each change is forwarded, without
+ * a limit of hops. Anti-entropy sends every message with `post`, so it uses neither datagrams nor
+ * streams of its own.
  *
  * The protocol itself finds a first copy and a successor, because both can be beyond the neighbours.
  * @see docs/protocols/anti-entropy.md
@@ -13,6 +14,12 @@ import type { AntiEntropyCommand } from "./store.ts";
 
 /** What anti-entropy asks the protocol that chooses its neighbours. */
 export interface Neighbours {
+  /** The neighbours that get a change after its merge. `from` is `NO_PEER` for a local change. */
+  receivers(store: string, from: PeerId, isNew: boolean): readonly PeerId[];
+  /** The partner of this round, or `undefined` for any neighbour. */
+  partner(): PeerId | undefined;
+  /** Whether a store whose turn it is takes part in this round. */
+  beginsRound(store: string): boolean;
   /** Whether a comparison may begin. Answers and the pulls of hand-overs are always allowed. */
   mayCompare(store: string, peer: PeerId): boolean;
   /** Whether this node answers offers, and so counts among the copies of a change. */

@@ -91,6 +91,7 @@ describe("writes before a map is ready", () => {
       "link b",
       "b: handOver",
       "b: map=1",
+      "b: route",
     ]);
     expect(waiting("a").set("k").join("b").sent("handOver", "b")).toMatchObject([
       { ticket: 0xffff_ffff },
@@ -130,7 +131,7 @@ describe("writes before a map is ready", () => {
   test("a replica that knows of a source passes pulled rows on only when it is ready", () => {
     const node = waiting("ab").status("b", READY, SOURCE).receive("a", pull);
     expect(node.serve(node.replica("a", "k")).clear().run(500).take("talk")).toEqual([]);
-    node.status("a", READY, SOURCE).serve(node.replica("a"));
+    node.status("a", READY, SOURCE).run(600).serve(node.replica("a"));
     expect(node.run(25).take("talk")).toEqual(["b: talk"]);
   });
 });

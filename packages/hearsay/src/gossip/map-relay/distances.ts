@@ -21,6 +21,9 @@ import type { Clocks, ReplicaStatus } from "./wire.ts";
 /** Hops within which a ready replica is found. With five neighbours, they reach 100,000 nodes. */
 export const HORIZON = 8;
 
+/** A smaller map comes from another zone at once, because a wait would cost more than its bytes. */
+const LARGE_MAP_BYTES = 256 << 10;
+
 export interface AnnouncedReplica {
   readonly store: MapStore;
   /** Whether a ready replica with rows is known to exist, or to have existed. */
@@ -91,10 +94,11 @@ export class Distances {
     const replicas: ReplicaStatus[] = [];
     const removed = new Set(this.own.keys());
     for (const replica of all) {
-      const { name: store, search } = replica.store;
+      const { name: store, search, room } = replica.store;
       const distance = search.isOn ? this.next(replica, step) : READY;
       const hasSource = leadsToRows(replica);
-      const status = { store, distance, hasSource, isPartial: search.gap !== undefined };
+      const isLarge = room.bytes > LARGE_MAP_BYTES || undefined;
+      const status = { store, distance, hasSource, isPartial: search.gap !== undefined, isLarge };
       const last = this.own.get(store);
       if (last?.distance !== distance || last.hasSource !== hasSource) replicas.push(status);
       this.own.set(store, status);

@@ -3,12 +3,14 @@
  * needs to know are simply its neighbours (neighbours.ts). `AntiEntropy` runs among them, and this
  * machine carries its messages on their links (anti-entropy/neighbours.ts).
  *
- * 1. Writes flood: a node forwards each write that is new to it. The map itself detects duplicates,
- *    so writes need no log and no tree for each writer.
+ * 1. A node forwards each write that is new to it: rare writes to all neighbours, and frequent
+ *    writes along one spanning tree (write-traffic.ts). The map itself detects duplicates, so writes
+ *    need no log.
  * 2. Repair: a node compares its maps with one neighbour in each round, and with each new neighbour.
- *    If that brings rows, the node compares with its other neighbours at once.
- * 3. A node opens each map that a neighbour announces, and copies it from a ready neighbour.
- *    distances.ts decides when no such neighbour will appear.
+ *    If that brings rows, the node compares with its neighbours in the tree at once. Rounds become
+ *    rarer while nothing changes.
+ * 3. A node opens each map that a neighbour announces, and copies it from one ready neighbour
+ *    (copy-source.ts). distances.ts decides when no such neighbour will appear.
  * 4. A closing node hands its maps over (hand-over.ts).
  * 5. Nodes relay each other's wall clocks, which vote on the cluster time (clock-census.ts).
  *
@@ -16,8 +18,16 @@
  * @see docs/protocols/map-relay.md
  * @module
  */
-import { earlier, later, MINUTE_MS, NEVER, RESPONSE_MS, wiring } from "../../core/kernel/index.ts";
-import type { Instant, NodeEvent, PeerId, Rng } from "../../core/kernel/index.ts";
+import {
+  earlier,
+  later,
+  MINUTE_MS,
+  NEVER,
+  NO_PEER,
+  RESPONSE_MS,
+  wiring,
+} from "../../core/kernel/index.ts";
+import type { Address, Instant, NodeEvent, PeerId, Rng } from "../../core/kernel/index.ts";
 import type { Tenant, TenantInput, TenantWire } from "../../core/kernel/index.ts";
 import { ANTI_ENTROPY_DEFAULTS } from "../anti-entropy/index.ts";
 import type {
@@ -31,9 +41,13 @@ import type {
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
 import { KIND_NAMES, mapMachine, newReplicaId, readStoreName } from "../maps/protocol/index.ts";
 import type { MapsConfig, MapStore, MapStoreOptions } from "../maps/protocol/index.ts";
+import { QuietRounds } from "../repair/quiet-rounds.ts";
+import { SpanningTree } from "../spanning-tree/index.ts";
+import type { TreeEffects, TreeInput } from "../spanning-tree/index.ts";
 import { ClockCensus } from "./clock-census.ts";
 import { notifyMaps } from "./context.ts";
 import type { MapRelayCommand, MapRelayEvent, RelayContext } from "./context.ts";
+import { CopySource } from "./copy-source.ts";
 import { Distances, HORIZON, leadsToRows } from "./distances.ts";
 import type { AnnouncedReplica, CountStep } from "./distances.ts";
 import { MapHandOver, STAYING_TICKET, pullRequest } from "./hand-over.ts";
@@ -42,11 +56,14 @@ import { MapNeighbours } from "./neighbours.ts";
 import type { NeighbourOptions } from "./neighbours.ts";
 import { absent, READY, RELAY_CHANNEL, RELAY_MESSAGES } from "./wire.ts";
 import type { Clocks, RelayMessage, ReplicaStatus } from "./wire.ts";
+import { WriteTraffic } from "./write-traffic.ts";
 
 interface MapRelayOptions extends NeighbourOptions {
   /** The name of this node on links. */
   readonly name: string;
   readonly config: MapsConfig;
+  /** Only in a node with a zone. */
+  readonly isInZone?: ((address: Address) => boolean) | undefined;
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
 }
@@ -60,6 +77,11 @@ interface Replica extends AnnouncedReplica {
   readonly partialSources: Set<string>;
   /** The neighbour from which a comparison has brought rows that the other neighbours may lack. */
   repairedFrom: PeerId | undefined;
+  readonly source: CopySource;
+  readonly traffic: WriteTraffic;
+  readonly rounds: QuietRounds;
+  /** The store's count of changes in the last round. */
+  changes: number;
 }
 
 const KIND = KIND_NAMES["last-writer-wins"];
@@ -72,6 +94,10 @@ const OWN_COMMAND = 0;
 const REVIEW_MS = 25;
 /** A replica that has lost its source waits half a minute, which covers the overlay's repair. */
 const SLOW_STEP_MS = 4 * RESPONSE_MS;
+/** The pause between the rounds of a busy map, as long as a silent neighbour stays. */
+const BUSY_PAUSE_MS = 8 * RESPONSE_MS;
+/** One in so many rounds may also use a link of the tree, which can be the only link between two groups. */
+const ROUNDS_PER_ANY_PARTNER = 4;
 /** An empty map that the application does not use is removed after this time. */
 const UNUSED_MS = MINUTE_MS;
 
@@ -95,16 +121,32 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   private readonly neighbours: MapNeighbours;
   private readonly distances = new Distances();
   private readonly census: ClockCensus;
+  /** The links of peer sampling are replaced too often for a tree. */
+  private readonly tree: SpanningTree | undefined;
+  readonly #treeEffects: TreeEffects = {
+    announce: (peer, route) => {
+      this.#context.effects.sendLinked(peer, { type: "status", replicas: [], route });
+    },
+    parentChanged: (peer) => {
+      for (const replica of this.replicas.values()) this.#share(replica, peer);
+    },
+  };
   private handOver: MapHandOver | undefined;
   private isClosed = false;
   private slowStepAt = 0 as Instant;
   private reviewAt: Instant = NEVER;
+  /** Whether nothing waits for that review. */
+  private isRoutine = false;
 
   constructor(options: MapRelayOptions) {
     const { name, peers, epoch, config } = options;
     this.#options = options;
     this.neighbours = new MapNeighbours(options, (peer, isUp) => this.#onNeighbour(peer, isUp));
+    this.tree = options.overlay === undefined ? undefined : new SpanningTree(name);
     const neighbours: Neighbours = {
+      receivers: (store, from, isNew) => this.#receivers(store, from, isNew),
+      partner: () => this.#partner(),
+      beginsRound: (store) => this.#beginsRound(store),
       mayCompare: (store, peer) => this.#mayCompare(store, peer),
       mayConfirm: () => this.handOver === undefined,
     };
@@ -122,7 +164,12 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   get deadline(): Instant {
     if (this.isClosed) return NEVER;
-    return earlier(this.antiEntropy.deadline, earlier(this.reviewAt, this.neighbours.deadline));
+    const { tree, reviewAt, neighbours } = this;
+    const next = earlier(this.antiEntropy.deadline, tree?.deadline ?? NEVER);
+    // Routine work shares the wake-up of a round. Without a tree, the sweep detects silent neighbours.
+    const shared = (at: Instant): Instant => (next <= later(at, RESPONSE_MS) ? next : at);
+    const sweepAt = tree === undefined ? neighbours.deadline : shared(neighbours.deadline);
+    return earlier(next, earlier(this.isRoutine ? shared(reviewAt) : reviewAt, sweepAt));
   }
 
   /** The replicas on this node, whether or not the application has opened them. */
@@ -155,7 +202,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
         if (now >= this.antiEntropy.deadline) this.#toInner(input);
         if (now >= neighbours.deadline) neighbours.sweep(context);
         if (now >= this.reviewAt) this.#review();
-        return;
+        return this.#toTree(input);
       case "linkFree":
         return neighbours.onLinkFree(input.peer, context);
       case "linkUp":
@@ -221,6 +268,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
         return this.#onComparison(message, peer);
       case "status":
         if (message.clocks !== undefined) this.#onClocks(message.clocks, peer);
+        if (message.route !== undefined)
+          this.#toTree({ type: "route", peer, route: message.route });
         for (const status of message.replicas) this.#onStatus(status, peer);
         return;
       case "handOver":
@@ -248,12 +297,17 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const clocks = isUp && this.replicas.size > 0 ? this.census.all(this.#context.now) : undefined;
     if (isUp) this.distances.greet(peer, clocks, this.#context);
     else this.distances.forget(peer);
+    this.#toTree(
+      isUp ? { type: "up", peer, isRemote: this.#isRemote(peer) } : { type: "down", peer },
+    );
+    for (const { rounds } of this.replicas.values()) rounds.restart(this.#context.now);
     this.#toInner({ type: "neighbour", peer, isUp });
     this.#reviewSoon();
   }
 
   #reviewSoon(): void {
     if (this.replicas.size === 0) return;
+    this.isRoutine = false;
     this.reviewAt = earlier(this.reviewAt, later(this.#context.now, REVIEW_MS));
   }
 
@@ -272,7 +326,9 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     let isWaiting = handOver !== undefined;
     for (const replica of replicas.values()) {
       if (replica.store.search.isOn) this.#reviewSearch(replica, step);
-      if (!replica.store.search.isOn || !replica.hasSource) this.#passOnRepair(replica);
+      if (awaitsCopy(replica)) this.#fetchCopy(replica);
+      else this.#passOnRepair(replica);
+      replica.traffic.sweep(context.now);
       isWaiting ||= replica.repairedFrom !== undefined || replica.store.search.isOn;
       this.#removeIfUnused(replica);
     }
@@ -280,19 +336,71 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     this.distances.announce(replicas.values(), step, context);
     const pauseMs = isWaiting ? 4 * REVIEW_MS : RESPONSE_MS;
     this.reviewAt = replicas.size === 0 ? NEVER : later(context.now, pauseMs);
+    this.isRoutine = !isWaiting;
     if (handOver !== undefined) this.#reviewHandOver(handOver);
     if (replicas.size === 0 || this.isClosed) neighbours.removeAll(context);
   }
 
+  // 1. Writes
+
+  #receivers(name: string, from: PeerId, isNew: boolean): PeerId[] {
+    const { store, traffic } = this.replicas.get(name) as Replica;
+    const delta = from === NO_PEER ? undefined : store.merged;
+    // The tree has carried this node's own write already.
+    if (!isNew && (this.tree === undefined || delta?.replica === store.map.replica)) return [];
+    const forwarding = traffic.onWrite(isNew, delta, this.#context.now);
+    if (forwarding === "none") return [];
+    const peers = forwarding === "flood" ? this.neighbours.members : this.#treeNeighbours();
+    return peers.filter((peer) => peer !== from);
+  }
+
+  #treeNeighbours(): PeerId[] {
+    const { tree, neighbours } = this;
+    return neighbours.members.filter((peer) => tree?.includes(peer, this.#context.now) !== false);
+  }
+
+  #toTree(input: TreeInput): void {
+    if (!this.isClosed) this.tree?.handle(input, this.#context.now, this.#treeEffects);
+  }
+
+  #isRemote(peer: PeerId): boolean {
+    const { isInZone, peers } = this.#options;
+    return isInZone?.(peers.addressOf(peer)) === false;
+  }
+
   // 2. Repair
 
+  /** A node that hangs cuts the tree, so most rounds use the other links. */
+  #partner(): PeerId | undefined {
+    const { now, rng } = this.#context;
+    const others = this.neighbours.members.filter(
+      (peer) => this.tree?.includes(peer, now) === false,
+    );
+    if (others.length === 0 || rng.below(ROUNDS_PER_ANY_PARTNER) === 0) return undefined;
+    return others[rng.below(others.length)];
+  }
+
+  #beginsRound(name: string): boolean {
+    const replica = this.replicas.get(name) as Replica;
+    const { store, rounds, traffic } = replica;
+    const { now } = this.#context;
+    const lacksSomething =
+      store.search.isOn || store.isReportedFull || store.forgetting.wantsContext;
+    if (lacksSomething || store.changes !== replica.changes) rounds.restart(now);
+    replica.changes = store.changes;
+    const isBusy = this.tree !== undefined && !lacksSomething && traffic.isBusy(now);
+    return !awaitsCopy(replica) && rounds.begins(now, isBusy ? BUSY_PAUSE_MS : 0);
+  }
+
   /** Compares with a ready neighbour. In a new map, the others pull the writes that they have missed. */
-  #share({ store, hasSource }: Replica, peer: PeerId): void {
+  #share(replica: Replica, peer: PeerId): void {
+    if (awaitsCopy(replica)) return this.#fetchCopy(replica);
+    const { store } = replica;
     const { name, search, index } = store;
     const status = this.distances.of(peer, name);
     if (status?.distance === READY) {
       this.#command({ type: "reconcile", id: OWN_COMMAND, store: name, peer });
-    } else if (search.isOn && !hasSource && index.tree.size > 0 && !this.handOver) {
+    } else if (search.isOn && index.tree.size > 0 && !this.handOver) {
       this.#context.effects.sendLinked(peer, pullRequest(store, STAYING_TICKET));
     }
   }
@@ -301,30 +409,48 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     // This node may have had no room when the neighbour announced the map.
     for (const { store } of message.parts) {
       if (this.distances.of(peer, store)?.hasSource === true) this.#hold(store);
+      const source = this.replicas.get(store)?.source;
+      if (source?.peer === peer) source.heard(this.#context.now);
     }
     this.#comparing = peer;
     const parts = message.parts.filter(({ store }) => this.replicas.has(store));
     this.#deliver({ ...message, parts }, peer);
   }
 
+  /** Outside the tree, each comparison would overtake writes in flight, and so cause further comparisons. */
   #passOnRepair(replica: Replica): void {
     const { store, repairedFrom } = replica;
     if (repairedFrom === undefined || store.transfer.isUnderWay(this.#context.now)) return;
     replica.repairedFrom = undefined;
-    for (const peer of this.neighbours.members) {
+    for (const peer of this.#treeNeighbours()) {
       if (peer !== repairedFrom) this.#share(replica, peer);
     }
   }
 
   /**
    * Two replicas that are both not ready do not compare. If one side became ready
-   * meanwhile, the other side would take the end of the comparison for a complete copy.
+   * meanwhile, the other side would take the end of the comparison for a complete copy. A replica
+   * that waits for a copy chooses its source itself.
    */
   #mayCompare(store: string, peer: PeerId): boolean {
-    return this.distances.isEitherReady(peer, store);
+    const status = this.distances.of(peer, store);
+    const peerAwaitsCopy = status?.hasSource === true && status.distance !== READY;
+    return !peerAwaitsCopy && this.distances.isEitherReady(peer, store);
   }
 
   // 3. New replicas
+
+  #fetchCopy({ store, source }: Replica): void {
+    const { now } = this.#context;
+    if (store.transfer.isUnderWay(now)) return;
+    const candidates = this.neighbours.members.flatMap((peer) => {
+      const status = this.distances.of(peer, store.name);
+      return status?.distance === READY ? [{ peer, status, isRemote: this.#isRemote(peer) }] : [];
+    });
+    const peer = source.next(candidates, now);
+    if (peer !== NO_PEER)
+      this.#command({ type: "reconcile", id: OWN_COMMAND, store: store.name, peer });
+  }
 
   #onStatus(status: ReplicaStatus, peer: PeerId): void {
     const { store, distance, hasSource, isPartial } = status;
@@ -360,7 +486,12 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     if (store === undefined)
       return void notifyMaps(this.#context, { type: "mapSkipped", map: name });
     const state = { isUsed: false, neededAt: now, hasSource: false, repairedFrom: undefined };
-    this.replicas.set(name, { store, ...state, partialSources: new Set() });
+    const parts = {
+      source: new CopySource(),
+      traffic: new WriteTraffic(),
+      rounds: new QuietRounds(now),
+    };
+    this.replicas.set(name, { store, ...state, ...parts, partialSources: new Set(), changes: 0 });
     this.#reviewSoon();
     return this.replicas.get(name);
   }
@@ -456,6 +587,11 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     }
     notifyMaps(this.#context, event);
   }
+}
+
+/** Whether a new replica knows that another replica has rows. */
+function awaitsCopy({ store, hasSource }: Replica): boolean {
+  return store.search.isOn && hasSource;
 }
 
 /** Sends anti-entropy's messages on the links of the neighbours. */

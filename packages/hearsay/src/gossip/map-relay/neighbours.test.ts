@@ -14,14 +14,14 @@ test("a node without maps dials nobody and sets no timer", () => {
 
 test("a dialed peer gets a join and the status of all maps when its link is up", () => {
   const node = new ScriptedRelay({ view: "a" }).use().use("other").run(25).clear();
-  expect(node.linkUp("a").take()).toEqual(["a: join", "a: map=1, other=1"]);
+  expect(node.linkUp("a").take()).toEqual(["a: join", "a: map=1, other=1", "a: route"]);
   expect(node.linkUp("a").take()).toEqual([]);
 });
 
 test("a peer that joins gets a link once, and the status each time", () => {
   const node = new ScriptedRelay().create().clear();
-  expect(node.join("a").take()).toEqual(["link a", "a: map=0"]);
-  expect(node.join("a").take()).toEqual(["a: map=0"]);
+  expect(node.join("a").take()).toEqual(["link a", "a: map=0", "a: route"]);
+  expect(node.join("a").take()).toEqual(["a: map=0", "a: route"]);
 });
 
 test("two nodes that dial each other share one link", () => {

@@ -32,7 +32,7 @@ interface Neighbour {
   silentSweeps: number;
 }
 
-/** Neighbours without HyParView. A write crosses each link, so more would cost traffic. */
+/** Neighbours without HyParView. Without a tree, a write crosses each link, so more would cost traffic. */
 const DEGREE = { wanted: 4, most: 12 } as const;
 /** The mean time between two replacements. Each costs a connection and a comparison. */
 const REPLACE_MS = 10 * RESPONSE_MS;

@@ -4,7 +4,7 @@
  *     08 6e 01 to 05, 0c, 0d                            as in anti-entropy/wire.ts
  *     08 6e 20 []                                       join     the sender has become a neighbour
  *     08 6e 21 []                                       leave    the sender is no neighbour
- *     08 6e 22 [[ReplicaStatus, …], Clocks]             status   changed replicas; none in a heartbeat
+ *     08 6e 22 [[ReplicaStatus, …], Clocks, Route]      status   changed replicas; none in a heartbeat
  * @module
  */
 import {
@@ -27,6 +27,7 @@ import {
   MAX_STORE_NAME,
 } from "../anti-entropy/index.ts";
 import type { AntiEntropyMessage, ClockReading, RelayedClock } from "../anti-entropy/index.ts";
+import type { Route } from "../spanning-tree/index.ts";
 
 /**
  * The letter that gossip nodes advertise since 0.6. Anti-entropy's own letter stays free, because a
@@ -43,6 +44,8 @@ export interface ReplicaStatus {
   readonly hasSource: boolean;
   /** Whether the replica has become ready without a complete copy. */
   readonly isPartial: boolean;
+  /** Whether a copy is worth a wait for a source in the same zone. A node of 0.6 ignores this field. */
+  readonly isLarge?: boolean | undefined;
 }
 
 export const READY = 0;
@@ -67,8 +70,9 @@ export interface Clocks {
 interface Status {
   readonly type: "status";
   readonly replicas: readonly ReplicaStatus[];
-  /** A node of 0.6 ignores this field. */
+  /** A node of 0.6 ignores this field and the next. */
   readonly clocks?: Clocks | undefined;
+  readonly route?: Route | undefined;
 }
 
 export type RelayMessage =
@@ -88,11 +92,22 @@ const CARRIED = new Set<AntiEntropyMessage["type"]>([
   "handOverAnswer",
 ]);
 
-const REPLICA_STATUS = record<ReplicaStatus>({
-  store: text(MAX_STORE_NAME),
-  distance: uint8(),
-  hasSource: bool(),
-  isPartial: bool(),
+const REPLICA_STATUS = record<ReplicaStatus>(
+  {
+    store: text(MAX_STORE_NAME),
+    distance: uint8(),
+    hasSource: bool(),
+    isPartial: bool(),
+    isLarge: optional(bool()),
+  },
+  1,
+);
+
+const ROUTE = record<Route>({
+  root: uint32(),
+  hops: uint8(),
+  crossings: uint8(),
+  isParent: bool(),
 });
 
 const TIME = int(0, LAST_WALL_MS);
@@ -115,9 +130,10 @@ export const RELAY_MESSAGES: readonly MessageType<RelayMessage>[] = [
     {
       replicas: list(REPLICA_STATUS, STATUS_ENTRIES),
       clocks: optional(CLOCKS),
+      route: optional(ROUTE),
     },
     undefined,
-    1,
+    2,
   ),
 ];
 

@@ -26,6 +26,8 @@ interface Options extends Partial<AntiEntropyConfig>, Partial<Pick<MapsConfig, "
   readonly remembered?: string;
   /** With `false`, the overlay is peer sampling instead of HyParView. */
   readonly hasLinks?: boolean;
+  /** The peers in other zones. */
+  readonly remote?: string;
 }
 
 interface Output {
@@ -62,6 +64,7 @@ export class ScriptedRelay {
     view = "",
     remembered = "",
     hasLinks = true,
+    remote = "",
     limits = {},
     ...antiEntropy
   }: Options = {}) {
@@ -92,6 +95,7 @@ export class ScriptedRelay {
       },
       overlay: hasLinks ? "hyparview" : undefined,
       known: this.known,
+      isInZone: (address) => ![...remote].some((name) => entryNamed(name).address === address),
       config: { ...STORE_CONFIG, limits, antiEntropy: { intervalMs: DAY_MS, ...antiEntropy } },
       epoch: this.#scene.turn.wallMs / 1000,
     });
@@ -204,6 +208,13 @@ export class ScriptedRelay {
     return this;
   }
 
+  /** These peers announce a route to the root 0. */
+  route(names: string, hops: number, isParent = false): this {
+    const route = { root: 0, hops, crossings: 0, isParent };
+    for (const name of names) this.receive(name, { type: "status", replicas: [], route });
+    return this;
+  }
+
   /** Returns a ready replica for a peer, with these keys. */
   replica(name: string, keys: Iterable<string> = [], valueBytes = 1): Node {
     const node = this.#scene.node(name, {}, true);
@@ -214,8 +225,13 @@ export class ScriptedRelay {
 
   /** Returns the write of a distant node, as a neighbour forwards it. */
   news(key: string, store = "map"): News {
-    const delta = this.replica(`writer of ${key}`).store.mutate(setOf(key), this.#scene.turn);
+    const delta = this.write(this.replica(`writer of ${key}`), key);
     return { type: "news", store, hops: 0, delta };
+  }
+
+  /** Writes to a peer's replica, and returns the delta. */
+  write({ store }: Node, key: string): Uint8Array | undefined {
+    return store.mutate(setOf(key), this.#scene.turn);
   }
 
   /** A peer begins a comparison. */
@@ -308,6 +324,8 @@ export class ScriptedRelay {
     switch (effect.type) {
       case "sendLinked": {
         const [to, message] = [this.peers.nameOf(effect.peer), this.#overWire(effect.message)];
+        if (message.type === "status" && message.route)
+          return { type: "route", text: `${to}: route`, to, message };
         if (message.type === "status" && message.clocks && message.replicas.length === 0)
           return { type: "clocks", text: `${to}: clocks`, to, message };
         return { type: message.type, text: `${to}: ${describeMessage(message)}`, to, message };

@@ -49,7 +49,7 @@ export {
   writeMapSnapshot,
 } from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
-export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+export type { MapStoreConfig, MapStoreOptions, MergedDelta } from "./map-store.ts";
 export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 export { RecentWrites } from "./api-0.2.ts";

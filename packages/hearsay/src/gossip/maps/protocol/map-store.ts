@@ -88,6 +88,11 @@ const MAX_KNOWN_REPLICAS = 4096;
 /** The refusals of rows that are counted as drops. */
 const REASONS = ["tooManyEntries", "tooManyReplicas", "tooManyRuns", "leap", "illFormed"] as const;
 
+/** The last write in a delta, and the delta's number of rows. @internal */
+export interface MergedDelta extends Dot {
+  readonly rows: number;
+}
+
 type SavedMap = [rows: Delta<unknown>, state: Saved, writer: string, ...gaps: [number, number][]];
 
 export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
@@ -120,6 +125,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   private readonly replicas = new Map<string, Instant>();
   /** @internal */
   readonly loading: SnapshotLoading;
+  #merged: MergedDelta | undefined;
   #onKeyChange: ((key: string) => void) | undefined;
   /** Whether the application knows that the map is full. */
   isReportedFull = false;
@@ -410,12 +416,25 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   }
 
   merge(delta: Uint8Array, turn: StoreTurn): boolean {
+    this.#merged = undefined;
     try {
-      return this.take(this.codec.readDelta(delta), turn);
+      const decoded = this.codec.readDelta(delta);
+      const last = decoded.rows.at(-1);
+      this.#merged = last && {
+        replica: last.replica,
+        number: last.number,
+        rows: decoded.rows.length,
+      };
+      return this.take(decoded, turn);
     } catch (error) {
       this.reportTooLarge(error, turn);
       throw error;
     }
+  }
+
+  /** @internal What the last call of `merge` has decoded, whether or not it was new. */
+  get merged(): MergedDelta | undefined {
+    return this.#merged;
   }
 
   /** @internal Reports an error that shows that the sender has higher limits. */

@@ -227,6 +227,7 @@ export function makeGossipMachine(
     view,
     known,
     overlay: options.protocol === "plumtree" ? overlay.name : undefined,
+    isInZone,
     config: configs.maps,
     epoch: clock.epochSeconds(),
   });

@@ -1,0 +1,70 @@
+/** From which neighbour a new replica fetches its first copy. */
+import { expect, test } from "vitest";
+import { ScriptedRelay } from "./test/scripted-relay.ts";
+import { READY } from "./wire.ts";
+
+const SMALL = { hasSource: true };
+const LARGE = { hasSource: true, isLarge: true };
+
+/** The neighbours x and y are in other zones. */
+const newcomer = () => new ScriptedRelay({ remote: "xy", intervalMs: 1000 }).use().join("abxy");
+
+test("one neighbour is asked at a time, for a second, and those in the own zone first", () => {
+  const node = newcomer().status("axb", READY, SMALL).run(3100);
+  expect(node.take("talk")).toEqual(["a: talk", "b: talk", "x: talk", "a: talk"]);
+});
+
+test("the next neighbour is asked in the next review if the source is lost", () => {
+  const node = newcomer().status("ab", READY, SMALL).lose("a");
+  expect(node.run(25).timeline("talk")).toEqual(["a: talk at 0", "b: talk at 25"]);
+});
+
+test("a source that answers is the only one", () => {
+  const node = newcomer().status("ab", READY, SMALL);
+  const a = node.replica("a", "abcdefghij", 5000);
+  for (let steps = 0; node.keys.length < 10 && steps < 20; steps++) {
+    expect(node.sent("talk", "b")).toEqual([]);
+    node.run(900).serve(a);
+  }
+  expect([node.keys.length, node.now > 1000]).toEqual([10, true]);
+});
+
+test("a small map comes from another zone at once", () => {
+  expect(newcomer().status("x", READY, SMALL).take("talk")).toEqual(["x: talk"]);
+});
+
+test("a large map waits for a source in the own zone, for at most 2.5 s", () => {
+  const lucky = newcomer().status("x", READY, LARGE).run(2000).status("a", READY, LARGE);
+  expect(lucky.timeline("talk")).toEqual(["a: talk at 2000"]);
+  const node = newcomer().status("x", READY, LARGE).run(2400);
+  expect(node.take("talk")).toEqual([]);
+  expect(node.run(200).take("talk")).toEqual(["x: talk"]);
+});
+
+test.for([{ hasSource: true, isPartial: true }, { hasSource: false }])(
+  "a complete copy in another zone comes before a local replica with %j",
+  (local) => {
+    const node = newcomer().status("y", READY, SMALL).status("a", READY, local);
+    node.status("x", READY, SMALL).lose("y").run(25);
+    expect(node.take("talk")).toEqual(["y: talk", "x: talk"]);
+  },
+);
+
+test("a complete copy replaces a partial source at once", () => {
+  const node = newcomer().status("a", READY, { ...SMALL, isPartial: true });
+  expect(node.status("x", READY, SMALL).take("talk")).toEqual(["a: talk", "x: talk"]);
+});
+
+test("a ready node begins no round with a neighbour that chooses its source", () => {
+  const node = new ScriptedRelay({ intervalMs: 1000 }).create().set("k").join("a");
+  expect(node.status("a", 1, SMALL).run(3000).take("talk")).toEqual([]);
+});
+
+test("a node tells a new neighbour whether its map has more than 256 KiB", () => {
+  const node = new ScriptedRelay().create();
+  const areLarge = ["a", "b"].map((name) => {
+    for (const key of "123") node.set(name + key, { value: new Uint8Array(60_000) });
+    return node.run(1000).join(name).sent("status", name)[0]?.replicas[0]?.isLarge;
+  });
+  expect(areLarge).toEqual([undefined, true]);
+});

@@ -1,0 +1,54 @@
+/**
+ * Chooses the neighbour from which a new replica fetches its first copy: one at a time, and in the
+ * node's own zone if possible.
+ * @see docs/protocols/map-relay.md#the-first-copy
+ * @module
+ */
+import { earlier, later, NEVER, NO_PEER, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import type { ReplicaStatus } from "./wire.ts";
+
+/** A neighbour with a ready replica. */
+export interface Candidate {
+  readonly peer: PeerId;
+  readonly status: ReplicaStatus;
+  readonly isRemote: boolean;
+}
+
+/** A node that lacks neighbours in its zone demands one in each of its rounds of two seconds. */
+const LOCAL_WAIT_MS = 2500;
+
+export class CopySource {
+  /** The neighbour that was asked last. */
+  peer: PeerId = NO_PEER;
+  private silentAt = 0 as Instant;
+  private waitsUntil: Instant = NEVER;
+  private readonly asked = new Set<PeerId>();
+
+  /** The copy has made progress. */
+  heard(now: Instant): void {
+    this.silentAt = later(now, RESPONSE_MS);
+  }
+
+  /** Returns the neighbour to ask now, or `NO_PEER`. */
+  next(candidates: readonly Candidate[], now: Instant): PeerId {
+    const hasAskedAll = candidates.every(({ peer }) => this.asked.has(peer));
+    if (hasAskedAll && now >= this.silentAt) this.asked.clear();
+    const [best] = candidates
+      .filter(({ peer }) => !this.asked.has(peer))
+      .sort((a, b) => lackOf(a) - lackOf(b) || Number(a.isRemote) - Number(b.isRemote));
+    if (best === undefined) return NO_PEER;
+    const current = candidates.find(({ peer }) => peer === this.peer);
+    if (now < this.silentAt && current && lackOf(current) <= lackOf(best)) return NO_PEER;
+    this.waitsUntil = earlier(this.waitsUntil, later(now, LOCAL_WAIT_MS));
+    if (best.isRemote && best.status.isLarge === true && now < this.waitsUntil) return NO_PEER;
+    this.asked.add(best.peer);
+    this.heard(now);
+    return (this.peer = best.peer);
+  }
+}
+
+/** 0 for a complete copy, which matters more than its zone. */
+function lackOf({ status }: Candidate): number {
+  return status.hasSource ? Number(status.isPartial) : 2;
+}
