@@ -1,5 +1,5 @@
 /**
- * A server of Debian, such as redis-server or nats-server, on a free port.
+ * A server of Debian, such as redis-server or nats-server, as a child process.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -13,12 +13,15 @@ const TICKS = 100;
 /** Starts a program that takes `--port`. */
 export async function startBroker(program, args) {
   const port = await freePort();
-  const server = spawn(program, ["--port", String(port), ...args], { stdio: "ignore" });
+  return { port, ...(await startServer(program, ["--port", String(port), ...args])) };
+}
+
+export async function startServer(program, args) {
+  const server = spawn(program, args, { stdio: "ignore" });
   const ended = new Promise((resolve) => server.once("exit", resolve));
   await sleep(500);
   if (server.exitCode !== null) throw new Error(`${program} does not start: is it installed?`);
   return {
-    port,
     /** User and system time, in µs. */
     cpu() {
       const fields = readFileSync(`/proc/${server.pid}/stat`, "utf8").split(") ")[1].split(" ");

@@ -1,18 +1,23 @@
 /**
  * Runs all nodes of one system for `gossip.mjs`, in one process and network namespace.
  *
- * A delivery is the arrival of a message at a node other than its publisher. Bytes and packets are
+ * A delivery is the arrival of a message or a write at a node other than its publisher. Bytes and packets are
  * those of the loopback interface, with headers, acknowledgements and background traffic.
  * @module
  */
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { serve } from "../harness/children.mjs";
 import { quantile } from "../harness/measure.mjs";
-import { startSystem } from "./gossip-systems.mjs";
+import { startNetwork } from "./bench-network.mjs";
+import { MESSAGE_SYSTEMS } from "./gossip-systems.mjs";
+import { MAP_SYSTEMS } from "./map-systems.mjs";
 
+const SYSTEMS = { ...MESSAGE_SYSTEMS, ...MAP_SYSTEMS };
+const THIS_CHECKOUT = join(import.meta.dirname, "../..");
 const SETTLE_MS = 3000;
 /** V8 shrinks its heap about eight seconds after a busy period, which is no idle cost. */
 const COLLECTED_MS = 10_000;
@@ -59,7 +64,8 @@ let deliveries;
 function counters() {
   const [, bytes, packets] = /lo:\s*(\d+)\s+(\d+)/.exec(readFileSync("/proc/net/dev", "utf8"));
   const { user, system } = process.cpuUsage();
-  const cpu = user + system + (running.broker?.cpu() ?? 0);
+  const { servers = [] } = running;
+  const cpu = servers.reduce((total, server) => total + server.cpu(), user + system);
   return { cpu, bytes: Number(bytes), packets: Number(packets) };
 }
 
@@ -68,8 +74,8 @@ function costSince(before, units) {
   return Object.fromEntries(costs);
 }
 
-/** Without a `rate`, the publishers send as fast as all nodes receive. */
-async function publish({ publishers, bytes, rate, ms }) {
+/** Without a `rate`, the publishers send as fast as all nodes receive. They stop after `ms`, or after `maxDeliveries`. */
+async function publish({ publishers, bytes, rate, ms, maxDeliveries = Infinity }) {
   const { nodes, windowDeliveries = 20_000 } = running;
   const receivers = nodes.length - 1;
   const window = Math.ceil(
@@ -82,7 +88,7 @@ async function publish({ publishers, bytes, rate, ms }) {
   let sent = 0;
   const elapsed = () => performance.now() - start;
   const nextAt = isPaced ? () => (1000 * sent) / rate : elapsed;
-  for (; nextAt() < ms; sent++) {
+  for (; nextAt() < ms && sent * receivers < maxDeliveries; sent++) {
     if (isPaced && nextAt() > elapsed()) await sleep(nextAt() - elapsed());
     if (!isPaced && deliveries.count <= (sent - window) * receivers) {
       await deliveries.reach((sent - Math.floor(window / 2)) * receivers);
@@ -92,6 +98,7 @@ async function publish({ publishers, bytes, rate, ms }) {
     await nodes[Math.floor(((sent % publishers) * nodes.length) / publishers)].publish(payload);
   }
   await deliveries.reach(sent * receivers);
+  await running.settle?.();
   const perSecond = (1000 * deliveries.count) / elapsed();
   await sleep(TRAILING_MS);
   const { count, latencies } = deliveries;
@@ -104,12 +111,19 @@ async function publish({ publishers, bytes, rate, ms }) {
   };
 }
 
-// An orderly exit also ends the broker.
+// An orderly exit also ends the servers.
 for (const event of ["SIGTERM", "disconnect"]) process.on(event, () => process.exit(0));
 serve({
-  async start({ system, nodes }) {
+  async start({ system, nodes: count, delayMs }) {
+    const [name, checkout = THIS_CHECKOUT] = system.split("@");
+    if (!Object.hasOwn(SYSTEMS, name)) {
+      throw new Error(`no system is named ${name}; there are ${Object.keys(SYSTEMS).join(", ")}`);
+    }
     execFileSync("ip", ["link", "set", "lo", "up"]);
-    running = await startSystem(system, nodes, (payload) => deliveries.add(payload));
+    const { ports, beginDelay } = await startNetwork(count, delayMs);
+    const onMessage = (payload) => deliveries.add(payload);
+    running = await SYSTEMS[name]({ count, ports, checkout, onMessage });
+    beginDelay();
     await sleep(SETTLE_MS);
   },
   async idle({ ms }) {

@@ -1,15 +1,18 @@
 /**
  * Gossip nodes and the topics of `createNode`, compared with NATS, js-libp2p's gossipsub and a bare
- * relay tree: at full speed, at a low rate, and idle. It takes three to four minutes.
+ * relay tree: at full speed, at a low rate, and idle. With `--maps`, it compares the maps of both
+ * kinds of node with NATS KV, etcd, Redis and the relay tree. It takes three to five minutes.
  *
- *     npm run build && npm install --prefix bench/gossipsub --no-package-lock
- *     node bench/toolkit/gossip.mjs [--systems gossip,topics,nats,gossipsub,floor] [--cases 10:1:100,50:idle]
- *         [--rounds 3] [--ms 1000] [--idle-ms 10000]
+ *     npm run build && npm install --prefix bench/gossipsub --no-package-lock     # or bench/etcd
+ *     node bench/toolkit/gossip.mjs [--maps] [--systems gossip,topics,nats,gossipsub,floor] [--cases 10:1:100,50:idle]
+ *         [--delay 0] [--rounds 3] [--ms 1000] [--idle-ms 10000]
  *
  * A case is `nodes:publishers:bytes` for full speed, `nodes:publishers:bytes:messages per second`, or
- * `nodes:idle`. `gossip@FOLDER` and `topics@FOLDER` measure another built checkout, and
- * `gossipsub-signed` signs each message. It needs Linux with `unshare`, `ip` and `nats-server`, and
- * Node.js 22 for libp2p. The systems take turns of `--ms`, after a warm-up of twice that time.
+ * `nodes:idle`. A system such as `gossip@FOLDER` is that of another built checkout, and
+ * `gossipsub-signed` signs each message. `--delay` adds milliseconds to each hop, through a proxy.
+ * The systems take turns of `--ms`, after a warm-up by count and one turn that does not count.
+ *
+ * It needs Linux with `unshare`, `ip`, the peers' servers, and Node.js 22 for libp2p.
  * @see gossip-host.mjs for the measurements
  * @module
  */
@@ -19,21 +22,36 @@ import { askAll, Child } from "../harness/children.mjs";
 import { digits, median, printMachine, spread, table } from "../harness/measure.mjs";
 
 const HOST = fileURLToPath(new URL("gossip-host.mjs", import.meta.url));
-const { values: args } = parseArgs({
+const MESSAGES = {
+  systems: "gossip,topics,nats,gossipsub,floor",
+  cases: "10:1:100,10:1:1024,10:1:65536,50:idle,50:20:100,50:20:256:20",
+};
+const MAPS = {
+  systems: "gossip-map,node-map,nats-kv,etcd,redis,floor-map",
+  cases: "10:10:100,10:10:100:100",
+};
+/** The first 100,000 deliveries of a process cost up to five times as much. Only gossipsub reaches the limit of time. */
+const WARM_UP = { type: "publish", bytes: 100, maxDeliveries: 200_000, ms: 30_000 };
+
+const { values: given } = parseArgs({
   options: {
-    systems: { type: "string", default: "gossip,topics,nats,gossipsub,floor" },
-    cases: {
-      type: "string",
-      default: "10:1:100,10:1:1024,10:1:65536,50:idle,50:20:100,50:20:256:20",
-    },
+    maps: { type: "boolean" },
+    systems: { type: "string" },
+    cases: { type: "string" },
+    delay: { type: "string", default: "0" },
     rounds: { type: "string", default: "3" },
     ms: { type: "string", default: "1000" },
     "idle-ms": { type: "string", default: "10000" },
   },
 });
+const args = { ...(given.maps ? MAPS : MESSAGES), ...given };
 const systems = args.systems.split(",");
+const delayMs = Number(args.delay);
+if (!(delayMs >= 0)) throw new Error(`--delay must be a number of ms, not "${args.delay}"`);
+const warm = new Set();
 
-const TRAFFIC = { bytes: "bytes", packets: "packets" };
+// The loopback interface would count each packet twice: to the proxy, and from it.
+const TRAFFIC = delayMs > 0 ? {} : { bytes: "bytes", packets: "packets" };
 const AT_FULL_SPEED = { ...TRAFFIC, perSecond: "deliveries/s", missing: "missing" };
 const AT_A_RATE = { ...TRAFFIC, p50: "p50 ms", p99: "p99 ms", missing: "missing" };
 
@@ -56,7 +74,11 @@ async function compareIdle(hosts, { nodes }) {
 
 async function compareLoaded(hosts, { nodes, publishers, bytes, rate }) {
   const load = { type: "publish", publishers, bytes, rate, ms: Number(args.ms) };
-  for (const host of hosts) await host.ask({ ...load, ms: 2 * load.ms });
+  for (const host of hosts) {
+    if (!warm.has(host)) await host.ask({ ...WARM_UP, publishers });
+    warm.add(host);
+    await host.ask(load);
+  }
   const runs = hosts.map(() => []);
   for (let round = 0; round < Number(args.rounds); round++) {
     for (const [i, host] of hosts.entries()) runs[i].push(await host.ask(load));
@@ -72,7 +94,10 @@ async function compareLoaded(hosts, { nodes, publishers, bytes, rate }) {
 
 /** `runs` has the rounds of each system. */
 function print(title, columns, runs) {
-  const peer = Math.max(0, systems.indexOf("nats"));
+  const peer = Math.max(
+    0,
+    systems.findIndex((name) => name.startsWith("nats")),
+  );
   const values = (i, key) => runs[i].map((round) => round[key]);
   // A loss must show even if it happens in only one round.
   const figure = (i, key) => median(values(i, key))[key === "missing" ? "high" : "median"];
@@ -93,7 +118,7 @@ for (const nodes of new Set(cases.map((one) => one.nodes))) {
   const hosts = systems.map(() => new Child(HOST, { hasOwnNetwork: true }));
   try {
     await Promise.all(
-      hosts.map((host, i) => host.ask({ type: "start", system: systems[i], nodes })),
+      hosts.map((host, i) => host.ask({ type: "start", system: systems[i], nodes, delayMs })),
     );
     for (const one of cases) {
       if (one.nodes === nodes) await (one.isIdle ? compareIdle : compareLoaded)(hosts, one);
