@@ -1,11 +1,12 @@
 /**
  * First copies and repairs of a map at several round-trip times, compared with Redis's full synchronization.
  *
- *     npm run build && node bench/maps/replication.mjs [--rtt 0,1,80] [--keys 100000,1000000] [--bytes 8]
+ *     npm run build && node bench/maps/replication.mjs [--rtt 0,1,80] [--keys 100000,1000000] [--bytes 8] [--gossip]
  *
  * A first copy lasts from `node.map()` to `ready()` in a new process, and for Redis from `REPLICAOF` until the replica has loaded the
  * data, without disks. A repair lasts from the anti-entropy round that notices the changes until the last changed key has arrived. Each replica starts one
  * repair, and the table has the worse figures. Bytes are all traffic of both nodes, relative to the changed rows in the plain encoding.
+ * With `--gossip`, the nodes are gossip nodes. Their first copy includes the start of the node, and no repair is measured.
  *
  * A proxy adds the round trip. It emulates neither TCP's handshake nor slow start, so both systems need a few more round trips on a
  * real network. The pause is the longest interval between two callbacks of a 1 ms timer, in either node.
@@ -16,6 +17,7 @@ import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { createNode, textEncoding } from "hearsay";
+import { createGossip } from "hearsay/gossip";
 import { startRedis } from "../harness/beside-redis.mjs";
 import { askAll, Child, isChild, milliseconds, option, serve, sum } from "../harness/children.mjs";
 import { freePortRange, startProxy } from "../harness/latency.mjs";
@@ -28,6 +30,7 @@ const REPAIRED_KEYS = 100_000;
 /** A row without its value: the key, the writer, its sequence number, the timestamp and the headers. */
 const ROW_BYTES = 38;
 const FIRST_KEY = 10_000_000;
+const IS_GOSSIP = process.argv.includes("--gossip");
 
 async function lead(args) {
   const numbers = (name, value) => option(args, name, value).split(",").map(Number);
@@ -49,7 +52,7 @@ async function lead(args) {
         const copy = await measure(pair, () => pair[1].ask({ type: "open", keys }));
         row(`first copy of ${keys} keys`, copy, keys, digits(redisMs), digits(copy.ms / redisMs));
       });
-      if (keys > REPAIRED_KEYS) continue;
+      if (keys > REPAIRED_KEYS || IS_GOSSIP) continue;
       for (const [changed, figures] of await repairs(keys, bytes, rtt)) {
         row(`repair of ${changed} keys`, figures, changed, "", "");
       }
@@ -116,10 +119,12 @@ async function withPair(keys, bytes, rtt, options, use) {
     const [bind, advertise] = [port, proxy.port].map((first) => `${HOST}:${first + i}`);
     const { antiEntropy = {}, membership = {} } = options[i];
     const maps = { maxBytes: 2 ** 32, antiEntropy };
-    return pair[i].ask({
-      type: "start",
-      options: { name: `n${i}`, bind, advertise, seeds, maps, membership },
-    });
+    const common = { name: `n${i}`, bind, advertise, seeds, maps };
+    return pair[i].ask(
+      IS_GOSSIP
+        ? { type: "createGossip", options: common }
+        : { type: "start", options: { ...common, membership } },
+    );
   };
   try {
     await start(0, []);
@@ -166,13 +171,20 @@ async function copyRedis(keys, bytes, rtt) {
 function answersOfChild() {
   let node, map, stopWatching, sentBefore, repaired;
   let version = 0;
+  let isStarted = true;
   return {
     async start({ options }) {
       node = createNode(options);
       await node.start();
     },
+    /** A gossip node copies every map as soon as it has joined, so only `open` starts it. */
+    createGossip({ options }) {
+      node = createGossip(options);
+      isStarted = false;
+    },
     async open({ keys }) {
       const startedAt = milliseconds();
+      if (!isStarted) await node.start();
       map = node.map("bench", { encoding: textEncoding });
       await map.ready();
       if (map.size !== keys) throw new Error(`the copy has ${map.size} of ${keys} keys`);

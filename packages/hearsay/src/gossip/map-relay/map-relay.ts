@@ -98,6 +98,8 @@ const SLOW_STEP_MS = 4 * RESPONSE_MS;
 const BUSY_PAUSE_MS = 8 * RESPONSE_MS;
 /** One in so many rounds may also use a link of the tree, which can be the only link between two groups. */
 const ROUNDS_PER_ANY_PARTNER = 4;
+/** Each message of a copy costs a timer and a write on both sides, so 256 rows would take a fifth more CPU time. */
+const ROWS_PER_MESSAGE = 1024;
 /** An empty map that the application does not use is removed after this time. */
 const UNUSED_MS = MINUTE_MS;
 
@@ -152,7 +154,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     };
     this.antiEntropy = mapMachine(
       { name, peers, epoch, sampler: this.neighbours, neighbours },
-      config,
+      { ...config, antiEntropy: { ...config.antiEntropy, maxWordsRows: ROWS_PER_MESSAGE } },
       ANTI_ENTROPY_DEFAULTS.packetBytes,
     );
     this.census = new ClockCensus(name, this.antiEntropy);
