@@ -60,6 +60,24 @@ test("any writes arrive in any chunks", () => {
   fc.assert(holds);
 });
 
+test("connections that share one read buffer keep their partial messages apart", () => {
+  const readBuffer = new Uint8Array(1000);
+  const sides = Array.from({ length: 20 }, (_, i) => {
+    const { dialer, acceptor } = connect();
+    const writes = [10, 5000, 70, 3000].map((length, j) => new Uint8Array(length).fill(4 * i + j));
+    return { acceptor, writes, wire: joined(writes.map((bytes) => dialer.seal(bytes)!)), read: [] };
+  });
+  for (let at = 0; at < sides[0].wire.length; at += readBuffer.length) {
+    for (const { acceptor, wire, read } of sides) {
+      const chunk = wire.subarray(at, at + readBuffer.length);
+      readBuffer.set(chunk);
+      read.push(...acceptor.openInParts(readBuffer.subarray(0, chunk.length)));
+    }
+  }
+  for (const { writes, read } of sides)
+    expect(read.filter(({ length }) => length > 0)).toEqual(writes);
+});
+
 describe("a network without the key", () => {
   test("cannot replay a connection", () => {
     const b = node();
