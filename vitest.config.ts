@@ -61,6 +61,7 @@ const PROCESSES = [
   `packages/adapters/src/!(${SIMULATED})/**/*`,
   "packages/hearsay/src/**/platform/**/*",
   "packages/hearsay/src/runtime/host/*",
+  "checks/catalogue",
   "checks/promises/{nodes,snapshot-logs}",
 ].map((name) => `${name}.slow.test.ts`);
 

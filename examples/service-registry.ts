@@ -1,5 +1,5 @@
-// A service registry among 100 nodes on real sockets. Each instance renews its own entry, so the
-// entry of a crashed instance expires. Lookups read local memory.
+// A service registry among 100 gossip nodes, for fleets that are too large for catalogue/.
+// Each instance renews its own entry, so a crashed instance stays listed for up to 30 s.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGossip, type GossipNode } from "hearsay/gossip";
 

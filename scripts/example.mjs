@@ -5,16 +5,21 @@ import { bootstrap, root } from "./bootstrap.mjs";
 import { runChild } from "./run-child.mjs";
 
 const folder = join(root, "examples");
-const files = readdirSync(folder).filter((file) => file.endsWith(".ts"));
+const files = new Map([
+  ...readdirSync(folder)
+    .filter((file) => file.endsWith(".ts"))
+    .map((file) => /** @type {const} */ ([basename(file, ".ts"), file])),
+  ["catalogue", "catalogue/start.mjs"],
+]);
 const name = process.argv[2];
-const chosen = `${basename(name ?? "", ".ts")}.ts`;
+const chosen = files.get(basename(name ?? "", ".ts"));
 
 if (name === undefined) {
-  for (const file of files) {
+  for (const [title, file] of files) {
     const [summary = ""] = readFileSync(join(folder, file), "utf8").split("\n", 1);
-    console.log(`${basename(file, ".ts").padEnd(23)}${summary.replace("// ", "")}`);
+    console.log(`${title.padEnd(23)}${summary.replace("// ", "")}`);
   }
-} else if (files.includes(chosen)) {
+} else if (chosen !== undefined) {
   bootstrap("build", ["library"]);
   // Node.js 20 cannot run TypeScript by itself.
   const hooks = new URL("register-sources.mjs", import.meta.url).href;

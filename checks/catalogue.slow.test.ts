@@ -1,0 +1,19 @@
+/** Runs the service catalogue of `examples/`, with its real processes. */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+import { root } from "./sources.mjs";
+
+test("a killed instance gets no requests once its death is known", async () => {
+  const program = join(root, "examples/catalogue/start.mjs");
+  const { stdout } = await promisify(execFile)(process.execPath, [program]);
+  const lines = stdout.trimEnd().split("\n");
+  const counts = lines
+    .filter((line) => line.includes("requests went to"))
+    .map((line) => Array.from(line.matchAll(/web-\w+ (\d+)/gu), ([, count]) => Number(count)));
+  expect(counts.map((each) => each.reduce((a, b) => a + b))).toEqual([60, 60, 60]);
+  expect([counts[1][0], counts[2][0], counts[2][1]]).toEqual([0, 0, 0]);
+  expect(counts[0][0] + counts[0][1]).toBeGreaterThan(30);
+  expect(lines.filter((line) => /^killed web-a\d; .* after \d+ ms$/u.test(line))).toHaveLength(2);
+});
