@@ -13,6 +13,7 @@ import { areSerfs } from "hearsay/membership";
 import type { Transport } from "hearsay/runtime";
 import type { RecordingOptions, RecordingSink } from "hearsay/recording";
 import { defineAggregates } from "./aggregates.ts";
+import { watchGossipSeeds } from "./gossip-seeds.ts";
 import { createApi } from "../http/api.ts";
 import { mapBrowserRoutes } from "../http/dashboard/dashboard-maps.ts";
 import { serfActivityRoute } from "../http/dashboard/dashboard-serf.ts";
@@ -131,6 +132,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     recordingFile?.close();
     throw optionMessage(error, { flags, env, file }) ?? error;
   }
+  const whyNoWrites = watchGossipSeeds(node);
   const memberLog = new MemberLog(logger);
   memberLog.follow(node);
   takeover.follow(node);
@@ -170,6 +172,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     logger,
     access: accessOf(settings, credentials),
     readyMembers: settings.readyMembers,
+    whyNoWrites,
     whyNotReady: seeksCluster ? readinessOf(node) : undefined,
     routes: [
       ...pageRoutes(),

@@ -79,6 +79,8 @@ export interface ApiOptions {
   readonly readyMembers?: number;
   /** A further condition of `/ready`. @default none */
   readonly whyNotReady?: (() => string | undefined) | undefined;
+  /** While it returns a reason, the routes that write data or send messages fail. @default none */
+  readonly whyNoWrites?: () => string | undefined;
   /** Prepares the filters of Serf's queries in steps. @default the node compares all members at once */
   readonly startQuery?: QueryStarter;
   /** Further routes, which are no part of the API and its document: the dashboard's. */
@@ -121,7 +123,7 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
     ...aggregateRoutes(node, slots),
     ...stateRoutes(node, slots),
     ...keyRoutes(options.keys ?? new AgentKeys(node.keys)),
-  ];
+  ].map((route) => (route.role === "app" ? refusing(route, options) : route));
   routes.push(openApiRoute(routes));
   const served = dispatcherOf([...routes, ...(options.routes ?? [])], options);
   const counted = (answer: Answer): Answer => {
@@ -136,6 +138,18 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
     routes,
     handle,
     fetch: async (request) => toResponse(await handle(fromFetch(request))),
+  };
+}
+
+function refusing(route: Route, { whyNoWrites }: ApiOptions): Route {
+  return {
+    ...route,
+    errors: [...(route.errors ?? []), "ERR_NOT_READY"],
+    serve: (request, params) => {
+      const why = whyNoWrites?.();
+      if (why === undefined) return route.serve(request, params);
+      throw new ApiError("ERR_NOT_READY", `this agent cannot join its cluster: ${why}`);
+    },
   };
 }
 

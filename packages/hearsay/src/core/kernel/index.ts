@@ -50,3 +50,4 @@ export { shortenedValue } from "./shortened.ts";
 export * from "./waiting.ts";
 export { callOptionTable, checkOptions } from "./call-options.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
+export { GOSSIP_SEED, isGossipSeed, OTHER_KIND_REMEDY } from "./gossip-seed.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 import { memberlistMessage, named, text, TYPE_BYTE, uint32 } from "../../core/codec/index.ts";
-import { encode, NEVER } from "../../core/kernel/index.ts";
+import { encode, GOSSIP_SEED, NEVER } from "../../core/kernel/index.ts";
 import type { ExchangeId, Instant, Message, Rng, Tenant } from "../../core/kernel/index.ts";
 import type { TenantEffects, TenantInput, TenantWire } from "../../core/kernel/index.ts";
 import type { InquireCommand, Inquired } from "./wire.ts";
@@ -28,8 +28,6 @@ const ERROR = /* @__PURE__ */ memberlistMessage<{ type: "err"; error: string }>(
   },
 );
 
-const REFUSAL = "the seed is a node of createGossip, which a node with a member list cannot join";
-
 export class MemberNodes implements Tenant<Message, InquireCommand> {
   readonly name = "memberNodes";
   readonly wire: TenantWire;
@@ -49,7 +47,7 @@ export class MemberNodes implements Tenant<Message, InquireCommand> {
   ): void {
     switch (input.type) {
       case "accepted":
-        effects.write(input.exchange, encode(ERROR, { type: "err", error: REFUSAL }));
+        effects.write(input.exchange, encode(ERROR, { type: "err", error: GOSSIP_SEED }));
         return effects.finish(input.exchange);
       case "command": {
         const exchange = input.command.id as ExchangeId;

@@ -11,6 +11,7 @@
  * @module
  */
 import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
+import { isGossipSeed, OTHER_KIND_REMEDY } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
 import { capacityFindings } from "./capacities.ts";
 import { conditionFindings, SNAPSHOTS_REMEDY } from "./conditions.ts";
@@ -251,7 +252,9 @@ function failedJoins(
       ...(isNote && { isNote }),
       about: [name],
       sentence: `${name} ${isNote ? "may be in a separate cluster" : "is alone"}: it could not join ${namesOf(reasons)}.`,
-      cure: "No node is running there, the network is partitioned, or the seed has a different key, label or cluster name. Check `--join` and the node at the seed's address. The node retries automatically.",
+      cure: failed.some(isGossipSeed)
+        ? `${OTHER_KIND_REMEDY}.`
+        : "No node is running there, the network is partitioned, or the seed has a different key, label or cluster name. Check `--join` and the node at the seed's address. The node retries automatically.",
     },
   ];
 }

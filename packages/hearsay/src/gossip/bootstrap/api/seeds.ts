@@ -9,6 +9,7 @@
  */
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import { HearsayError, later, shortenedValue } from "../../../core/kernel/index.ts";
+import { isGossipSeed, OTHER_KIND_REMEDY } from "../../../core/kernel/index.ts";
 import type { Membership } from "../../swim/index.ts";
 import { DEFAULT_PORT } from "../../../runtime/options/network-options.ts";
 import type { Clock, Logger, Resolver } from "../../../runtime/host/clock.ts";
@@ -157,9 +158,14 @@ export function noSeedAnswered(
 ): HearsayError {
   const reasons = failed.map(describeFailure).join("; ");
   const seconds = Math.ceil(retryMs / 1000);
-  const remedy = `The node keeps retrying, next in ${seconds} s. This is expected while an instance starts, or after it has crashed. If this persists, check the addresses, the firewall, the label, and the secret or keys`;
+  const isOtherKind = failed.some(isGossipSeed);
+  const remedy = isOtherKind
+    ? OTHER_KIND_REMEDY
+    : `The node keeps retrying, next in ${seconds} s. This is expected while an instance starts, or after it has crashed. If this persists, check the addresses, the firewall, the label, and the secret or keys`;
   return new HearsayError("ERR_JOIN", `no ${seed} answered (${reasons}). ${remedy}`, {
-    expected: "an address of a running member",
+    expected: isOtherKind
+      ? "a node of createNode, an agent or Serf"
+      : "an address of a running member",
     received: failed.map(({ address }) => address),
   });
 }
