@@ -47,6 +47,26 @@ test("the metrics count the bytes that leave the zone", async () => {
   );
 });
 
+test("the metrics have the zone, and each aggregate that has a result", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const a = cluster.createGossip({ name: "a", zone: " East\n" });
+  const b = cluster.createGossip({ name: "b", seeds: ["a"] });
+  const samples = async (node) =>
+    (await (await get(createHandler(node), "/metrics")).text())
+      .split("\n")
+      .filter((line) => /^hearsay_gossip_(?:zone|aggregate)/u.test(line));
+  const [load] = [a.aggregate('"load"', () => -2), b.aggregate('"load"', () => 6)];
+  expect(await samples(a)).toEqual(['hearsay_gossip_zone_info{zone="east"} 1']);
+  expect(await samples(b)).toEqual([]);
+  await cluster.run(() => Promise.all([a.start(), b.start(), load.next()]));
+  expect((await samples(a)).slice(1)).toEqual(
+    Object.entries({ count: load.count, sum: load.sum, mean: load.mean, min: -2, max: 6 }).map(
+      ([statistic, value]) =>
+        `hearsay_gossip_aggregate{name="\\"load\\"",statistic="${statistic}"} ${value}`,
+    ),
+  );
+});
+
 test("a node without a name has metrics before it starts", async () => {
   expect(await statusesOf(createHandler(createGossip()))).toEqual([503, 503, 200]);
 });

@@ -22,6 +22,7 @@ const AGGREGATED_BY_MAX: ReadonlySet<string> = new Set([
   "hearsay_capacity_limit",
   "hearsay_database_failing",
   "hearsay_replica_behind",
+  "hearsay_gossip_aggregate",
   "hearsay_halts",
   "hearsay_halt_seconds",
   "hearsay_local_health",

@@ -41,7 +41,7 @@ export async function referencePage(): Promise<string> {
     "## Metrics",
     "`GET /metrics` returns these in the text format of Prometheus.",
     metricsTable(),
-    "A [gossip node](gossip.md#production) has the metrics of traffic, timers, capacities, `trouble` events and the process, and these:",
+    "A [gossip node](gossip.md#monitor-and-test) has the metrics of traffic, timers, capacities, `trouble` events and the process, and these:",
     gossipMetricsTable(),
   ];
   return `${sections.join("\n\n")}\n`;

@@ -15,6 +15,7 @@ export { defineMap, defineTopic } from "../runtime/schemas/definitions.ts";
 export { GossipNode } from "../gossip/node/api/gossip.ts";
 export type { GossipEvent, GossipStats } from "../gossip/node/api/gossip.ts";
 export type { GossipOptions } from "../gossip/node/api/gossip-options.ts";
+export type { GossipMap } from "../gossip/node/api/gossip-map.ts";
 export type { GossipMapOptions, GossipMapsOptions } from "../gossip/node/api/gossip-map-options.ts";
 export type { MapChange, ReplicatedMap } from "../gossip/maps/api/map.ts";
 export type { Aggregate } from "../gossip/aggregation/api/aggregate.ts";

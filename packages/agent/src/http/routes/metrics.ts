@@ -89,15 +89,17 @@ interface CommonFigures {
   readonly stats: HearsayStats | GossipStats;
 }
 
-/** All that `nodeFamilies` uses. */
+/** All that `nodeFamilies` and `gossipFamilies` use. */
 export const LABEL_NAMES: readonly string[] = [
   "code",
   "kind",
   "name",
   "reason",
   "state",
+  "statistic",
   "tenant",
   "type",
+  "zone",
 ];
 
 export function metricsText(figures: AgentFigures): string {
@@ -133,11 +135,32 @@ export function gossipFamilies(gossip: GossipFigures): readonly Family[] {
     ),
     gauge("hearsay_gossip_maps", "Open maps.", stats.maps.open),
     gauge("hearsay_gossip_maps_loading", "Open maps that are not ready.", stats.maps.loading),
+    ...zoneAndAggregatesOf(stats),
     nodeInfo(isRunning ? [gossip.name] : []),
     troublesOf({ stats }),
     ...trafficOf({ stats }),
     ...timersOf({ stats }),
     ...capacitiesOf({ stats }),
+  ];
+}
+
+function zoneAndAggregatesOf({ zone, aggregates = [] }: GossipStats): readonly Family[] {
+  const statistics = aggregates.flatMap(({ aggregate: name, count, sum, mean, min, max }) =>
+    Object.entries({ count, sum, mean, min, max }).flatMap(([statistic, value]) =>
+      value !== undefined && Number.isFinite(value) ? [{ labels: { name, statistic }, value }] : [],
+    ),
+  );
+  return [
+    gauge(
+      "hearsay_gossip_zone_info",
+      "1 if the node has a zone, which is the label.",
+      zone === undefined ? [] : [{ labels: { zone }, value: 1 }],
+    ),
+    gauge(
+      "hearsay_gossip_aggregate",
+      "The latest result of each aggregate, by `name` and `statistic`: count, sum, mean, min or max.",
+      statistics,
+    ),
   ];
 }
 

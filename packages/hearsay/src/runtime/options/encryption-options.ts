@@ -45,9 +45,9 @@ export interface WireOptions {
   /**
    * A string of at least 24 characters that all nodes share. It encrypts all traffic and keeps
    * other processes out of the cluster. To rotate it, use `new,old`. `false` says that you trust
-   * the network. Otherwise, an unencrypted node that listens beyond loopback prints a warning, or
-   * refuses to start if it has `discovery`.
-   * @default `HEARSAY_SECRET` with `discovery`; otherwise none
+   * the network. Otherwise, an unencrypted node that listens beyond loopback prints a warning;
+   * `createNode` with `discovery` refuses to start instead.
+   * @default `HEARSAY_SECRET` for `createNode` with `discovery`; otherwise none
    */
   readonly secret?: string | false | undefined;
   /**

@@ -12,6 +12,7 @@ import type { Aggregate } from "../../aggregation/api/aggregate.ts";
 import { Aggregates } from "../../aggregation/api/aggregates.ts";
 import type { AggregateOptions, AggregateValue } from "../../aggregation/api/aggregates.ts";
 import { MAX_AGGREGATES } from "../../aggregation/protocol/index.ts";
+import type { AggregateResult } from "../../aggregation/protocol/index.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 export class GossipAggregates {
@@ -44,6 +45,10 @@ export class GossipAggregates {
   capacities(): Capacity[] {
     const used = this.#node?.aggregates?.used ?? this.#defined.all().length;
     return [{ kind: "aggregates", used, limit: MAX_AGGREGATES }];
+  }
+
+  results(): AggregateResult[] {
+    return this.#defined.all().flatMap((aggregate) => aggregate.result() ?? []);
   }
 
   start(node: RunningGossip): void {

@@ -97,7 +97,10 @@ export interface GossipOptions<
    * @default none
    */
   readonly zone?: string | undefined;
-  /** Options of the overlay of `plumtree`. */
+  /**
+   * Options of the overlay of `plumtree`.
+   * @default as in `topics`, but `keepAliveMs` is 2,000 and `swapMs` 600,000
+   */
   readonly hyparview?: Partial<HyParViewConfig>;
   /** Options of `plumtree`. */
   readonly plumtree?: Partial<PlumtreeConfig>;
@@ -105,7 +108,10 @@ export interface GossipOptions<
   readonly sampling?: PeerSamplingOptions;
   /** Options of `push`, `pull` and `pushpull`. */
   readonly rumor?: Partial<Omit<RumorConfig, "direction">>;
-  /** Limits of the log from which peers fetch the messages that they have missed. */
+  /**
+   * Limits of the log from which peers fetch the messages that they have missed.
+   * @default 4,096 messages, 16 MiB and 4,096 publishers
+   */
   readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
   /** The limits of maps. */
   readonly maps?: GossipMapsOptions;

@@ -23,6 +23,8 @@ import type {
 import type { AggregateRelayEvent } from "../../aggregate-relay/index.ts";
 import type { Aggregate } from "../../aggregation/api/aggregate.ts";
 import type { AggregateOptions, AggregateValue } from "../../aggregation/api/aggregates.ts";
+import type { AggregateResult } from "../../aggregation/protocol/index.ts";
+import { normalizeZone } from "../../hyparview/index.ts";
 import type { Delivered } from "../../broadcast/index.ts";
 import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
 import type {
@@ -64,6 +66,7 @@ import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { MapRelayEvent } from "../../map-relay/index.ts";
 import type { ReplicatedMap } from "../../maps/api/map.ts";
+import type { GossipMap } from "./gossip-map.ts";
 import type { GossipMapOptions } from "./gossip-map-options.ts";
 import { GossipMaps } from "./gossip-maps.ts";
 import { checkGossipOptions } from "./gossip-options.ts";
@@ -100,6 +103,10 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly undecodable: number;
   /** The number of maps that the program has open, and of those that are not ready. */
   readonly maps: { readonly open: number; readonly loading: number };
+  /** The option `zone`, in lower case and without surrounding white space. */
+  readonly zone?: string;
+  /** The latest result of each aggregate that this node defines and that has a result. */
+  readonly aggregates?: readonly AggregateResult[];
   /** The usage of the limits of maps and aggregates. */
   readonly capacities: readonly Capacity[];
   /** The number of `trouble` events, by error code. */
@@ -255,8 +262,9 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   map<V = unknown, Input = any>(
     name: string | ValueDefinition<"map", V, Input>,
     options: GossipMapOptions<V> = {},
-  ): ReplicatedMap<V, Input> {
-    return this.#maps.open(...nameAndOptions("map", name, options));
+  ): GossipMap<V, Input> {
+    const map: ReplicatedMap<V, Input> = this.#maps.open(...nameAndOptions("map", name, options));
+    return map;
   }
 
   /**
@@ -309,6 +317,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   /** Returns the node's counters. */
   stats(): GossipStats {
     const running = this.#running;
+    const { zone } = this.#options;
     return {
       ...(running ? { ...running.machine.stats(), ...running.driver.stats() } : NO_TRAFFIC),
       peers: this.peers().length,
@@ -321,6 +330,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       undecodable: this.#undecodable + this.#maps.undecodable,
       troubles: { ...this.#emitter.troubles },
       maps: this.#maps.stats,
+      ...(zone !== undefined && { zone: normalizeZone(zone) }),
+      aggregates: this.#aggregates.results(),
       capacities: [...this.#maps.capacities(), ...this.#aggregates.capacities()],
     };
   }
