@@ -1,5 +1,5 @@
 /**
- * The front page. Its picture, its two ways in, its program and its figures come from the README.
+ * The front page. Its picture, its rule for choosing a node, its two uses, its program and its figures come from the README.
  * @module
  */
 import { posix } from "node:path";
@@ -26,6 +26,13 @@ function sectionOf(readme, title) {
 }
 
 /** @param {string} readme */
+function ruleOf(readme) {
+  const rule = readme.split("\n").find((line) => line.startsWith("**Use `createNode`.**"));
+  if (rule === undefined) throw new Error("the front page needs the README's rule for choosing");
+  return rule;
+}
+
+/** @param {string} readme */
 function waysIn(readme) {
   const item = /^- \*\*\[(?<title>.+?)\]\(\.(?<link>\/.+?)\.md\)\.\*\* (?<details>.+)$/gmu;
   const ways = Array.from(readme.matchAll(item), ({ groups }) => groups);
@@ -44,7 +51,7 @@ export function frontPage(readme) {
       name: "hearsay",
       text: "Gossip for TypeScript",
       tagline:
-        "Each process talks to a few peers, and soon the whole cluster knows who is alive and what has changed.",
+        "Each process talks to a few peers, and soon the whole cluster knows what has changed.",
       image: heroImage(readme),
       actions: [
         { theme: "brand", text: "Get started", link: "/docs/guides/get-started" },
@@ -65,6 +72,10 @@ export function frontPage(readme) {
 ${JSON.stringify(head)}
 ---
 
+## Which node?
+
+${ruleOf(readme)}
+
 ${sectionOf(readme, "Install, run, test")}
 
 ${sectionOf(readme, "A first program")}
@@ -73,7 +84,7 @@ ${sectionOf(readme, "Figures")}
 
 ## See what the cluster does
 
-[The agent](./docs/agent.md) has a command line, an HTTP API and a dashboard. It also joins clusters of memberlist and Serf.
+[The agent](./docs/agent.md) gives a cluster of \`createNode\` a command line, an HTTP API and a dashboard. It also joins clusters of memberlist and Serf.
 
 ![The dashboard: one of eight members is dead, and what to do about it](./docs/pictures/dashboard.png)
 
