@@ -13,7 +13,8 @@ test("a killed instance gets no requests once its death is known", async () => {
     .filter((line) => line.includes("requests went to"))
     .map((line) => Array.from(line.matchAll(/web-\w+ (\d+)/gu), ([, count]) => Number(count)));
   expect(counts.map((each) => each.reduce((a, b) => a + b))).toEqual([60, 60, 60]);
-  expect([counts[1][0], counts[2][0], counts[2][1]]).toEqual([0, 0, 0]);
-  expect(counts[0][0] + counts[0][1]).toBeGreaterThan(30);
+  const [before, afterOne, afterBoth] = counts.map((each) => each.slice(0, 2));
+  expect(before!.reduce((a, b) => a + b)).toBeGreaterThan(30);
+  expect([afterOne![0], ...afterBoth!]).toEqual([0, 0, 0]);
   expect(lines.filter((line) => /^killed web-a\d; .* after \d+ ms$/u.test(line))).toHaveLength(2);
 });

@@ -86,7 +86,10 @@ async function redis({ count, ports, onMessage }) {
   const servers = await startEach(count, (i) =>
     startOwnServer("redis-server", [
       ...`--bind 127.0.0.1 --port ${ports(i).own} --repl-diskless-sync-delay 0`.split(" "),
-      ...["--dir", dataFolder(), "--save", ""],
+      "--dir",
+      dataFolder(),
+      "--save",
+      "",
       ...(i === 0 ? [] : ["--replicaof", "127.0.0.1", ports(0).advertised]),
     ]),
   );

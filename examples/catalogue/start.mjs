@@ -44,6 +44,7 @@ while ((await catalogue()).length < NAMES.length) await sleep(50);
 console.log(`the catalogue lists ${NAMES.length} instances; the balancer is in zone a`);
 
 async function sendRequests() {
+  /** @type {string[]} */
   const tried = [];
   for (let i = 0; i < REQUESTS; i++) {
     const response = await fetch(`${url}/web`);

@@ -31,7 +31,7 @@ it(
     onTestFinished(() => gossip.stop());
     await gossip.start();
     const [a, b] = await Promise.all([startAgent("a"), startAgent("b", "--join", gossip.address)]);
-    const run = async (...args) => {
+    const run = async (...args: string[]) => {
       const command = new Command([...args, "--http", b.ready.http]);
       return { ...(await command.ended), stdout: command.stdout, stderr: command.stderr };
     };

@@ -51,7 +51,7 @@ test("the metrics have the zone, and each aggregate that has a result", async ()
   const cluster = new VirtualCluster({ seed: 1 });
   const a = cluster.createGossip({ name: "a", zone: " East\n" });
   const b = cluster.createGossip({ name: "b", seeds: ["a"] });
-  const samples = async (node) =>
+  const samples = async (node: typeof a) =>
     (await (await get(createHandler(node), "/metrics")).text())
       .split("\n")
       .filter((line) => /^hearsay_gossip_(?:zone|aggregate)/u.test(line));

@@ -8,8 +8,13 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { lacksProgram } from "../../../../../scripts/gate.mjs";
 import { createHandler } from "../../handler/handler.ts";
 
+interface Dashboard {
+  panels: { targets: { expr: string; legendFormat?: string }[] }[];
+  templating: { list: { name: string; query: string; allValue: string }[] };
+}
+
 const FILE = new URL("../../../../../deploy/prometheus/hearsay-grafana.json", import.meta.url);
-const { panels, templating } = JSON.parse(readFileSync(FILE, "utf8"));
+const { panels, templating }: Dashboard = JSON.parse(readFileSync(FILE, "utf8"));
 const targets = panels.flatMap((panel) => panel.targets);
 
 /** The series of a node of each kind, such as `hearsay_links{instance="member"}`. */
@@ -32,7 +37,7 @@ beforeAll(async () => {
 function evaluate(queries: string[]) {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-grafana-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const withValues = (query) =>
+  const withValues = (query: string) =>
     templating.list
       .reduce((text, { name, allValue }) => text.replaceAll(`$${name}`, allValue), query)
       .replaceAll("$__rate_interval", "4m");
@@ -54,7 +59,9 @@ function evaluate(queries: string[]) {
 
 test("each metric of a query is exported, with the labels of the query's legend", () => {
   expect(targets.length).toBeGreaterThan(10);
-  const variables = templating.list.slice(1).map(({ query }) => ({ expr: query }));
+  const variables = templating.list
+    .slice(1)
+    .map(({ query }) => ({ expr: query, legendFormat: "" }));
   for (const { expr, legendFormat = "" } of [...targets, ...variables]) {
     for (const [name] of expr.matchAll(/hearsay_\w+/gu)) {
       const own = series.filter((one) => one.startsWith(`${name}{`));

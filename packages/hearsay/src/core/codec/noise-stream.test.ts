@@ -65,9 +65,10 @@ test("connections that share one read buffer keep their partial messages apart",
   const sides = Array.from({ length: 20 }, (_, i) => {
     const { dialer, acceptor } = connect();
     const writes = [10, 5000, 70, 3000].map((length, j) => new Uint8Array(length).fill(4 * i + j));
-    return { acceptor, writes, wire: joined(writes.map((bytes) => dialer.seal(bytes)!)), read: [] };
+    const read: Uint8Array[] = [];
+    return { acceptor, writes, wire: joined(writes.map((bytes) => dialer.seal(bytes)!)), read };
   });
-  for (let at = 0; at < sides[0].wire.length; at += readBuffer.length) {
+  for (let at = 0; at < sides[0]!.wire.length; at += readBuffer.length) {
     for (const { acceptor, wire, read } of sides) {
       const chunk = wire.subarray(at, at + readBuffer.length);
       readBuffer.set(chunk);

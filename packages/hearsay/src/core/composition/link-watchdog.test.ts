@@ -1,16 +1,21 @@
 import { expect, test } from "vitest";
 import { NEVER } from "../kernel/index.ts";
+import type { PeerId, Peers } from "../kernel/index.ts";
 import { LinkWatchdog } from "./link-watchdog.ts";
+import type { NodeCall } from "./node-call.ts";
+import type { Streams } from "./streams.ts";
 
-const PEER = 1;
+const PEER = 1 as PeerId;
 
 function watched() {
-  const call = { now: 0 };
-  const frames = [];
-  const links = { send: (_, frame) => frames.push(frame) };
-  const watchdog = new LinkWatchdog(undefined, undefined, call, links);
+  const call = { now: 0 } as NodeCall;
+  const frames: Uint8Array[] = [];
+  const watchdog = new LinkWatchdog({} as Peers, {} as Streams, call, {
+    send: (_, frame) => frames.push(frame),
+    replace: () => expect.unreachable(),
+  });
   watchdog.watch(PEER);
-  const at = (ms) => ((call.now = ms), watchdog);
+  const at = (ms: number) => ((call.now = ms), watchdog);
   return { at, frames };
 }
 
