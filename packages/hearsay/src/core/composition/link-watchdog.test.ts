@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { NEVER } from "../kernel/index.ts";
-import type { PeerId, Peers } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers } from "../kernel/index.ts";
 import { LinkWatchdog } from "./link-watchdog.ts";
 import type { NodeCall } from "./node-call.ts";
 import type { Streams } from "./streams.ts";
@@ -15,7 +15,7 @@ function watched() {
     replace: () => expect.unreachable(),
   });
   watchdog.watch(PEER);
-  const at = (ms: number) => ((call.now = ms), watchdog);
+  const at = (ms: number) => ((call.now = ms as Instant), watchdog);
   return { at, frames };
 }
 

@@ -21,12 +21,12 @@ test("the next neighbour is asked in the next review if the source is lost", () 
 
 test("a source that answers is the only one", () => {
   const node = newcomer().status("ab", READY, SMALL);
-  const a = node.replica("a", "abcdefghij", 5000);
-  for (let steps = 0; node.keys.length < 10 && steps < 20; steps++) {
-    expect(node.sent("talk", "b")).toEqual([]);
-    node.run(900).serve(a);
-  }
-  expect([node.keys.length, node.now > 1000]).toEqual([10, true]);
+  const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
+  const afterDelay = () => (node.run(900), false);
+  node.serve(node.replica("a", keys, 5000), afterDelay);
+  expect(node.timeline("talk").filter((talk) => !talk.endsWith(` at ${node.now}`))).toEqual([]);
+  expect(node.keys).toHaveLength(100);
+  expect(node.now).toBeGreaterThan(1000);
 });
 
 test("a small map comes from another zone at once", () => {

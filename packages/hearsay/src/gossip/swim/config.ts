@@ -109,8 +109,8 @@ export interface MembershipNodeOptions {
    */
   readonly maxInboundExchanges: number;
   /**
-   * Bytes that all incoming state exchanges may buffer together. An exchange that exceeds the limit
-   * is closed (`tooManyInboundBytes`).
+   * Bytes that all incoming state exchanges may buffer together, at least `maxStateBytes`. An
+   * exchange that exceeds the limit is closed (`tooManyInboundBytes`).
    * @default 83886080
    */
   readonly maxInboundBytes: number;
