@@ -11,8 +11,12 @@ import { sum } from "../harness/children.mjs";
 import { digits, table } from "../harness/measure.mjs";
 
 const VALUE = "x".repeat(98);
-const SECONDS = 6;
+/** The longest pause between the rounds of a quiet node. */
+const SECONDS = 20;
 const COUNT = 10;
+const FREQUENT = { count: 200, pauseMs: 20 };
+/** Rounds reach that pause within a minute after a change. */
+const QUIET_AFTER = "1m";
 
 async function measure(cluster, size) {
   const nodes = Array.from({ length: size }, (_, i) =>
@@ -33,14 +37,18 @@ async function measure(cluster, size) {
   await cluster.sleep("20s");
   const topic = nodes[1].topic("news");
   await topic.publish(VALUE);
-  await cluster.sleep("4s");
+  await cluster.sleep(QUIET_AFTER);
   const idle = await bytesOf();
   const messages = await bytesOf(() => topic.publish(VALUE));
   const map = nodes[1].map("services");
   await map.set("first", VALUE);
-  await cluster.sleep("4s");
+  await cluster.sleep(QUIET_AFTER);
   const withMap = await bytesOf();
   const writes = await bytesOf((i) => map.set(`key${i}`, VALUE));
+  const beforeFrequent = mean("totalBytesSent");
+  for (let i = 0; i < FREQUENT.count; i++)
+    await Promise.all([map.set(`key${i}`, VALUE), cluster.sleep(FREQUENT.pauseMs)]);
+  const frequent = mean("totalBytesSent") - beforeFrequent;
   const peers = { links: mean("links"), "known peers": mean("knownPeers") };
   await Promise.all(nodes.map((node, i) => node.aggregate("load", () => i).next()));
   return {
@@ -48,7 +56,8 @@ async function measure(cluster, size) {
     "bytes/s when idle": idle / SECONDS,
     "bytes for a message of 100 bytes": (messages - idle) / COUNT,
     "bytes/s for an idle map": (withMap - idle) / SECONDS,
-    "bytes for a write of 100 bytes": (writes - withMap) / COUNT,
+    "bytes for a rare write of 100 bytes": (writes - withMap) / COUNT,
+    "bytes for a frequent write of 100 bytes": frequent / FREQUENT.count,
     "bytes/s for an aggregate": ((await bytesOf()) - withMap) / SECONDS,
   };
 }

@@ -410,7 +410,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.summaries.round(context);
     if (this.#unlisted.size === 0) return;
     const neighbours = this.#neighbours;
-    const due = chosen.filter((store) => neighbours?.beginsRound(store) !== false);
+    const due = neighbours?.storesOfRound(chosen) ?? chosen;
     const peer = neighbours?.partner() ?? this.#unlisted.sample(1, NO_PEER, context.rng)[0];
     if (peer !== undefined) this.#compare(due, peer, context);
   }

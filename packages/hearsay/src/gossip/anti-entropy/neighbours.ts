@@ -18,8 +18,8 @@ export interface Neighbours {
   receivers(store: string, from: PeerId, isNew: boolean): readonly PeerId[];
   /** The partner of this round, or `undefined` for any neighbour. */
   partner(): PeerId | undefined;
-  /** Whether a store whose turn it is takes part in this round. */
-  beginsRound(store: string): boolean;
+  /** The stores that this round compares, given those whose turn it is. */
+  storesOfRound(inTurn: readonly string[]): readonly string[];
   /** Whether a comparison may begin. Answers and the pulls of hand-overs are always allowed. */
   mayCompare(store: string, peer: PeerId): boolean;
   /** Whether this node answers offers, and so counts among the copies of a change. */

@@ -148,7 +148,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const neighbours: Neighbours = {
       receivers: (store, from, isNew) => this.#receivers(store, from, isNew),
       partner: () => this.#partner(),
-      beginsRound: (store) => this.#beginsRound(store),
+      storesOfRound: (inTurn) => this.#storesOfRound(inTurn),
       mayCompare: (store, peer) => this.#mayCompare(store, peer),
       mayConfirm: () => this.handOver === undefined,
     };
@@ -380,6 +380,17 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     );
     if (others.length === 0 || rng.below(ROUNDS_PER_ANY_PARTNER) === 0) return undefined;
     return others[rng.below(others.length)];
+  }
+
+  /** A map whose writes may be stuck in the tree does not wait for its turn. */
+  #storesOfRound(inTurn: readonly string[]): string[] {
+    const names = new Set(inTurn);
+    if (this.tree !== undefined) {
+      for (const [name, { traffic }] of this.replicas) {
+        if (traffic.hasUsedTree(this.#context.now)) names.add(name);
+      }
+    }
+    return [...names].filter((name) => this.#beginsRound(name));
   }
 
   #beginsRound(name: string): boolean {

@@ -73,6 +73,23 @@ test("most rounds use the links outside the tree, and some use the tree", () => 
   expect(parent).toBeLessThan(partners.length / 2);
 });
 
+test("among 256 maps, a map has every round for 8 s after a write along the tree", () => {
+  const node = inTree({ intervalMs: 1000 });
+  for (let i = 1; i < 256; i++) node.create(`other${i}`);
+  const roundsIn = (ms: number) => {
+    node.clear().run(ms);
+    const parts = [..."abcd"]
+      .flatMap((name) => node.sent("talk", name))
+      .flatMap(({ parts }) => parts);
+    return parts.filter(({ store }) => store === "map").length;
+  };
+  node.set("rare");
+  expect(roundsIn(8000)).toBe(2);
+  burst(node);
+  expect(roundsIn(8000)).toBe(8);
+  expect(roundsIn(8000)).toBeLessThanOrEqual(2);
+});
+
 test.for(["write", "neighbour"])("a quiet map has a round in 20 s, until a new %s", (change) => {
   const node = inTree({ intervalMs: 1000 });
   const a = node.replica("a");

@@ -12,6 +12,8 @@ export type Forwarding = "none" | "flood" | "tree";
 
 /** A leaky bucket: four writes a second flood, and eight after a pause. */
 const FLOODS = { everyMs: SECOND_MS / 4, burstMs: 2 * SECOND_MS } as const;
+/** A node that hangs cuts the tree for this time, until its neighbours replace it. */
+const CUT_MS = 8 * SECOND_MS;
 /** With more rows in a second, a comparison would mostly find the writes that are in flight. */
 const BUSY_ROWS = 200;
 /**
@@ -23,6 +25,7 @@ const MAX_TRACKED_WRITERS = 4096;
 export class WriteTraffic {
   /** When the bucket will be empty. */
   private emptyAt = 0 as Instant;
+  private usesTreeUntil = 0 as Instant;
   /** The highest write number that was forwarded, by writer. */
   private readonly forwarded = new Map<string, number>();
   private forgetAt = 0 as Instant;
@@ -31,6 +34,11 @@ export class WriteTraffic {
   /** Whether very many writes are arriving from other nodes. */
   isBusy(now: Instant): boolean {
     return now < this.busy.until;
+  }
+
+  /** Whether a recent write has followed the tree, and so may not have passed a node that hangs. */
+  hasUsedTree(now: Instant): boolean {
+    return now < this.usesTreeUntil;
   }
 
   /** `delta` is `undefined` for a local write, and for a write that could not be decoded. */
@@ -43,7 +51,9 @@ export class WriteTraffic {
     this.#count(delta?.rows ?? 0, now);
     const emptyAt = Math.max(this.emptyAt, now) + FLOODS.everyMs;
     this.emptyAt = Math.min(emptyAt, fullAt + FLOODS.everyMs) as Instant;
-    return emptyAt <= fullAt ? "flood" : "tree";
+    if (emptyAt <= fullAt) return "flood";
+    this.usesTreeUntil = later(now, CUT_MS);
+    return "tree";
   }
 
   /** Frees the numbers of writers that may have exited. */
