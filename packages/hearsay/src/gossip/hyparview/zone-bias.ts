@@ -38,6 +38,8 @@ const ROUND_MS = 2000;
 const MIN_BRIDGES = 2;
 /** The longest pause between a node's demands, which keep failing if views are too small for all zones. */
 const MAX_PAUSE_ROUNDS = 256;
+/** All nodes of a zone demand the bridges that it lacks, so each of them backs off faster than for its own needs. */
+const BACK_OFF = { local: 2, bridge: 8 } as const;
 /** Addresses whose zones a node remembers, besides those in its views. */
 const MAX_ADDRESSES = 1024;
 
@@ -120,7 +122,8 @@ export class ZoneBias {
     if (peer !== this.demand.peer) return;
     this.demand.peer = NO_PEER;
     this.demand.roundsAgo = 0;
-    this.demand.pauseRounds = Math.min(2 * this.demand.pauseRounds, MAX_PAUSE_ROUNDS);
+    const factor = this.#isLocal(peer) ? BACK_OFF.local : BACK_OFF.bridge;
+    this.demand.pauseRounds = Math.min(factor * this.demand.pauseRounds, MAX_PAUSE_ROUNDS);
   }
 
   onNeighbourDown(peer: PeerId): void {
@@ -180,7 +183,7 @@ export class ZoneBias {
     return { evicted, wanted: this.#nextDemand(rng) };
   }
 
-  /** Each link that the node gets by insisting doubles its pause, until the node lacks nothing. */
+  /** Each link that the node gets by insisting lengthens its pause, until the node lacks nothing. */
   #nextDemand(rng: Rng): PeerId {
     const { demand } = this;
     const lacking = this.#lacking();

@@ -374,13 +374,19 @@ describe("a node insists", () => {
     return times.slice(1).map((at, i) => (at - times[i]!) / ROUND_MS);
   }
 
-  test("half as often after each link that it gets, down to once in 256 rounds", () => {
-    expect(pauses(evictedAgain(), 770)).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 256]);
+  test("an eighth as often after each bridge that it gets, down to once in 256 rounds", () => {
+    expect(pauses(evictedAgain(), 770)).toEqual([8, 64, 256, 256]);
+  });
+
+  test("half as often after each local link that it gets", () => {
+    const node = new ZonedNode("e1 e2").hearOf("h1");
+    node.onRequest = (name) => node.answer(name, "accepted").receive(name, { type: "disconnect" });
+    expect(pauses(node, 16)).toEqual([2, 4, 8]);
   });
 
   test("in every round only while its zone has no bridge at all", () => {
     expect(pauses(evictedAgain(""), 4)).toEqual([1, 1, 1]);
-    expect(pauses(evictedAgain("w"), 4)).toEqual([2]);
+    expect(pauses(evictedAgain("w"), 10)).toEqual([8]);
   });
 
   test("in every round until it gets a link, whichever other neighbours arrive", () => {
@@ -390,15 +396,15 @@ describe("a node insists", () => {
 
   test("no less often if the same peer later comes by itself", () => {
     const node = evictedAgain().run(ROUND_MS).join("e1").receive("e1", { type: "disconnect" });
-    expect(pauses(node, 6)).toEqual([4]);
+    expect(pauses(node, 72)).toEqual([64]);
   });
 
   test.for([
-    [255, [8]],
-    [256, [2, 4]],
+    [255, []],
+    [256, [8]],
   ] as const)("after %i rounds without a need, with the pauses %j", ([rounds, expected]) => {
     const node = evictedAgain()
-      .run(3 * ROUND_MS)
+      .run(9 * ROUND_MS)
       .report("h1", "ee")
       .run(rounds * ROUND_MS);
     expect(pauses(node.report("h1", "ww"), 10)).toEqual(expected);
