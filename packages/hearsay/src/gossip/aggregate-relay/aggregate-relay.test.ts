@@ -33,12 +33,11 @@ class Relay {
   now = 0 as Instant;
   #effects: TenantEffect<AggregateMessage>[] = [];
 
-  constructor(neighbours = "a", name = "me", hasZone = false) {
+  constructor(neighbours = "a", name = "me") {
     const view = new View(20, this.peers);
     for (const neighbour of neighbours) view.add(this.#peer(neighbour));
     this.machine = new AggregateRelay({
       self: entry(name),
-      hasZone,
       peers: this.peers,
       view,
       config: CONFIG,
@@ -253,8 +252,8 @@ describe("partners without UDP", () => {
   const walk = (origin: string, hops: number) => ({ ...answer, peer: entry(origin), hops });
 
   /** Walks have ended at these nodes. With `RNG`, the node always chooses the second partner. */
-  function zoned(ends = ""): Relay {
-    const node = new Relay("a", "me", true);
+  function withPartners(ends = ""): Relay {
+    const node = new Relay();
     for (const end of ends) node.receive(end, walk("me", 0), "link");
     return node;
   }
@@ -265,19 +264,18 @@ describe("partners without UDP", () => {
     return node.sent("referral").length;
   }
 
-  test("an answer on a link starts a walk, only in a node with a zone", () => {
-    expect(zoned().receive("a", answer, "link").sent("referral")).toEqual([
+  test("an answer on a link starts a walk", () => {
+    expect(withPartners().receive("a", answer, "link").sent("referral")).toEqual([
       { ...walk("me", 32), to: "a" },
     ]);
-    expect(walksIn(new Relay(), 20)).toBe(0);
   });
 
   test("a node starts a walk every second until it has four partners, and then every ten", () => {
-    expect([walksIn(zoned("wxy"), 20), walksIn(zoned("wxyz"), 20)]).toEqual([20, 2]);
+    expect([walksIn(withPartners("wxy"), 20), walksIn(withPartners("wxyz"), 20)]).toEqual([20, 2]);
   });
 
   test("an answer in a datagram ends the walks, and the use of their partners", () => {
-    const node = zoned("wxyz").receive("a", answer);
+    const node = withPartners("wxyz").receive("a", answer);
     expect(walksIn(node, 2)).toBe(0);
     expect(node.open().run(2).receivers("exchange")).toBe("a");
   });
@@ -286,34 +284,34 @@ describe("partners without UDP", () => {
     const after = (node: Relay, hops: number) =>
       node.receive("b", walk("o", hops), "link").sent("referral");
     expect(after(new Relay(), 2)).toEqual([{ ...walk("o", 1), to: "a" }]);
-    expect(after(zoned("wx"), 9)).toEqual([{ ...walk("o", 8), to: "x" }]);
+    expect(after(withPartners("wx"), 9)).toEqual([{ ...walk("o", 8), to: "x" }]);
     expect(after(new Relay(), 1)).toEqual([{ ...walk("o", 0), to: "o" }]);
   });
 
   test("the last four hops of a walk use only the view", () => {
-    const node = zoned("wx");
+    const node = withPartners("wx");
     for (const hops of [6, 5]) node.receive("b", walk("o", hops), "link");
     expect(node.receivers("referral")).toBe("xa");
   });
 
   test("a walk does not end at its origin", () => {
-    expect(zoned().receive("b", walk("me", 1), "link").sent("referral")).toEqual([
+    expect(withPartners().receive("b", walk("me", 1), "link").sent("referral")).toEqual([
       { ...walk("me", 1), to: "a" },
     ]);
   });
 
   test("the ends of the latest four walks are the partners", () => {
-    expect(zoned("wxyz").open().run(2).receivers("exchange")).toBe("x");
-    expect(zoned("wxyzv").open().run(2).receivers("exchange")).toBe("y");
+    expect(withPartners("wxyz").open().run(2).receivers("exchange")).toBe("x");
+    expect(withPartners("wxyzv").open().run(2).receivers("exchange")).toBe("y");
   });
 
   test("the end of another node's walk is no partner", () => {
-    const node = zoned("w").receive("x", walk("o", 0), "link");
+    const node = withPartners("w").receive("x", walk("o", 0), "link");
     expect(node.open().run(2).receivers("exchange")).toBe("a");
   });
 
   test("a partner is dropped after two seconds without an answer", () => {
-    const node = zoned("wxyz").open().run(1000).receive("x", answer, "link").run(2000);
+    const node = withPartners("wxyz").open().run(1000).receive("x", answer, "link").run(2000);
     expect(node.receivers("exchange")).toBe("x".repeat(15));
     expect(node.clear().run(200).receivers("exchange")).toBe("y");
   });

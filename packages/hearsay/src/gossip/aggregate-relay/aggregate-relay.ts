@@ -36,8 +36,6 @@ import type { AggregateMessage, Referral } from "./wire.ts";
 interface AggregateRelayOptions {
   /** This node, with its name on the wire. */
   readonly self: PeerEntry;
-  /** Whether the view prefers the node's own zone. */
-  readonly hasZone: boolean;
   readonly peers: Peers;
   readonly view: PeerSampler;
   readonly config: AveragingConfig;
@@ -139,7 +137,7 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
   }
 
   #onReferral({ peer, hops }: Referral, from: PeerId, carrier: Carrier): void {
-    const { self, peers, hasZone } = this.#options;
+    const { self, peers } = this.#options;
     const { now, effects } = this.#context;
     const { partners } = this;
     const { linked } = partners;
@@ -150,7 +148,7 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
     } else if (hops === undefined) {
       // A referral on a link is not followed, because each new partner would cost a connection.
       linked.onAnswer(entryOf(from, peers));
-      if (hasZone && linked.takeWalk(now)) this.#walk(self, WALK_HOPS);
+      if (linked.takeWalk(now)) this.#walk(self, WALK_HOPS);
     } else if (hops === 0) {
       if (isOwn) linked.add(entryOf(from, peers));
     } else if (hops > 1 || isOwn) {

@@ -1,6 +1,6 @@
 /**
- * The partners of a node that has a zone and no UDP. Few links of the overlay leave a zone, so
- * neighbours alone would average each zone separately, and a new partner for each exchange would
+ * The partners of a node without UDP. Few links of the overlay leave a zone, or a group of nodes that
+ * joined together, so neighbours alone would average too slowly. A new partner for each exchange would
  * cost a connection. The node therefore keeps a few partners, and replaces them slowly.
  *
  * Each partner is the end of a random walk. Walks also follow the links to partners, so each link

@@ -75,15 +75,18 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
   );
 });
 
-test(
-  "without UDP and zones, aggregates use only the links of the overlay",
-  simulated(async (cluster) => {
-    const { nodes } = await form(cluster, 24, { composition: { streamsOnly: true } });
-    const loads = define(nodes);
-    await Promise.all(loads.map((load) => load.next()));
-    expectAccurate(loads);
-    expect(nodes.at(-1)?.stats().links).toBeLessThan(12);
-  }),
+test.for([1, 2, 3, 4, 5, 6])(
+  "without UDP and zones, the first result is accurate (seed %i)",
+  (seed) =>
+    simulated(
+      async (cluster) => {
+        const { nodes } = await form(cluster, 24, { composition: { streamsOnly: true } });
+        const loads = define(nodes);
+        await Promise.all(loads.map((load) => load.next()));
+        expectAccurate(loads);
+      },
+      { seed },
+    )(),
 );
 
 describe("with zones and without UDP", () => {

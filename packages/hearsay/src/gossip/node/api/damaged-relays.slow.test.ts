@@ -129,7 +129,6 @@ test.for(["datagram", "link"])(
         new AggregateRelay({
           ...place,
           self: { name: place.name, address: ADDRESS },
-          hasZone: true,
           config,
         }),
       commands: (value) =>

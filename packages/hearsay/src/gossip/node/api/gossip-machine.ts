@@ -235,13 +235,7 @@ export function makeGossipMachine(
   const naming = { name: self.name, peers, datagramBytes };
   const aggregates = unlessTaken(
     own,
-    new AggregateRelay({
-      self,
-      peers,
-      view,
-      hasZone: isInZone !== undefined,
-      config: configs.aggregates,
-    }),
+    new AggregateRelay({ self, peers, view, config: configs.aggregates }),
   );
   const relays = [maps ?? [], aggregates ? enveloped(aggregates, naming) : []].flat();
   let crossZoneBytes = 0;
