@@ -80,7 +80,7 @@ test("among 256 maps, a map has every round for 8 s after a write along the tree
     node.clear().run(ms);
     const parts = [..."abcd"]
       .flatMap((name) => node.sent("talk", name))
-      .flatMap(({ parts }) => parts);
+      .flatMap((talk) => talk.parts);
     return parts.filter(({ store }) => store === "map").length;
   };
   node.set("rare");
