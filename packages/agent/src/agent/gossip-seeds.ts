@@ -1,6 +1,6 @@
 /**
  * Notices that an agent's seeds are nodes of `createGossip`. Such an agent can never join, so its
- * writes would reach nobody.
+ * writes would reach no other member.
  * @module
  */
 import type { HearsayNode } from "hearsay";
