@@ -16,7 +16,7 @@
  * | another object with `save` and `restore`     | `{ "@": "plug-in", state }` | by that object's `restore`        |
  * | a function, or an object marked as `wiring`  | `{ "@": "wiring" }`         | as the new machine has it         |
  * | the nth object again                         | `{ "@": n }`                | as the same object                |
- * @see docs/recording.md#saved-state
+ * @see docs/internals/recording.md#saved-state
  * @module
  */
 import { HearsayError, invariant } from "./errors.ts";

@@ -7,7 +7,7 @@
  * The filter finds keys by these field names, so it needs to know neither the keys nor the message
  * that carries the payload. It overwrites each key with filler of the same length. Machines pass
  * these payloads on unread, so a replay turns filtered inputs into the same filtered outputs.
- * @see docs/recording.md#the-key-filter
+ * @see docs/internals/recording.md#the-key-filter
  * @module
  */
 import {
