@@ -184,6 +184,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#epoch = epoch;
     this.hosted = new HostedStores(make, config.maxStores);
     this.time = new ClusterTime(options.maxDriftMs ?? Infinity, () => {
+      if (neighbours !== undefined)
+        return new Set(neighbours.voters().map((peer) => peers.nameOf(peer)));
       const listed = this.stores.flatMap((store) => this.listedHolders(store));
       return new Set([...listed, ...this.unlistedMembers]);
     });

@@ -24,6 +24,8 @@ export interface Neighbours {
   mayCompare(store: string, peer: PeerId): boolean;
   /** Whether this node answers offers, and so counts among the copies of a change. */
   mayConfirm(): boolean;
+  /** The peers whose wall clocks vote on the cluster time, even if they are still unknown. */
+  voters(): readonly PeerId[];
 }
 
 /** What that protocol tells anti-entropy. */

@@ -151,6 +151,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       storesOfRound: (inTurn) => this.#storesOfRound(inTurn),
       mayCompare: (store, peer) => this.#mayCompare(store, peer),
       mayConfirm: () => this.handOver === undefined,
+      // A node has no neighbours before its first map, but is not alone.
+      voters: () => (this.neighbours.size > 0 ? this.neighbours : options.view).members,
     };
     this.antiEntropy = mapMachine(
       { name, peers, epoch, sampler: this.neighbours, neighbours },

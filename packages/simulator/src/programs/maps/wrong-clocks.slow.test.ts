@@ -79,6 +79,26 @@ class Stage {
   }
 }
 
+test.for(["plumtree", "pushpull"] as const)(
+  "a clock that jumps before the cluster's first map does not extend a key's life: %s",
+  (protocol) => {
+    const { cluster } = new Stage("createGossip");
+    return cluster.run(async () => {
+      const nodes = ["a", "b"].map((name) =>
+        cluster.createGossip({ name, protocol, seeds: ["a"] }),
+      );
+      await Promise.all(nodes.map((node) => node.start()));
+      await cluster.sleep("5s");
+      cluster.stepClock("b", HOUR_MS);
+      await nodes[1]!.map("keys").set("k", "v", { ttlMs: 10_000 });
+      const values = () => nodes.map((node) => node.map("keys").get("k"));
+      await cluster.until(() => values().every((value) => value === "v"));
+      await cluster.sleep("15s");
+      expect(values()).toEqual([undefined, undefined]);
+    });
+  },
+);
+
 describe.for(["createGossip", "createNode"] as const)("%s", (api) => {
   const [RIGHT, WRONG] = [[...named("a", 4), ...named("b", 4)], named("c", 4)];
   // A member learns only the clocks of its random partners, about two in a second.
