@@ -58,6 +58,7 @@ interface Exchange {
   readonly askedAt?: Instant;
   readonly onResult?: OnResult;
   received: readonly number[];
+  isOpen?: boolean;
 }
 
 export class PeerInquiries {
@@ -89,6 +90,13 @@ export class PeerInquiries {
     );
   }
 
+  /** Whether the address has accepted the connection of an inquiry, and has not answered yet. */
+  awaitsReply(to: Address, askedAt: number): boolean {
+    return [...this.#exchanges.values()].some(
+      (one) => one.isOpen === true && one.remote === to && one.askedAt === askedAt,
+    );
+  }
+
   handle(input: TenantInput, context: FinderContext): void {
     if (!("exchange" in input)) return;
     const id = input.exchange;
@@ -97,6 +105,7 @@ export class PeerInquiries {
     if (exchange === undefined) return;
     switch (input.type) {
       case "opened":
+        exchange.isOpen = true;
         // A new run may be too busy to answer.
         return this.#options.known.departures.onSignOfLife(exchange.remote, context.now);
       case "chunk": {

@@ -136,9 +136,7 @@ export class SeedSearch {
     const { round } = this;
     const { table } = this.#options;
     for (const [seed, silentAt] of this.#pending) {
-      if (now < silentAt) continue;
-      this.#pending.delete(seed);
-      table.record(seed, "no answer yet", now);
+      if (now >= silentAt) this.#onSilence(seed, now);
     }
     if (round === undefined || this.#isLookingUp) return undefined;
     const isSearch = round.tries === Infinity;
@@ -183,6 +181,20 @@ export class SeedSearch {
       if (result.phase === PHASE.ready && this.round) this.round.hasMetReady = true;
       onAnswer(seed, result, start.now, context);
     });
+  }
+
+  /**
+   * A run accepts connections for a moment after its departure, but its exit ends them. So a
+   * connection that stays open belongs to a new run, whose answer is late.
+   */
+  #onSilence(seed: Seed, now: Instant): void {
+    const { table, inquiries, known } = this.#options;
+    if (table.hasClosed(seed) && inquiries.awaitsReply(seed.address, seed.askedAt)) {
+      known.departures.onSignOfLife((seed.reply ?? seed).address, now);
+      if (table.hasClosed(seed)) return void this.#pending.set(seed, later(now, RESTART_CHECK_MS));
+    }
+    this.#pending.delete(seed);
+    table.record(seed, "no answer yet", now);
   }
 
   #lookUp(from: string | undefined, context: FinderContext): void {
