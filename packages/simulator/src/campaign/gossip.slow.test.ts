@@ -22,8 +22,10 @@ const ONCE_FAILED_WITH_MAPS = [
 ];
 /** Together with the seeds above, these wide plans reach everything, whichever other seeds run. */
 const FIXED_WIDE = [7, 14, 18, 20, 25, 39, 52, 143];
-const ONCE_FAILED_WIDE = [138, 272, 273, 351, 485, 547, 10_905, 20_524, 30_045];
-const ONCE_FAILED_WITH_WRONG_CLOCKS = [13, 512, 580];
+const ONCE_FAILED_WIDE = [
+  138, 272, 273, 351, 485, 547, 10_905, 20_524, 30_045, 117_998_142, 117_998_203,
+];
+const ONCE_FAILED_WITH_WRONG_CLOCKS = [13, 512, 580, 117_998_635];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
   const { discovery, size, staleEntries, formerAddresses, steps } = plan;

@@ -20,6 +20,8 @@ export interface Contact {
   readonly name?: string;
   /** The only name that is trusted at this address. @internal */
   readonly expects?: string;
+  /** Whether the contact is in the cluster, whereas the node's other peers may be new too. @internal */
+  readonly isBridge?: boolean;
 }
 
 /** A contact or a lost peer. @internal */

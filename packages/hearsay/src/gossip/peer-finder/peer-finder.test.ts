@@ -72,7 +72,14 @@ describe("a starting node", () => {
       .run(0);
     expect(node.machine.isReady).toBe(false);
     expect([node.run(10_000).machine.isReady, node.timesOf("lookUp").length]).toEqual([true, 3]);
-    expect(node.contacts).toContainEqual({ address: entry(25).address, expects: "n25" });
+    const bridge = { address: entry(25).address, expects: "n25", isBridge: true };
+    expect(node.contacts).toContainEqual(bridge);
+  });
+
+  test("needs no bridge if the first node that answers is ready", () => {
+    const { events } = discovering(hosts(8)).run(0);
+    const contacts = events.flatMap((event) => (event.type === "contacts" ? event.contacts : []));
+    expect(new Set(contacts.map(({ isBridge }) => isBridge))).toEqual(new Set([undefined]));
   });
 
   test.for([16, 1000])(
@@ -140,6 +147,18 @@ describe("a closing node whose known peers are gone", () => {
     expect(node.isAlone).toBe(true);
     expect(node.set({ behaviour: all(behaviour) }).command({ type: "close" }).isAlone).toBe(false);
     expect(node.run(1000).isAlone).toBe(isAlone);
+  });
+
+  test.for<[Behaviour, boolean]>([
+    ["reset", true],
+    ["silent", true],
+    ["paused", false],
+  ])("finds a seed that has just closed %j, and is alone: %s", ([behaviour, isAlone]) => {
+    const node = joined().set({ behaviour: all(behaviour) });
+    node.askedBy(1, { departures: [departure(1)] });
+    node.command({ type: "close" });
+    const verdicts = hosts(30).map(() => node.run(100).isAlone);
+    expect(verdicts.includes(true)).toBe(isAlone);
   });
 
   test.for<[Behaviour, boolean]>([

@@ -333,6 +333,21 @@ describe("entering", () => {
     expect(bench.view).toHaveLength(2);
   });
 
+  test.for([
+    [true, ["old"]],
+    [false, []],
+  ] as const)("a contact with isBridge: %s answers, and %j get a request", ([isBridge, asked]) => {
+    const bench = new Bench();
+    bench.join("abc");
+    const contacts = [{ address: entry("old").address, isBridge }];
+    const [probe] = bench.sent(bench.put({ type: "command", command: { type: "join", contacts } }));
+    const { number } = probe!.message as { number: number };
+    const reply = { number, sender: entry("old"), referrals: [], isBusy: false };
+    const sent = bench.hears("old", { type: "probeReply", ...reply });
+    expect(bench.view).toContain("old");
+    expect(sent).toMatchObject(asked.map((to) => ({ to, message: { type: "sampleRequest" } })));
+  });
+
   test("knows nobody and asks nobody until somebody is named", () => {
     const bench = new Bench();
     for (let i = 1; i < 10; i++) expect(bench.at(i * CYCLE_MS)).toEqual([]);
