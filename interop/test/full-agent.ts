@@ -35,6 +35,8 @@ export const DENSE_VALUE = JSON.stringify(Array.from({ length: 7300 }, (_, i) =>
 
 const GHOSTS = fileURLToPath(new URL("ghosts.mjs", import.meta.url));
 const METER = new URL("turn-meter.mjs", import.meta.url).href;
+/** What a map with one small key counts against `maps.maxBytes`. */
+const BYTES_PER_MAP = 21 * 1024;
 const WRITES_AT_ONCE = sized(100, 500);
 
 export class FullAgent {
@@ -89,7 +91,7 @@ export class FullAgent {
     await this.#put(elements, (i) => [`/v1/sets/set/elements/${name(i)}`, ""]);
     this.smallKeys = await this.#put(1 << 20, (i) => [`/v1/maps/small/keys/${name(i)}`, "1"]);
     // Room for the writes of the test, and for further maps. These come last, since they slow down each write.
-    for (let i = 0; i < 2 + maps / 50; i++)
+    for (let i = 0; i < 2 + (maps * BYTES_PER_MAP) / text.length; i++)
       await this.text("DELETE", `/v1/maps/large/keys/k${8 + i}`);
     await this.#put(maps, (i) => [`/v1/maps/map-${i}/keys/k`, "1"]);
     this.serf = await SerfAgent.start(
