@@ -18,13 +18,20 @@ import type { SetUp } from "../../test/set-ups/set-ups.ts";
 const PAGE = fileURLToPath(
   new URL("../../../../../docs/internals/set-up-costs.md", import.meta.url),
 );
-/** The same at night, because the table is the result of these seeds. */
-const SEEDS = [1, 2, 3];
+/**
+ * The same at night, because the table is the result of these seeds. Several reports take 30 s, so
+ * one run lasts longer than that. Three such runs would take too much CPU time.
+ */
+const RUNS = [
+  { seed: 1, runMs: 35_000 },
+  { seed: 2, runMs: 6000 },
+  { seed: 3, runMs: 6000 },
+];
 const ADVICE = `To renew the table, run "npx vitest run set-up-costs -u". For each worse cell, give the reason in the commit and in the changelog`;
 
 async function measuredRow(setUp: SetUp): Promise<Row> {
   const runs: Costs[] = [];
-  for (const seed of SEEDS) runs.push(await measure(setUp, seed));
+  for (const { seed, runMs } of RUNS) runs.push(await measure(setUp, seed, runMs));
   return rowOf(setUp, runs);
 }
 
@@ -40,8 +47,8 @@ test("each set-up costs what the table records", async () => {
 
 test("a start that a fault delays makes cells worse, and the reverse makes them better", async () => {
   const usual: SetUp = { kind: "createNode", title: "two", source: "list", starting: ["a", "b"] };
-  const quick = rowOf(usual, [await measure(usual, 1)]);
-  const slow = rowOf(usual, [await measure({ ...usual, silent: ["c"] }, 1)]);
+  const quick = rowOf(usual, [await measure(usual, 1, 0)]);
+  const slow = rowOf(usual, [await measure({ ...usual, silent: ["c"] }, 1, 0)]);
   const { worse } = compare([quick], [slow]);
   expect(worse).toContain("`createNode`, two: `ready()` from 6 s to 35 s");
   expect(compare([slow], [quick]).better).toHaveLength(worse.length);

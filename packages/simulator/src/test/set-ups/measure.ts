@@ -29,15 +29,14 @@ interface Instance {
 
 /** How long each call may take. */
 const LIMIT_MS = 60_000;
-/** The measured nodes run at least this long, because several reports take 30 s. */
-const WATCH_MS = 35_000;
 /** The age of a running cluster when a node joins it. */
 const RUNNING_MS = 10_000;
 const LAG_MS = { dns: 2000, kubernetes: 500 } as const;
 
-export function measure(setUp: SetUp, seed: number): Promise<Costs> {
+/** @param runMs how long the measured nodes run at least before they close */
+export function measure(setUp: SetUp, seed: number, runMs: number): Promise<Costs> {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.3, 3] } });
-  return cluster.run(() => new Trial(cluster, setUp).run()).finally(() => cluster.close());
+  return cluster.run(() => new Trial(cluster, setUp).run(runMs)).finally(() => cluster.close());
 }
 
 class Trial {
@@ -59,7 +58,7 @@ class Trial {
     this.#database = source === "postgres" ? new VirtualDatabase(cluster) : undefined;
   }
 
-  async run(): Promise<Costs> {
+  async run(runMs: number): Promise<Costs> {
     const { kind, starting } = this.#setUp;
     await this.#prepare();
     this.#codes.clear();
@@ -71,7 +70,7 @@ class Trial {
       slowest(({ node }) => started.then(() => node.ready())),
       slowest((one) => started.then(() => one.map.ready())),
       kind === "createNode" ? slowest((one) => started.then(one.lock)) : undefined,
-      this.#cluster.sleep(WATCH_MS),
+      this.#cluster.sleep(runMs),
     ]);
     // A map with data gives `close()` something to hand over.
     await slowest((one) => one.map.set("dark-mode", true));
