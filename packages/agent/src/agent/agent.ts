@@ -127,6 +127,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
       database: postgres?.database,
     };
     node = createNode({ ...options, logger, closeOnSignals: false, externalWork: true });
+    node.assumeOwnSeed();
     openDurableMaps(node, settings);
   } catch (error) {
     recordingFile?.close();

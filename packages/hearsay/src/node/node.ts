@@ -1080,6 +1080,11 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.maps?.views() ?? [];
   }
 
+  /** @internal The first agent has no seeds, but is the seed of the others. Call this before `start`. @deprecated Internal. */
+  assumeOwnSeed(): void {
+    this.#life.isOwnSeed = true;
+  }
+
   /** @internal For an agent that exits without a leave. Resolves with the names of the maps that could not be transferred. @deprecated Internal. */
   handOverMaps(limitMs: number): Promise<readonly string[]> {
     return this.#life.calls.run(

@@ -361,7 +361,14 @@ export interface RouteEffects {
 export type InternalSignal =
   | NodeSignal
   /** `peer` runs hearsay before 0.5, and has come or gone. `names` has all such peers that live. */
-  | { readonly type: "oldPeersChanged"; readonly peer: PeerId; readonly names: readonly string[] };
+  | { readonly type: "oldPeersChanged"; readonly peer: PeerId; readonly names: readonly string[] }
+  /** A state exchange with an address has failed, or has reached a node that uses another address. */
+  | {
+      readonly type: "dialEnded";
+      readonly peer: PeerId;
+      readonly address: Address;
+      readonly isSilent: boolean;
+    };
 
 /** Signals between tenants. */
 export type NodeSignal =

@@ -23,6 +23,7 @@ export type {
   ProbedEvent,
   SeedsWantedEvent,
 } from "./events.ts";
+export { isSilence } from "./events.ts";
 export type { DegradedMember } from "./degradation/declarations.ts";
 export type { Explanation, RunningSuspicion } from "./explanation.ts";
 export type { Candidate, MembershipHooks } from "./hooks.ts";

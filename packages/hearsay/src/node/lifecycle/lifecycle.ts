@@ -35,7 +35,7 @@ import { reportStart } from "../../runtime/driver/reports.ts";
 import type { OldPeersChanged } from "../../gossip/swim/index.ts";
 import { onOldPeers } from "./old-peers.ts";
 import { reportConflict } from "./conflict-report.ts";
-import { compose } from "../running/running-node.ts";
+import { compose, declareOwnSeed } from "../running/running-node.ts";
 import type { RunningNode } from "../running/running-node.ts";
 import { knowsOthers } from "../../gossip/bootstrap/api/seeds.ts";
 import type { JoinResult } from "../../gossip/bootstrap/api/seeds.ts";
@@ -55,6 +55,8 @@ export class Lifecycle implements ShutdownNode {
   readonly subsystems: Subsystems;
   readonly shutdown: Shutdown;
   addressGuard: AddressGuard | undefined;
+  /** Whether a node without seeds behaves like a node whose only seed is itself. */
+  isOwnSeed = false;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #troubles: Troubles;
@@ -315,6 +317,8 @@ export class Lifecycle implements ShutdownNode {
     if (seeds.withdraw !== undefined) this.shutdown.hooks.add("discovery", withdraw, {});
     // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();
+    if (this.isOwnSeed && discovery === undefined && options.seeds.length === 0)
+      declareOwnSeed(running, this.#ports.clock.now());
     seeds.start();
     this.subsystems.start();
     this.#hasRun = true;

@@ -37,6 +37,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "ringLeft",
   "ringAsked",
   "listWanted",
+  "seedCallDue",
   "standbyWanted",
   "claimGranted",
   "claimEnded",
@@ -315,6 +316,7 @@ export class Groups implements Subsystem {
       return;
     }
     if (event.type === "listWanted") return this.host.running?.seeds.listWanted?.();
+    if (event.type === "seedCallDue") return this.host.running?.seeds.call?.();
     const { ring } = event;
     if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
     if (event.type === "standbyWanted") return this.#standBy(ring, event.rule);
@@ -411,6 +413,10 @@ function memoryLost({
     foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,
     recoveredApart: `was recovered without this node, and both sides have acted since then. The ring of ${some} continues, and a key that both sides have updated keeps only one of the values`,
   }[cause];
-  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/advanced/quorums.md`;
+  const remedy =
+    cause === "foundedApart"
+      ? " To prevent this, use PostgreSQL or a discovery provider that lists all instances. With seeds, give every node the same seeds, also the first node."
+      : "";
+  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again.${remedy} See docs/advanced/quorums.md`;
   return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });
 }

@@ -19,6 +19,11 @@ export function isLeased(rule: QuorumRule): boolean {
   return rule !== "all";
 }
 
+/** Whether the members' own votes decide, so that two rings of one name would both act. */
+export function hasQuorums(rule: QuorumRule): boolean {
+  return rule !== "all" && rule !== "arbiter";
+}
+
 /**
  * @param present for each voter, the oldest first, whether it takes part
  * @returns true also for a view without voters, which ends a ring

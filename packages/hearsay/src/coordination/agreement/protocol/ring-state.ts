@@ -29,10 +29,10 @@ import type {
 } from "./wire.ts";
 import type { LeaderState } from "./leader-state.ts";
 
-/** Why discovery's list forbids a bootstrap or a recovery. */
+/** Why discovery's list, or the list of seeds, forbids a bootstrap or a recovery. */
 export type ListObstacle =
   | { readonly type: "noList" | "staleList" }
-  | { readonly type: "unanswered"; readonly addresses: readonly Address[] };
+  | { readonly type: "unanswered" | "silentSeeds"; readonly addresses: readonly Address[] };
 
 /** `roles.ts` has the transitions. A role reads as `undefined` in the fields of the other roles. */
 type RingRole = Readonly<
@@ -236,6 +236,8 @@ export interface Election {
   readonly answers: Map<string, RingStatus>;
   /** After a loss of voters: when any read lease has ended. */
   winsAt?: Instant;
+  /** If the attempt fails, no further attempt can succeed before this time. */
+  retryAt?: Instant;
 }
 
 /** What a leader keeps at an arbiter. The record is stored as JSON, so its field names cannot change. */

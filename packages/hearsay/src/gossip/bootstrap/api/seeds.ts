@@ -31,6 +31,8 @@ export interface SeedSource {
   readonly failed: JoinResult["failed"];
   /** A ring waits for a newer list of the instances. */
   listWanted?(): void;
+  /** A ring wants the seeds to know of this node, because they may have restarted. */
+  call?(): void;
   /** Starts to join in the background. */
   start(): void;
   /** Membership needs the addresses of the seeds, to find lost or unknown members. */
@@ -66,6 +68,10 @@ export interface SeedsOptions {
   readonly hasOthers: () => boolean;
   /** Gives membership the current addresses of the seeds. */
   readonly ask: (addresses: readonly Address[]) => void;
+  /** The same for a call. */
+  readonly call: (addresses: readonly Address[]) => void;
+  /** Gets an empty list at the start, and then the result of each lookup. */
+  readonly resolved: (addresses: readonly Address[]) => void;
   readonly rng: Pick<Rng, "unit">;
 }
 
@@ -85,24 +91,38 @@ export class Seeds implements SeedSource {
   /** A lookup or the first join is running; `wanted` then returns at once. */
   #busy = false;
   #tries = 0;
+  #addresses: readonly Address[] = [];
+  #isCalling = false;
 
   constructor(options: SeedsOptions) {
     this.#options = options;
   }
 
   start(): void {
-    if (this.#options.seeds.length > 0) void this.#try();
+    if (this.#options.seeds.length === 0) return;
+    this.#options.resolved([]);
+    void this.#try();
   }
 
   async wanted(): Promise<void> {
     if (this.#busy || this.#stopped) return;
     this.#busy = true;
-    const { seeds, resolver, logger, ask } = this.#options;
-    const { addresses, unresolved } = await resolveAll(seeds, resolver);
+    const { logger, ask } = this.#options;
+    const { addresses, unresolved } = await this.#lookUp();
     this.#busy = false;
     if (this.#stopped) return;
     if (unresolved.length > 0) logger.debug({ unresolved }, "not all seeds could be resolved");
     ask(addresses);
+  }
+
+  /** While a lookup hangs, or no name resolves, calls go to the last known addresses. */
+  async call(): Promise<void> {
+    if (!this.#isCalling) {
+      this.#isCalling = true;
+      await this.#lookUp();
+      this.#isCalling = false;
+    }
+    if (!this.#stopped) this.#options.call(this.#addresses);
   }
 
   stop(): void {
@@ -110,10 +130,18 @@ export class Seeds implements SeedSource {
     this.#cancel?.();
   }
 
+  async #lookUp(): ReturnType<typeof resolveAll> {
+    const { seeds, resolver, resolved } = this.#options;
+    const result = await resolveAll(seeds, resolver);
+    if (result.addresses.length > 0 && !this.#stopped)
+      resolved((this.#addresses = result.addresses));
+    return result;
+  }
+
   async #try(): Promise<void> {
     const { logger, self, seeds, join } = this.#options;
     this.#busy = true;
-    const { addresses, unresolved } = await resolveAll(seeds, this.#options.resolver);
+    const { addresses, unresolved } = await this.#lookUp();
     const others = addresses.filter((address) => address !== self);
     if (this.#stopped) return;
     if (others.length === 0 && addresses.length > 0 && unresolved.length === 0) {

@@ -19,7 +19,7 @@
  * @see docs/protocols/healing.md
  * @module
  */
-import { earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";
+import { earlier, later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
 import type { Address, ExchangeId, Instant, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { SeedsWantedEvent } from "../events.ts";
@@ -42,6 +42,8 @@ const SECOND_EXCHANGE_GOSSIPS = 10;
  * Further exchanges follow in a later round (`tooManyExchanges`).
  */
 const MAX_EXCHANGES = 16;
+/** Seeds of each kind, alive and missing, that one call reaches. Restarted seeds tell each other. */
+const CALLED_SEEDS = 3;
 
 export interface HealerNeeds {
   readonly lost: LostMembers;
@@ -84,6 +86,12 @@ export class Healer {
   private readonly open = new LazyMap<ExchangeId, Address>();
   /** Where to go for a second exchange, and when; the earliest first. */
   private readonly secondExchanges: SecondExchange[] = [];
+  /**
+   * Seeds that a call is dialing, or that have answered a call without becoming members, as a
+   * member's second address does. Calls dial them again when the number of members has changed.
+   */
+  private readonly called = new LazySet<Address>();
+  private aliveAtCall = 0;
 
   constructor(config: HealerConfig, needs: HealerNeeds) {
     this.#config = config;
@@ -130,16 +138,37 @@ export class Healer {
     const unjoined = addresses.filter((address) => !this.#needs.isAliveAt(address));
     this.unjoined = unjoined.length;
     if (this.next === NEVER) return;
-    for (let left = this.#config.reconnectNodes; left > 0 && unjoined.length > 0; left--) {
-      const [address] = unjoined.splice(rng.below(unjoined.length), 1) as [Address];
+    for (const address of takeRandom(unjoined, this.#config.reconnectNodes, rng))
+      this.#exchange(address, effects);
+  }
+
+  /**
+   * Dials missing seeds outside the rounds, and returns the seeds that should get this node's alive
+   * claim. The claim reaches a seed that has restarted so quickly that it still counts as alive,
+   * and a seed whose host has come up while a dial was waiting for its timeout.
+   */
+  callSeeds(addresses: readonly Address[], rng: Rng, effects: HealerEffects): Address[] {
+    const alive = addresses.filter((address) => this.#needs.isAliveAt(address));
+    const missing = addresses.filter((address) => !this.#needs.isAliveAt(address));
+    const isSameSize = this.aliveAtCall === this.#needs.alive();
+    this.aliveAtCall = this.#needs.alive();
+    for (const address of this.called)
+      if (!isSameSize || !missing.includes(address)) this.called.delete(address);
+    const undialed = missing.filter((address) => !this.called.has(address));
+    // Half of the exchanges stay free for lost members.
+    const count = Math.min(CALLED_SEEDS, MAX_EXCHANGES / 2 - this.open.size);
+    for (const address of takeRandom(undialed, count, rng)) {
+      this.called.add(address);
       this.#exchange(address, effects);
     }
+    return [...takeRandom(alive, CALLED_SEEDS, rng), ...takeRandom(missing, CALLED_SEEDS, rng)];
   }
 
   handleExchanged(exchange: ExchangeId, failed: boolean, now: Instant): void {
     const address = this.open.get(exchange);
     if (address === undefined) return;
     this.open.delete(exchange);
+    if (failed) this.called.delete(address);
     if (failed || this.next === NEVER || this.secondExchanges.length >= MAX_EXCHANGES) return;
     const at = later(now, SECOND_EXCHANGE_GOSSIPS * this.#config.gossipIntervalMs);
     this.secondExchanges.push({ at, address });
@@ -178,4 +207,12 @@ export class Healer {
     const scale = Math.max(1, this.#needs.alive() / Math.min(missing, CLUSTER_ROUNDS));
     return Math.floor(this.#config.reconnectIntervalMs * scale);
   }
+}
+
+/** Removes up to `count` random addresses from the array, and returns them. */
+function takeRandom(addresses: Address[], count: number, rng: Rng): Address[] {
+  const taken: Address[] = [];
+  while (taken.length < count && addresses.length > 0)
+    taken.push(...addresses.splice(rng.below(addresses.length), 1));
+  return taken;
 }

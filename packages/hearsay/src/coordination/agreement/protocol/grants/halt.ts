@@ -5,6 +5,8 @@
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Refused, SideRefusal } from "../../../../cluster/ownership/index.ts";
 import { laterStateHolder } from "../recovery/later-state.ts";
+import { awaitsCall } from "../recovery/seed-check.ts";
+import { SEED_WAIT_MS } from "../seed-list.ts";
 import { viewsOf } from "../replicated-state.ts";
 import type { ViewMember } from "../replicated-state.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
@@ -41,6 +43,13 @@ const DISK_HALT: Halt = {
   why: "noLease",
   words: "this node waits for its disk to store its votes, and does not vote until then",
   cure: "Free space on the disk or repair it, or start this node without snapshots",
+  missing: [],
+};
+
+const CALL_HALT: Halt = {
+  why: "notAgreed",
+  words: `this node starts no ring in its first ${SEED_WAIT_MS / 1000} s in a cluster, because running members may not have found it yet`,
+  cure: "Allow more time for the first call after a start",
   missing: [],
 };
 
@@ -113,6 +122,12 @@ export function haltOf(
       missing,
     };
   }
+  if (
+    replicated === undefined &&
+    ring.role.leader === undefined &&
+    awaitsCall({ ring, cluster }, now)
+  )
+    return CALL_HALT;
   const holder = laterStateHolder(ring);
   if (holder !== undefined) {
     const words = `${holder} has a later state of the ring than this node`;
@@ -139,6 +154,12 @@ export function haltOf(
 
 function listHalt(obstacle: ListObstacle): Halt {
   const halt = { why: "notAgreed", missing: [] } as const;
+  if (obstacle.type === "silentSeeds") {
+    const words = `no answer comes from the configured addresses ${listed(obstacle.addresses)}, where a majority may already run the ring`;
+    const cure =
+      "Restore the connection to these instances, and remove the addresses of retired instances from the seeds or the list";
+    return { ...halt, words, cure };
+  }
   if (obstacle.type === "unanswered") {
     const words = `discovery lists ${listed(obstacle.addresses)}, where no member of this cluster answers`;
     const cure = "Restore the connection to these instances, or remove them from the platform";

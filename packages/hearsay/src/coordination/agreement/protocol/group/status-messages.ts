@@ -84,7 +84,8 @@ export function closedStatus(
     leasesMs: 0,
     leaderName: cluster.hintOf(ring)?.leaderName ?? "",
     ...knownWitnesses(cluster, ring),
-    isStarting: now - cluster.startedAt < STARTING_LEASES * timing.leaseMs,
+    isStarting:
+      now - cluster.startedAt < STARTING_LEASES * timing.leaseMs || now < cluster.seeds.waitEndsAt,
     ticks: [],
     memoryMs: 0,
     floor: 0,

@@ -29,6 +29,7 @@ import type { ElectionFindings } from "./findings.ts";
 import { isOnlyRestored } from "./kept-states.ts";
 import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
+import { isTooEarly, seedObstacle } from "./seed-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult = {
@@ -60,6 +61,7 @@ type Row =
   | "witness missing"
   | "minority"
   | "too few"
+  | "too early"
   | "new ring"
   | "ring lost";
 
@@ -198,12 +200,14 @@ function bootstrap(
   const others = otherSide(facts, election);
   if (others.length > 0) return wait("minority", others);
   if (eligible < Math.max(1, minMembers(ring.rule))) return wait("too few");
+  if (isTooEarly(facts, election)) return wait("too early");
   const names = namedWitnesses(election).filter(
     (name) => !election.answers.has(name) && !cluster.hasEnded(name),
   );
   if (names.length === 0) {
     const loss = lost ?? dismissedDisks(facts);
-    return proceed("new ring", { type, loss }, bootstrapObstacle(facts, election));
+    const obstacle = bootstrapObstacle(facts, election) ?? seedObstacle(facts, election);
+    return proceed("new ring", { type, loss }, obstacle);
   }
   // The ring has died with all its voters, which may have admitted other members before.
   const processes = names.flatMap((name) => witnessProcesses(facts, election, name));
