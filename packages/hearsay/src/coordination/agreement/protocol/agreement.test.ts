@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { NEVER, Sfc32 } from "../../../core/kernel/index.ts";
 import type {
+  Address,
   Instant,
   NodeSignal,
   PeerId,
@@ -437,4 +438,67 @@ test("an announcement invites a standby only if its leader wants voters", () => 
   const node = new Harness();
   for (const wants of [false, true]) node.announce({ wantsVoters: wants });
   expect(node.eventsOf("standbyWanted")).toHaveLength(1);
+});
+
+/** Node a has the address 1, and has just met its first member. */
+function withSeeds(...addresses: string[]): Harness {
+  const node = new Harness();
+  node.command({ type: "seeds", self: "1" as Address, addresses: addresses as Address[] });
+  node.signal({ type: "peerUp", peer: B });
+  return node;
+}
+
+/** Runs the timers until a time. Both members answer each poll as nodes that have just started. */
+function runUntil(node: Harness, ms: number): string[] {
+  const lines: string[] = [];
+  while (node.protocol.deadline <= ms) {
+    const at = Math.max(20_000, node.protocol.deadline);
+    node.at(at).handle({ type: "timeout" });
+    for (let ring; (ring = node.protocol.ring(RING))?.role.election?.pending.size;) {
+      const closed = { ring: RING, rule: "", position: NO_POSITION, term: 0, isStarting: true };
+      const status = new LedRing().status("b", { ...closed, attempt: ring.attempts });
+      for (const peer of [B, C]) node.receive(status, peer);
+    }
+    if (node.events.splice(0).some(({ type }) => type === "seedCallDue")) lines.push(`call ${at}`);
+  }
+  return lines;
+}
+
+const roleOf = (node: Harness) => node.protocol.ring(RING)?.role.type;
+
+test("a node with seeds bootstraps a ring 5 s after its first member, and then calls every 2 s", () => {
+  const node = withSeeds("1", "2");
+  node.open({ hasDisk: false });
+  expect(runUntil(node, 24_999)).toEqual([]);
+  expect(roleOf(node)).toBe("leaderless");
+  expect(runUntil(node, 30_000)).toEqual(["call 25000", "call 27000", "call 29000"]);
+  expect(roleOf(node)).toBe("leader");
+  node.command({ type: "close", ring: RING });
+  runUntil(node, 60_000);
+  expect(node.protocol.deadline).toBe(NEVER);
+});
+
+test("a node without seeds neither waits nor calls", () => {
+  const node = new Harness();
+  node.open({ hasDisk: false });
+  expect(runUntil(node, 22_000)).toEqual([]);
+  expect(roleOf(node)).toBe("leader");
+});
+
+test("a ring that silent seeds block calls them, and starts as soon as one refuses", () => {
+  const node = withSeeds("7", "8", "9");
+  node.open({ hasDisk: false });
+  expect(runUntil(node, 28_000)).toEqual(["call 25000", "call 27000"]);
+  const halt = node.protocol.haltOf(node.protocol.ring(RING)!);
+  expect(`${halt.words}. ${halt.cure}`).toMatch(/addresses 7, 8, 9.*retired/u);
+  node.at(28_000).handle({
+    type: "signal",
+    signal: { type: "dialEnded", address: "8", isSilent: false },
+  });
+  runUntil(node, 28_100);
+  expect(roleOf(node)).toBe("leader");
+});
+
+test.for([24_999, 25_000])("a node counts as starting until its wait has ended: %i ms", (ms) => {
+  expect(withSeeds("2").at(ms).ask()).toMatchObject([{ isStarting: ms < 25_000 }]);
 });

@@ -8,6 +8,7 @@ import { Seeds } from "./seeds.ts";
 /** Seeds whose names and answers a test decides on, and a clock that it moves. */
 function seedsOf(names: readonly string[]) {
   const lines: string[] = [];
+  const resolved: string[] = [];
   const known = new Map<string, readonly string[]>();
   let answers = new Set<string>();
   let now = 0 as Instant;
@@ -20,6 +21,8 @@ function seedsOf(names: readonly string[]) {
     unanswered: () => {},
     hasOthers: () => true,
     isFirst: () => {},
+    call: (addresses) => lines.push(`call ${addresses.join()}`),
+    resolved: (addresses) => resolved.push(addresses.join()),
     rng: { unit: () => 0.5 },
     resolver: {
       resolve: async (name) => {
@@ -56,6 +59,8 @@ function seedsOf(names: readonly string[]) {
   return {
     seeds,
     take,
+    resolved,
+    forget: (name: string) => known.delete(name),
     resolve: (name: string, ...addresses: string[]) => known.set(name, addresses),
     answer: (...addresses: string[]) => (answers = new Set(addresses)),
     wake: () => wake?.(),
@@ -101,6 +106,20 @@ test("a node that is its only seed waits to be joined, and looks again when it w
   resolve("one", "self", "1");
   void seeds.wanted();
   expect(await take()).toEqual(["ask self,1"]);
+});
+
+test("a call looks the seeds up even while they are being joined, and survives an outage of DNS", async () => {
+  const { seeds, take, resolve, forget, resolved } = seedsOf(["one"]);
+  resolve("one", "1");
+  seeds.start();
+  await take();
+  resolve("one", "2");
+  void seeds.call();
+  expect(await take()).toEqual(["call 2"]);
+  forget("one");
+  void seeds.call();
+  expect(await take()).toEqual(["call 2"]);
+  expect(resolved).toEqual(["", "1", "2"]);
 });
 
 test("after the stop nothing is asked any more", async () => {

@@ -53,6 +53,13 @@ function healerOf(alive: number, hasSeeds = false) {
       healer.handleExchanged(number as ExchangeId, failed, scene.now),
     seeds: (...addresses: string[]) =>
       scene.tell(() => healer.handleSeeds(addresses as Address[], rng, effects)),
+    /** The exchanges that a call opens, and then the seeds that get an alive claim. */
+    call: (...addresses: string[]) =>
+      scene.tell(() => {
+        const greeted = healer.callSeeds(addresses as Address[], rng, effects);
+        lines.push(`greet ${greeted.join()}`);
+      }),
+    grow: () => alive++,
     tell: (act: () => void) => {
       lines.length = 0;
       act();
@@ -129,6 +136,31 @@ test("seeds are wanted in each round, and those asked that are no members", () =
   expect(scene.seeds("alive1", "alive2")).toEqual([]);
   expect(scene.seeds("alive1", "s1", "s2", "s3")).toHaveLength(2);
   expect(scene.seeds("s1")).toEqual(["open s1 as 3"]);
+});
+
+test("a call dials a missing seed, and greets it and a seed that seems alive", () => {
+  const scene = healerOf(2, true);
+  expect(scene.call("s1", "alive1")).toEqual(["open s1 as 1", "greet alive1,s1"]);
+  expect(scene.call("s1", "alive1"), "the dial is in flight").toEqual(["greet alive1,s1"]);
+  scene.exchanged(1, true);
+  expect(scene.call("s1")).toEqual(["open s1 as 2", "greet s1"]);
+});
+
+test("a seed that answers without becoming a member is dialed again only if the cluster changes", () => {
+  const scene = healerOf(2, true);
+  scene.call("alias");
+  scene.exchanged(1, false);
+  expect(scene.call("alias")).toEqual(["greet alias"]);
+  scene.grow();
+  expect(scene.call("alias")).toEqual(["open alias as 2", "greet alias"]);
+});
+
+test("calls to many silent seeds stay small, and leave half of the exchanges free", () => {
+  const scene = healerOf(20, true);
+  const seeds = Array.from({ length: 20 }, (_, i) => [`s${i}`, `alive${i}`]).flat();
+  const calls = Array.from({ length: 4 }, () => scene.call(...seeds));
+  expect(calls.map((lines) => lines.length - 1)).toEqual([3, 3, 2, 0]);
+  expect(calls.map((lines) => lines.at(-1)!.split(",").length)).toEqual([6, 6, 6, 6]);
 });
 
 test("sixteen exchanges may be under way", () => {

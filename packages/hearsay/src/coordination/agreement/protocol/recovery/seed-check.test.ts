@@ -1,0 +1,128 @@
+import { expect, test } from "vitest";
+import type { Address, Instant, NodeSignal } from "../../../../core/kernel/index.ts";
+import { haltOf } from "../grants/halt.ts";
+import type { QuorumRule } from "../quorums.ts";
+import { placeholderOf } from "../replicated-state.ts";
+import { LedRing } from "../test/led-ring.ts";
+import type { RingCase } from "../test/led-ring.ts";
+import { callsSeeds, isTooEarly, seedObstacle } from "./seed-check.ts";
+
+/** The members a, b, c, ... have the addresses 1, 2, 3, ... */
+function withSeeds(step: LedRing, ...addresses: string[]): LedRing {
+  step.cluster.address = "1" as Address;
+  step.cluster.seeds.update(addresses as Address[]);
+  return step;
+}
+
+/** `a` is the fourth of five voters, and follows `b`. */
+function fourthVoter(): LedRing {
+  return withSeeds(new LedRing("majority", "bcdae").following("b"), "9");
+}
+
+test.for<RingCase>([
+  ["it is the leader", (step) => (step.ring.role = { type: "leader", lead: step.lead })],
+  ["an older voter is dead", (step) => step.down("c")],
+  ["an older voter has exited", (step) => step.exit("c")],
+  ["an older voter is a seed", (step) => withSeeds(step, "3")],
+  [
+    "an older voter was evicted",
+    ({ replicated }) =>
+      (replicated.members = replicated.members.with(0, placeholderOf(replicated.members[0]!))),
+  ],
+  [
+    "silent seeds block the ring",
+    ({ ring }) => (ring.obstacle = { type: "silentSeeds", addresses: [] }),
+  ],
+])("the fourth oldest voter calls the seeds only if %s", ([, arrange]) => {
+  const step = fourthVoter();
+  expect(callsSeeds(step)).toBe(false);
+  arrange(step);
+  expect(callsSeeds(step)).toBe(true);
+});
+
+test.for<[string, boolean]>([
+  ["bcade", true],
+  ["bcdae", false],
+])("if all voters are seeds, the three oldest of %s call", ([names, calls]) => {
+  const step = new LedRing("majority", names).following("b");
+  expect(callsSeeds(withSeeds(step, "1", "2", "3", "4", "5"))).toBe(calls);
+});
+
+test.for<[QuorumRule | "listed-majority", boolean, boolean, boolean]>([
+  ["majority", true, true, true],
+  ["oldest", true, true, true],
+  ["none", true, true, true],
+  [2, true, true, false],
+  ["listed-majority", true, false, false],
+])("with the policy %s, a node calls: %s, waits: %s, counts: %s", ([policy, ...expected]) => {
+  const step = withSeeds(new LedRing(policy === "listed-majority" ? "majority" : policy), "9");
+  step.ring.dropsUnlisted = policy === "listed-majority";
+  const election = step.election({ a: {} });
+  const counts = seedObstacle(step, election) !== undefined;
+  expect([callsSeeds(step), isTooEarly(step, election), counts]).toEqual(expected);
+});
+
+test.for<QuorumRule>(["all", "arbiter"])(
+  "a ring of the kind %s neither calls nor waits",
+  (rule) => {
+    const step = withSeeds(new LedRing(rule), "9");
+    expect([callsSeeds(step), isTooEarly(step, step.election({ a: {} }))]).toEqual([false, false]);
+  },
+);
+
+test.for([5999, 6000])("only the first event starts the wait of 5 s: %i ms", (ms) => {
+  const step = withSeeds(new LedRing().withoutState(), "1");
+  step.cluster.seeds.startWait(1000 as Instant);
+  step.cluster.handle({ type: "peerUp", peer: 4 } as NodeSignal, "d", 3000 as Instant);
+  const election = step.at(ms).election({ a: {} });
+  const { words } = haltOf(step.ring, step.cluster, "a", step.now);
+  expect(words.includes("first 5 s")).toBe(ms < 6000);
+  expect(isTooEarly(step.at(7000), election), "the answers are too old").toBe(ms < 6000);
+});
+
+test.for<[string, boolean, boolean]>([
+  ["", false, false],
+  ["", true, true],
+  ["majority", false, true],
+])(
+  "an answer with the rule '%s' and isStarting %s leaves the wait: %s",
+  ([rule, isStarting, waits]) => {
+    const step = withSeeds(new LedRing(), "2");
+    expect(isTooEarly(step, step.election({ a: {}, b: { rule, isStarting } }))).toBe(waits);
+  },
+);
+
+function blockers(step: LedRing): readonly string[] | undefined {
+  const obstacle = seedObstacle(step, step.election({ a: {}, b: {} }));
+  return obstacle?.type === "silentSeeds" ? obstacle.addresses : undefined;
+}
+
+test.for<RingCase>([
+  ["refuses", ({ cluster }) => cluster.seeds.onDialEnded("3" as Address, false)],
+  ["has exited", (step) => step.exit("c")],
+  ["was removed", (step) => step.cluster.dismiss("c", step.now)],
+  ["is alive again", (step) => step.register("c")],
+  ["has left", (step) => (step.register("c"), step.down("c", "left"))],
+  ["is no longer a seed", (step) => withSeeds(step, "1", "2", "9")],
+])("two silent seeds block two members, until one of the seeds %s", ([, arrange]) => {
+  const step = withSeeds(new LedRing(), "1", "2", "3", "9");
+  step.down("c");
+  expect(blockers(step)).toEqual(["3", "9"]);
+  arrange(step);
+  expect(blockers(step)).toBeUndefined();
+});
+
+test.for<RingCase>([
+  ["a later dial times out", ({ cluster }) => cluster.seeds.onDialEnded("4" as Address, true)],
+  ["a member starts there, and fails", (step) => (step.register("d"), step.down("d"))],
+])("a refusal no longer counts if %s", ([, arrange]) => {
+  const step = withSeeds(new LedRing(), "4", "9");
+  step.cluster.seeds.onDialEnded("4" as Address, false);
+  arrange(step);
+  expect(blockers(step)).toEqual(["4", "9"]);
+});
+
+test("addresses of the other IP family count only if no seed has this node's family", () => {
+  expect(blockers(withSeeds(new LedRing(), "2", "[8]", "[9]"))).toBeUndefined();
+  expect(blockers(withSeeds(new LedRing(), "[8]", "[9]"))).toEqual(["[8]", "[9]"]);
+});
