@@ -42,6 +42,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "claimGranted",
   "claimEnded",
   "ringMemoryLost",
+  "ringCopied",
   "ringRuleDiffers",
   "ringSave",
   "ringContinued",
@@ -74,6 +75,7 @@ export class Groups implements Subsystem {
   #count = 0;
   /** Whether it has left a ring, whose last messages may still be in flight. */
   #hasLeftAny = false;
+  #hasReportedCopy = false;
   #isOver = false;
 
   constructor(
@@ -349,6 +351,8 @@ export class Groups implements Subsystem {
         return;
       case "ringMemoryLost":
         return this.host.trouble(memoryLost(event));
+      case "ringCopied":
+        return this.#reportCopy(ring, event.member);
       case "ringRuleDiffers":
         return this.#reportRule(entry, event.member, event.rule);
       default:
@@ -379,6 +383,16 @@ export class Groups implements Subsystem {
       file?.end();
       arbiter?.end();
     }
+  }
+
+  /** Reports once, because the cause is the directory and not the ring. */
+  #reportCopy(ring: string, member: string): void {
+    if (this.#hasReportedCopy) return;
+    this.#hasReportedCopy = true;
+    const message =
+      `${member} has the same voter id as this node in ring ${ring}, so their snapshot directories are copies or the same directory. ` +
+      "One of them becomes a new voter, but copies that do not meet can both act. Start each new instance with an empty directory of its own";
+    this.host.trouble(new HearsayError("ERR_SNAPSHOT", message, { received: "copy" }));
   }
 
   #reportRule({ group, otherRules }: Entry, member: string, rule: string): void {

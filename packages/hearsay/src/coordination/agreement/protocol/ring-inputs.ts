@@ -15,6 +15,7 @@ import {
   reconsider,
   retrySoon,
 } from "./group/candidate.ts";
+import { yieldsToCopy } from "./group/copied-voters.ts";
 import { onAnnounce, onLeaderMessage, reportRecords } from "./group/follower.ts";
 import {
   advanceLeader,
@@ -125,6 +126,7 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
         becomeLeaderless(step, step.timing.heartbeatMs);
       return onVoteRequest(step, from, message);
     case "status":
+      if (yieldsToCopy(step, from, message)) return;
       onStatus(step, from, message);
       if (lead !== undefined && from !== step.self) onOutsiderStatus(step, lead, from, message);
       // An announcement can arrive after its sender has joined another ring.

@@ -33,6 +33,7 @@ import {
 } from "../consensus/acceptor.ts";
 import { forgetAttempts, setElectionTimer } from "../consensus/campaign-state.ts";
 import { campaignNow } from "./candidate.ts";
+import { askPossibleCopy } from "./copied-voters.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "../consensus/checkpoints.ts";
 import type { ReplicatedChange } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
@@ -168,7 +169,9 @@ export function takeChange(step: RingStep, change: ReplicatedChange): void {
   const { members } = storeChange(ring, change);
   extendLeaseBound(step);
   reviewClaims(step);
-  if (members !== before) step.notify({ type: "ringChanged" });
+  if (members === before) return;
+  askPossibleCopy(step, members);
+  step.notify({ type: "ringChanged" });
 }
 
 function onCommit(step: RingStep, { version, isPriorOnly }: StateCommit): void {

@@ -14,7 +14,7 @@ import { drawId, drawTimed, statePositionOf, sendToEach } from "../ring-state.ts
 import type { Election, RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState, Owning, PublicationState } from "../leader-state.ts";
 import { NO_WITNESSES } from "../wire.ts";
-import type { StoredCopy, Witnesses } from "../wire.ts";
+import type { RingStatus, StoredCopy, Witnesses } from "../wire.ts";
 import { CHECKPOINTS_KEY, checkpointsOf, lacksStore } from "../consensus/checkpoints.ts";
 import { bystandersOf, earlyCommitTest, passesLock } from "../consensus/early-commit.ts";
 import { takeChange } from "./follower.ts";
@@ -86,6 +86,7 @@ export function winElection(step: RingStep, election: Election, result: Election
     };
   });
   const hasRemaining = remaining.some(({ isVoter }) => isVoter);
+  const holders = idHolders(step.self, supporters, remaining);
   const newcomers = supporters
     .filter(
       ([name, { settings }]) =>
@@ -93,6 +94,7 @@ export function winElection(step: RingStep, election: Election, result: Election
     )
     .filter(([, { run }]) => before.every((member) => member.run !== run))
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .filter(([name, { voterId }]) => holders.get(voterId) === name)
     .map(([name, { voterId, run, settings }]) => {
       const settledWeight = before.length === 0 ? settings.weight : 0;
       const { weight, process } = settings;
@@ -138,6 +140,22 @@ export function winElection(step: RingStep, election: Election, result: Election
     mayLackRows,
     predecessor,
   });
+}
+
+/** The one supporter that may enter the view with each voter id. Copies of a disk share an id. */
+function idHolders(
+  self: string,
+  supporters: readonly (readonly [string, RingStatus])[],
+  view: readonly ViewMember[],
+): Map<number, string> {
+  const holders = new Map<number, string>();
+  for (const [name, { voterId }] of supporters) {
+    const other = holders.get(voterId);
+    if (other === undefined || name === self || (other !== self && name < other))
+      holders.set(voterId, name);
+  }
+  for (const { voterId, isVoter } of view) if (isVoter) holders.delete(voterId);
+  return holders;
 }
 
 /**

@@ -91,7 +91,7 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
  * Gives up the replicated state, and with it the voter id: a voter that has forgotten must not count as the same
  * one. The node keeps the ticks and the last token for the next ring.
  */
-function endState(step: RingStep, mayBeAwaited: boolean): void {
+export function endState(step: RingStep, mayBeAwaited: boolean): void {
   const { ring } = step;
   const state: RoleState = ring;
   becomeLeaderless(step);

@@ -34,6 +34,8 @@ interface Situation {
   readonly silent?: readonly string[];
   readonly exited?: readonly string[];
   readonly removed?: readonly string[];
+  /** When the wait for the calls of running members began. */
+  readonly waitsSince?: Instant;
   /** The cause of the loss that the result must report. */
   readonly loss?: string;
 }
@@ -60,6 +62,8 @@ function replicatedStateOf(hasDisk: boolean): ReplicatedState {
 
 const NEW = { replicated: undefined };
 const RESTARTED = { replicated: replicatedStateOf(true), run: 21 };
+/** `a` runs on the disk of `c`. */
+const RENAMED = { ...RESTARTED, voterId: 3 };
 const ENDED = {
   replicated: { ...replicatedStateOf(true), members: [], prior: replicatedStateOf(true).members },
   run: 21,
@@ -96,7 +100,12 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
       answers: { b: {} },
     },
   ],
+  "new name": [
+    { ring: RENAMED, answers: { b: { run: 22 } }, election: { isWide: false } },
+    { ring: RENAMED, answers: { b: { run: 22 } }, election: { pending: new Set(["c"]) } },
+  ],
   quorum: [
+    { ring: RENAMED, answers: { b: {} }, election: { isWide: false } },
     { ring: EVICTED, answers: { b: { settings: EVICTED_SETTINGS } } },
     { answers: { b: {} } },
     { ring: RESTARTED, answers: { b: { run: 22 } }, election: { isUnrivaled: true } },
@@ -107,7 +116,10 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
       answers: { b: { run: 22 }, c: { position: { ...POSITION, historyId: 4 } } },
     },
   ],
-  restart: [{ ring: RESTARTED, answers: { b: { run: 22 } } }],
+  restart: [
+    { ring: RESTARTED, answers: { b: { run: 22 } } },
+    { ring: RENAMED, answers: { b: { run: 22 } } },
+  ],
   "not unanimous": [{ ring: ENDED, answers: { b: {} }, election: { pending: new Set(["c"]) } }],
   "no policy": [{ ring: { rule: "all" } }],
   "not all asked": [{ exited: ["b", "c"], election: { isWide: false } }],
@@ -140,6 +152,7 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   "witness missing": [{ ring: NEW, answers: { b: WITNESS } }],
   minority: [{ ring: NEW }, { ring: NEW, silent: ["b", "c"] }],
   "too few": [{ ring: { ...NEW, rule: 3 }, answers: { b: {} } }],
+  "too early": [{ ring: NEW, answers: { b: {} }, waitsSince: NOW }],
   "new ring": [
     { ring: NEW, answers: { b: OUTDATED }, removed: ["c"], loss: "dismissed" },
     { ring: NEW, answers: { b: OUTDATED, c: EMPTY_DISK }, loss: "restarted" },
@@ -156,6 +169,7 @@ function clusterOf({
   silent = [],
   exited = [],
   removed = [],
+  waitsSince,
 }: Situation): ClusterState {
   const peers = { understands: () => true, addressOf: String } as unknown as Peers;
   const cluster = new ClusterState(peers);
@@ -166,6 +180,10 @@ function clusterOf({
     cluster.handle({ type: "peerUp", peer } as NodeSignal, name, START);
     if (!(name in answers) && !silent.includes(name))
       cluster.handle({ type: "peerDown", peer } as NodeSignal, name, EXIT);
+  }
+  if (waitsSince !== undefined) {
+    cluster.seeds.update([]);
+    cluster.seeds.startWait(waitsSince);
   }
   for (const name of exited) cluster.onExit(name, name, EXIT);
   for (const name of removed) cluster.dismiss(name, EXIT);

@@ -43,6 +43,7 @@ export type ElectionResult = {
 
 type Row =
   | "later state"
+  | "new name"
   | "quorum"
   | "rival ring"
   | "restart"
@@ -140,6 +141,11 @@ function continuation(
     ({ run, settings: { process } }) =>
       runs.has(run) || (process !== undefined && evicted.has(process.id)),
   );
+  // Under a new name, this node may run on one of several copies of a disk, each with this quorum.
+  const { self, ring } = facts;
+  const isRenamed = members.some(({ name, voterId }) => voterId === ring.voterId && name !== self);
+  const hasAskedAll = election.isWide && election.pending.size === 0;
+  if (isRenamed && !hasSurvivor && !hasAskedAll && election.term === 0) return { row: "new name" };
   if (hasSurvivor || !facts.cluster.instances.isExpected || election.isUnrivaled)
     return { row: "quorum", result: ELECTED };
   // A younger ring yields when it is asked for its vote.
