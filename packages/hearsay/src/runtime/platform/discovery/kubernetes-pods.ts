@@ -26,6 +26,13 @@ const PAGE_PODS = 50;
 const WATCH_MS = 5 * MINUTE_MS;
 /** The longest `Retry-After` that is obeyed, so that a wrong header cannot turn discovery off. */
 const MAX_RETRY_AFTER_MS = 5 * MINUTE_MS;
+/**
+ * The longest `Retry-After` that a starting node obeys. An overloaded API server asks for 32 s,
+ * which exceeds the default `aloneAfterMs`.
+ */
+const MAX_STARTING_RETRY_AFTER_MS = 5 * SECOND_MS;
+/** After its first list, a node can wait 30 s for its address, and 30 s for its cluster. */
+const START_MS = MINUTE_MS;
 
 export class Pods {
   readonly #api: KubernetesApi;
@@ -34,6 +41,9 @@ export class Pods {
   #pagePods = PAGE_PODS;
   /** After a 429, reads fail without a request until its `Retry-After` has passed. */
   #throttled: { readonly until: number; readonly failure: ServiceFailure } | undefined;
+  /** The time of the first 429 since the last successful read. */
+  #throttledSince: number | undefined;
+  #firstListAt = Infinity;
   /** The latest list, while its pods are to be watched. */
   #listed: { readonly labelSelector: string; readonly version: string } | undefined;
   /** Where the next watch continues. A new list cannot replace the events since then, because it omits deleted pods. */
@@ -114,6 +124,9 @@ export class Pods {
     this.#watch?.stop();
     this.#watch = undefined;
     this.#listed = undefined;
+    // Another node may start with the same provider.
+    this.#firstListAt = Infinity;
+    this.#throttled = this.#throttledSince = undefined;
   }
 
   /** A deleted pod shows its terminated containers only for a moment, which polling would miss. */
@@ -159,7 +172,9 @@ export class Pods {
     for (;;) {
       query.set("limit", `${this.#pagePods}`);
       try {
-        return await this.#get(`?${query}`, abort, accepted);
+        const page = await this.#get(`?${query}`, abort, accepted);
+        this.#firstListAt = Math.min(this.#firstListAt, realTime.now());
+        return page;
       } catch (error) {
         if (!(error instanceof OversizedAnswer) || this.#pagePods === 1) throw error;
         this.#pagePods = Math.ceil(this.#pagePods / 2);
@@ -184,14 +199,26 @@ export class Pods {
       abort,
     );
     const answer = parse(text);
+    if (status === 200) this.#throttledSince = undefined;
     if (status === 200 && answer !== undefined) return answer;
     if (accepted.includes(status)) return { metadata: answer?.metadata ?? {} };
     const failure = this.#failure(status, String(answer?.message ?? text));
-    if (status === 429) {
-      const waitMs = Math.min((Number(retryAfter) || 1) * SECOND_MS, MAX_RETRY_AFTER_MS);
-      this.#throttled = { until: realTime.now() + waitMs, failure };
-    }
+    if (status === 429) this.#throttled = { until: this.#retryAt(retryAfter), failure };
     throw failure;
+  }
+
+  /**
+   * A starting node that gets no list becomes `alone`, and runs every job. Its `aloneAfterMs` may
+   * be short, so it waits no longer than the server has been limiting its requests.
+   */
+  #retryAt(retryAfter: string | undefined): number {
+    const now = realTime.now();
+    this.#throttledSince ??= now;
+    const maxMs =
+      now < this.#firstListAt + START_MS
+        ? Math.min(now - this.#throttledSince, MAX_STARTING_RETRY_AFTER_MS)
+        : MAX_RETRY_AFTER_MS;
+    return now + Math.min((Number(retryAfter) || 1) * SECOND_MS, maxMs);
   }
 
   #failure(status: number, detail: string): ServiceFailure {

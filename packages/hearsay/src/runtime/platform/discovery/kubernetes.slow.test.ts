@@ -1,4 +1,5 @@
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { createNode } from "../../../entry/index.ts";
 import { realTime } from "../real-time.ts";
 import { apiServer } from "../test/api-server.ts";
 import { queryOf, readPage } from "../test/discovery-query.ts";
@@ -85,25 +86,99 @@ test.each([
   },
 );
 
+/** A provider whose server answers 429 while `isOverloaded` is set. The test sets the time. */
+async function overloadable(retryAfter: string) {
+  const now = vi.spyOn(realTime, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const server = { isOverloaded: false, requestTimes: [] as number[] };
+  const { options } = await apiServer(() => {
+    server.requestTimes.push(realTime.now());
+    if (!server.isOverloaded) return [200, { items: [] }];
+    return [429, "Too many requests", { "retry-after": retryAfter }];
+  });
+  return { now, server, provider: kubernetesDiscovery({ ...options, selector: "app=shop" }) };
+}
+
 test.each([
   ["8", 8000],
   ["soon", 1000],
   ["86400", 300_000],
-])("after a 429 with Retry-After: %s, no request is sent for %d ms", async (header, ms) => {
-  const now = vi.spyOn(realTime, "now").mockReturnValue(0);
-  onTestFinished(() => now.mockRestore());
-  let requests = 0;
-  const { options } = await apiServer(() =>
-    ++requests === 1 ? [429, "Too many requests", { "retry-after": header }] : [200, { items: [] }],
-  );
-  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
-  await expect(readPage(provider)).rejects.toThrow("the API server is limiting requests");
-  now.mockReturnValue(ms - 1);
-  await expect(provider.find(queryOf())).rejects.toThrow("status 429");
-  expect(requests).toBe(1);
-  now.mockReturnValue(ms);
-  expect((await readPage(provider)).found).toEqual([]);
+])(
+  "after a 429 with Retry-After: %s, a running node sends no request for %d ms",
+  async (header, ms) => {
+    const { now, server, provider } = await overloadable(header);
+    await readPage(provider);
+    now.mockReturnValue(60_000);
+    server.isOverloaded = true;
+    await expect(readPage(provider)).rejects.toThrow("the API server is limiting requests");
+    server.isOverloaded = false;
+    now.mockReturnValue(60_000 + ms - 1);
+    await expect(provider.find(queryOf())).rejects.toThrow("status 429");
+    expect(server.requestTimes).toHaveLength(2);
+    now.mockReturnValue(60_000 + ms);
+    expect((await readPage(provider)).found).toEqual([]);
+  },
+);
+
+test("a starting node waits as long as the overload has lasted, but at most 5 s", async () => {
+  const { now, server, provider } = await overloadable("32");
+  server.isOverloaded = true;
+  for (let ms = 0; ms < 30_000; ms += 500) {
+    now.mockReturnValue(ms);
+    await expect(provider.find(queryOf())).rejects.toThrow("status 429");
+  }
+  expect(server.requestTimes.map((ms) => ms / 1000)).toEqual([0, 0.5, 1, 2, 4, 8, 13, 18, 23, 28]);
 });
+
+test("a single 429 delays no lookup of a starting node, also after its first list", async () => {
+  const { now, server, provider } = await overloadable("32");
+  for (const ms of [0, 3000, 59_000]) {
+    now.mockReturnValue(ms);
+    server.isOverloaded = true;
+    await expect(provider.find(queryOf())).rejects.toThrow("status 429");
+    server.isOverloaded = false;
+    expect(await provider.find(queryOf())).toEqual([]);
+  }
+});
+
+test("a node that reuses the provider of a closed node counts as starting", async () => {
+  const { now, server, provider } = await overloadable("32");
+  await provider.find(queryOf());
+  now.mockReturnValue(60_000);
+  server.isOverloaded = true;
+  await expect(provider.find(queryOf())).rejects.toThrow("status 429");
+  await provider.withdraw?.(queryOf());
+  await expect(provider.find(queryOf())).rejects.toThrow("status 429");
+  server.isOverloaded = false;
+  expect(await provider.find(queryOf())).toEqual([]);
+});
+
+// Only Linux has all of 127.0.0.0/8 on loopback.
+test.runIf(process.platform === "linux")(
+  "one 429 does not run a job on every starting pod",
+  async () => {
+    const ips = ["127.0.9.1", "127.0.9.2", "127.0.9.3"];
+    const items = ips.map((podIP) => pod("Running", podIP));
+    const owners: string[] = [];
+    const reasons = ips.map(async (ip) => {
+      const { options, calls } = await apiServer(() =>
+        calls.length === 1 ? [429, "Too many requests", { "retry-after": "32" }] : [200, { items }],
+      );
+      const discovery = kubernetesDiscovery({ ...options, selector: "app=shop" });
+      const node = createNode({ name: ip, bind: `${ip}:7946`, discovery, secret: false });
+      onTestFinished(() => node.stop());
+      node.on("trouble", () => {});
+      node.single("billing", async ({ signal }) => {
+        owners.push(ip);
+        await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      });
+      await node.start();
+      return node.ready();
+    });
+    expect(await Promise.all(reasons)).toEqual(["joined", "joined", "joined"]);
+    await expect.poll(() => owners).toHaveLength(1);
+  },
+);
 
 test("a single pod that fits no answer is a failure that names the size", async () => {
   const { options } = await serveLargePods(1, 2_200_000);
