@@ -3,7 +3,9 @@
  * @module
  */
 import type { Ports } from "../host/clock.ts";
+import type { Address } from "../../core/kernel/index.ts";
 import { useNativeUtf8 } from "../../core/codec/index.ts";
+import { withoutOwnAliases } from "./address-families.ts";
 import { nodeAead, PooledNonces } from "./aead.ts";
 import { NodeClock } from "./clock.ts";
 import { nativeCrc32 } from "./crc32.ts";
@@ -15,6 +17,7 @@ import { hostNetworks, ownHosts } from "./networks.ts";
 import { checkedNoise } from "./noise.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
+import { toAddress } from "./socket-address.ts";
 import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { warnOfUnencrypted } from "./unencrypted.ts";
@@ -25,10 +28,14 @@ export function socketPorts(): Ports {
   useNativeUtf8(nativeUtf8());
   const clock = new NodeClock();
   const { handles } = clock;
+  const names = new DnsResolver();
+  let listensAt: Address | undefined;
   return {
     clock,
     rng: entropyRng(),
-    resolver: new DnsResolver(),
+    resolver: {
+      resolve: async (...call) => withoutOwnAliases(await names.resolve(...call), listensAt),
+    },
     aead: nodeAead,
     nonces: new PooledNonces(),
     noise: checkedNoise(),
@@ -38,6 +45,7 @@ export function socketPorts(): Ports {
     networks: hostNetworks,
     ownHosts,
     transport: (host, port, tcpOnly) => {
+      listensAt = toAddress(host, port);
       const bind = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
       return tcpOnly ? tcpAlone({ bind, handles }) : udpTcp({ bind, handles });
     },

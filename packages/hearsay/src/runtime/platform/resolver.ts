@@ -8,6 +8,7 @@
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../../core/kernel/index.ts";
 import type { AbortSignalLike, Address } from "../../core/kernel/index.ts";
 import type { Resolver } from "../host/clock.ts";
+import { withoutUnusableIpv6 } from "./address-families.ts";
 import { systemCode } from "./socket-error.ts";
 import { lookUpName } from "./system-lookup.ts";
 
@@ -19,7 +20,10 @@ export type Lookup = (
   signal?: AbortSignalLike,
 ) => Promise<readonly { readonly address: string }[]>;
 
-const systemLookup: Lookup = (name, signal) => lookUpName(name, { verbatim: true }, signal);
+const systemLookup: Lookup = async (name, signal) => {
+  const found = await lookUpName(name, { verbatim: true }, signal);
+  return withoutUnusableIpv6(found.map(({ address }) => address)).map((address) => ({ address }));
+};
 
 export class DnsResolver implements Resolver {
   readonly #lookup: Lookup;

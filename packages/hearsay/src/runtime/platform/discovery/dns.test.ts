@@ -5,6 +5,7 @@ import fs from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseIp } from "../../../core/kernel/index.ts";
 import { queryOf, readPage } from "../test/discovery-query.ts";
+import { pretendOwnAddresses } from "../test/own-addresses.ts";
 import { dnsDiscovery } from "./dns.ts";
 import { searchedNames } from "./search-domains.ts";
 
@@ -46,6 +47,7 @@ async function nameServer(zone: Record<string, number[][] | number | "silent">) 
 }
 
 test("it lists the addresses of both families, with the port of the target", async () => {
+  pretendOwnAddresses("192.0.2.9", "2001:db8::9");
   const servers = await nameServer({
     "A app.test": [ip("192.0.2.1"), ip("192.0.2.2")],
     "AAAA app.test": [ip("2001:db8::6")],
@@ -55,6 +57,19 @@ test("it lists the addresses of both families, with the port of the target", asy
     "192.0.2.2:7000",
     "[2001:db8::6]:7000",
   ]);
+});
+
+test("a host without IPv6 lists only the IPv4 addresses of a name or a target with both", async () => {
+  pretendOwnAddresses("192.0.2.9", "::1", "fe80::9");
+  const servers = await nameServer({
+    "SRV app.test": [srv(7001, "app", "test"), srv(7002, "six", "test")],
+    "A app.test": [ip("192.0.2.1")],
+    "AAAA app.test": [ip("2001:db8::1")],
+    "AAAA six.test": [ip("2001:db8::6")],
+  });
+  expect(await dnsDiscovery("app.test", { servers }).find(queryOf())).toEqual(["192.0.2.1"]);
+  const targets = await dnsDiscovery("app.test", { servers, srv: true }).find(queryOf());
+  expect(targets.toSorted()).toEqual(["192.0.2.1:7001", "[2001:db8::6]:7002"]);
 });
 
 test("each SRV record has its own port, and the target . is no instance", async () => {
@@ -126,6 +141,7 @@ test("a lookup ends when its signal aborts", async () => {
 });
 
 test("without servers it asks the system, which knows search domains", async () => {
+  pretendOwnAddresses("192.0.2.9", "2001:db8::9");
   const addresses = [{ address: "192.0.2.1" }, { address: "2001:db8::6" }];
   const lookup = vi.spyOn(dns, "lookup").mockResolvedValue(addresses as never);
   onTestFinished(() => lookup.mockRestore());

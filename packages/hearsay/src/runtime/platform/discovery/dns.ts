@@ -15,6 +15,7 @@ import type {
   OptionTable,
 } from "../../../core/kernel/index.ts";
 import { isHostPort } from "../../options/discovery-options.ts";
+import { withoutUnusableIpv6 } from "../address-families.ts";
 import { NodeClock } from "../clock.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
@@ -119,10 +120,13 @@ async function bySearch(host: string, signal: AbortSignalLike): Promise<readonly
   return firstFound(searched, (name) => lookUp(name.replace(/\.?$/u, ".")), signal);
 }
 
-/** The system knows search domains and `/etc/hosts`, and leaves out a family that this machine lacks. */
+/**
+ * The system knows search domains and `/etc/hosts`. `ADDRCONFIG` is not enough, because glibc
+ * counts a link-local address as IPv6.
+ */
 async function bySystem(name: string): Promise<string[]> {
   const found = await orNone(lookUpName(name, { hints: ADDRCONFIG }));
-  return found.map(({ address }) => address);
+  return withoutUnusableIpv6(found.map(({ address }) => address));
 }
 
 /** The records of the first name that has some. A failure counts only if no other name has records. */
@@ -147,7 +151,7 @@ async function firstFound<T>(
 
 async function byServers(resolver: Resolver, name: string): Promise<string[]> {
   const families = [resolver.resolve4(name), resolver.resolve6(name)];
-  return (await Promise.all(families.map((one) => orNone(one)))).flat();
+  return withoutUnusableIpv6((await Promise.all(families.map((one) => orNone(one)))).flat());
 }
 
 function resolverOf(servers: readonly string[] | undefined): Resolver {
