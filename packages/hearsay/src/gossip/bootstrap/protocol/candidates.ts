@@ -54,6 +54,11 @@ export class Candidates {
     return [...this.#underWay].filter((address) => this.#outcomes.get(address) === "untried");
   }
 
+  /** Whether a join is in flight to an address that has refused before. */
+  get isRetrying(): boolean {
+    return [...this.#underWay].some((address) => this.#outcomes.get(address) === "failed");
+  }
+
   get hasSilent(): boolean {
     return [...this.#outcomes.values()].includes("silent");
   }

@@ -97,6 +97,12 @@ test("an address of the first list gets 250 ms", () => {
   expect(node.until(9000).searches).toEqual([{ at: 6250, awaited: [] }]);
 });
 
+test("an address that has refused before gets 250 ms, because a process may have started there", () => {
+  const node = new ScriptedBootstrap({ list: [0, 2], behaviour: () => "failed" }).until(12_200);
+  node.set({ behaviour: () => "hangs" }).close();
+  expect(node.until(15_000).searches).toEqual([{ at: 12_450, awaited: [] }]);
+});
+
 test("the address of a departed member gets 250 ms", () => {
   expect(finding(3, "hangs", [3]).until(9000).searches).toEqual(ended(250));
 });

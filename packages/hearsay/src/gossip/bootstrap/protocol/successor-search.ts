@@ -65,7 +65,7 @@ export class SuccessorSearch {
    */
   outcome(
     members: readonly KnownMember[],
-    candidates: Pick<Candidates, "joining" | "outcomeOf">,
+    candidates: Pick<Candidates, "joining" | "isRetrying" | "outcomeOf">,
     now: Instant,
   ): AwaitedSuccessors | undefined {
     const { joining } = candidates;
@@ -82,7 +82,8 @@ export class SuccessorSearch {
     ];
     const awaited: AwaitedSuccessors = this.#missingLists > 0 ? ["list", ...starting] : starting;
     // Providers still list exited instances for a while, but a new process may also have taken the port.
-    const isQuiet = joining.length === 0 || now >= this.#listedAt + ROUND_TRIP_MS;
+    const isIdle = joining.length === 0 && !candidates.isRetrying;
+    const isQuiet = isIdle || now >= this.#listedAt + ROUND_TRIP_MS;
     const isOver = now >= this.#listDueAt || (this.#missingLists === 0 && isQuiet);
     return this.#isExpired || (starting.length === 0 && isOver) ? awaited : undefined;
   }
