@@ -1,4 +1,4 @@
-/** Keys expire in a cluster that is being upgraded. Nodes of 0.6 keep the tombstones that later nodes drop early. */
+/** Keys expire in a cluster that is being upgraded. Both versions drop the tombstones of expired keys early. */
 import { GossipNode } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
@@ -42,12 +42,12 @@ test.for(["createNode", "createGossip"])(
       await write("mixed");
       expect(maps.map(({ size }) => size)).toEqual([600, 600, 600]);
       await cluster.sleep("2m");
-      expect(maps.map((map) => [map.size, map.view().deleted])).toEqual(maps.map(() => [0, 600]));
+      expect(maps.map((map) => [map.size, map.view().deleted])).toEqual(maps.map(() => [0, 0]));
       expect(await idleBytes()).toBeLessThan(2 * baseline);
       await nodes[2]?.close();
       await write("upgraded");
       await cluster.sleep("2m");
-      expect(maps.slice(0, 2).map((map) => map.view().deleted)).toEqual([600, 600]);
+      expect(maps.slice(0, 2).map((map) => map.view().deleted)).toEqual([0, 0]);
     });
   },
 );

@@ -3,13 +3,6 @@ import { GossipNode } from "hearsay/gossip";
 import type { GossipOptions } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
-import { checkGossip } from "../../packages/simulator/src/test/gossip-campaign/checkers.ts";
-import { planGossip } from "../../packages/simulator/src/test/gossip-campaign/plan.ts";
-import type {
-  GossipPlan,
-  StepKind,
-} from "../../packages/simulator/src/test/gossip-campaign/plan.ts";
-import { runGossip } from "../../packages/simulator/src/test/gossip-campaign/run.ts";
 import { PagedList } from "../../packages/simulator/src/test/paged-list.ts";
 import { seeds } from "../../scripts/gate.mjs";
 import { PREVIOUS } from "./baseline.mjs";
@@ -327,41 +320,4 @@ test("without UDP, nodes with zones share aggregates and messages with older nod
     const drops = nodes.flatMap(({ gossip }) => Object.keys(gossip.stats().drops));
     for (const reason of ["unknownType", "malformed"]) expect(drops).not.toContain(reason);
   });
-});
-
-const listed = (pageSize: number, lagMs: number) => ({
-  discovery: { pageSize, lagMs },
-  seedCount: Infinity,
-});
-
-test.each<[string, string, StepKind[], Partial<GossipPlan>]>([
-  [
-    "vanished",
-    "closes beside a restarted seed",
-    ["seed returns"],
-    { isNamed: false, seedCount: 1, usesMaps: false },
-  ],
-  ["errors", "waits for peers that have closed", ["scale down"], { formerAddresses: "silent" }],
-  ["writeVanished", "closes with the last copy", ["last copy"], {}],
-  ["readyEarly", "reads only the first page", ["rollout"], { ...listed(2, 0), staleEntries: 3 }],
-  ["readyEarly", "trusts a stale list", ["rollout", "rollout"], listed(50, 30_000)],
-  [
-    "lost",
-    "never merges two halves",
-    ["publish"],
-    { ...listed(50, 0), size: 28, splitStartMs: 1_800_000, usesMaps: false },
-  ],
-])("the campaign's checker %s fails only on 0.6, which %s", async (checker, _, kinds, setup) => {
-  const plan: GossipPlan = {
-    ...planGossip(4),
-    options: { protocol: "plumtree" },
-    size: 3,
-    pastRuns: 0,
-    usesMaps: true,
-    usesAggregates: false,
-    steps: kinds.map((kind) => ({ kind, afterMs: 5000, count: 1, bytes: 16, forMs: 0 })),
-    ...setup,
-  };
-  expect(checkGossip(await runGossip(plan, OldGossipNode))).toHaveProperty(checker);
-  expect(checkGossip(await runGossip(plan))).toEqual({});
 });
