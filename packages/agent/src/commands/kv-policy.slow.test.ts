@@ -1,4 +1,6 @@
 /** Updates of maps with a policy, between agents that are processes of their own. */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { PROCESS_TEST_MS, until } from "@hearsay/terminal/test/processes";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { expect, it } from "vitest";
@@ -15,6 +17,14 @@ async function kv({ http }: Ready, line: string): Promise<string> {
 async function rings({ http }: Ready): Promise<{ policy: string; voters: string[] }[]> {
   const answer = await fetch(`http://${http}/v1/rings`);
   return ((await answer.json()) as { rings: [] }).rings;
+}
+
+/** The state of a process, which begins with "T" while the process is stopped. */
+function stateOf(pid: number | undefined): string {
+  if (process.platform === "linux") {
+    return /^State:\s*(.*)$/mu.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? "";
+  }
+  return execFileSync("ps", ["-o", "state=", "-p", String(pid)], { encoding: "utf8" }).trim();
 }
 
 it.each([
@@ -36,8 +46,15 @@ it.each([
       voters: ["a", "b"],
     });
     agent.child.kill("SIGSTOP");
-    expect(await kv(a, "add ids n")).toMatch(/^hearsay: /u);
-    expect(await kv(a, "get ids n")).toBe("2");
+    // The signal takes effect later, and until then the agent can still vote.
+    await until(() => expect(stateOf(agent.child.pid)).toMatch(/^T/u));
+    const before = await rings(a);
+    const answers = [await kv(a, "add ids n"), await kv(a, "get ids n")];
+    const state = JSON.stringify({ before, after: await rings(a) });
+    expect(answers, `the rings of a: ${state}`).toEqual([
+      expect.stringMatching(/^hearsay: /u),
+      "2",
+    ]);
   },
 );
 
