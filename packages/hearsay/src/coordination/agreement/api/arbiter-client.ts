@@ -24,45 +24,48 @@ interface ArbiterOutcome {
   readonly hasFailed: boolean;
 }
 
+/** The arbiter that the users of a ring have chosen. */
+export interface ArbiterChoice {
+  readonly arbiter: Arbiter;
+  /** Set if the arbiter is the node's database; called for each failure that soon follows another. */
+  readonly onDatabaseFailing: ((message: string) => void) | undefined;
+}
+
 export class ArbiterClient {
+  /** Replaced when the ring is reopened. A call that is in flight ends with the previous arbiter. */
+  choice: ArbiterChoice;
   readonly #ring: string;
-  readonly #arbiter: Arbiter;
   readonly #clock: Clock;
   readonly #leaseMs: number;
   readonly #trouble: (error: Error) => void;
   readonly #needsLeader: () => boolean;
-  readonly #onDatabaseFailing: ((message: string) => void) | undefined;
-  /** A user who has passed `database` has never heard of an arbiter. */
-  readonly #noun: string;
   #failedAt = -Infinity;
   #reportedAt = -Infinity;
-  #hasRecord = false;
+  /** The arbiter whose latest answer had the record. */
+  #recordKeeper: Arbiter | undefined;
   /** Aborts the call that is in flight. */
   #controller: AbortController | undefined;
 
-  /** @param onDatabaseFailing set if the arbiter is the node's database; called for each failure that soon follows another */
   constructor(
     ring: string,
-    arbiter: Arbiter,
+    choice: ArbiterChoice,
     clock: Clock,
     leaseMs: number,
     trouble: (error: Error) => void,
     needsLeader: () => boolean,
-    onDatabaseFailing?: (message: string) => void,
   ) {
     this.#ring = ring;
-    this.#arbiter = arbiter;
+    this.choice = choice;
     this.#clock = clock;
     this.#leaseMs = leaseMs;
     this.#trouble = trouble;
     this.#needsLeader = needsLeader;
-    this.#onDatabaseFailing = onDatabaseFailing;
-    this.#noun = onDatabaseFailing === undefined ? "arbiter" : "database";
   }
 
   /** Does not call back after `end`. */
   call(request: ArbiterCall, done: (outcome: ArbiterOutcome) => void): void {
     const clock = this.#clock;
+    const { arbiter } = this.choice;
     const controller = (this.#controller = new AbortController());
     const { signal } = controller;
     const calledAt = clock.now();
@@ -83,12 +86,12 @@ export class ArbiterClient {
         this.#report("ERR_ARBITER", message);
       }
       if (failure === undefined && (record !== undefined || request.value === undefined)) {
-        this.#noteRecord(record !== undefined);
+        this.#noteRecord(arbiter, record !== undefined);
       }
       done({ record, hasFailed: failure !== undefined });
     };
     const deadline = { clock, at: later(calledAt, limitMs), onTimeout };
-    const answer = detached(clock, () => this.#invoke(request, signal));
+    const answer = detached(clock, () => this.#invoke(arbiter, request, signal));
     within(answer, { signal, deadline }).then(settle, (error: unknown) =>
       settle(undefined, { error }),
     );
@@ -99,18 +102,24 @@ export class ArbiterClient {
     this.#controller = undefined;
   }
 
+  /** A user who has passed `database` has never heard of an arbiter. */
+  get #noun(): string {
+    return this.choice.onDatabaseFailing === undefined ? "arbiter" : "database";
+  }
+
   async #invoke(
+    arbiter: Arbiter,
     { version, value }: ArbiterCall,
     signal: AbortController["signal"],
   ): Promise<ArbiterRecord | undefined> {
-    if (value === undefined) return checked(await this.#arbiter.read(this.#ring, { signal }));
-    const next = await this.#arbiter.swap(this.#ring, version, value, { signal });
+    if (value === undefined) return checked(await arbiter.read(this.#ring, { signal }));
+    const next = await arbiter.swap(this.#ring, version, value, { signal });
     return checked(next === undefined ? undefined : { version: next, value });
   }
 
-  #noteRecord(exists: boolean): void {
-    const hasVanished = this.#hasRecord && !exists;
-    this.#hasRecord = exists;
+  #noteRecord(arbiter: Arbiter, exists: boolean): void {
+    const hasVanished = this.#recordKeeper === arbiter && !exists;
+    this.#recordKeeper = exists ? arbiter : undefined;
     if (!hasVanished) return;
     const message = `the record of ring ${this.#ring} has vanished from its ${this.#noun}, and will be created again. Find out what has deleted it`;
     this.#trouble(new HearsayError("ERR_ARBITER", message));
@@ -120,7 +129,7 @@ export class ArbiterClient {
     const { message } = describeThrown(cause);
     const now = this.#clock.now();
     // Reads may succeed between the failures, as when commits wait for a standby.
-    if (now - this.#failedAt < 2 * this.#leaseMs) this.#onDatabaseFailing?.(message);
+    if (now - this.#failedAt < 2 * this.#leaseMs) this.choice.onDatabaseFailing?.(message);
     this.#failedAt = now;
     const failed = `of ring ${this.#ring} has failed: ${message}`;
     if (this.#needsLeader()) {

@@ -352,6 +352,23 @@ describe("an arbiter", () => {
     ]).toEqual([true, [], []]);
   });
 
+  test("of a reopened ring gets the next call, and a call in flight is still answered", async () => {
+    const { node, group, takes } = setUp();
+    takes(100);
+    await node.emit("arbiterCall", { id: 1 });
+    group.close();
+    node.open({ policy: { arbiter: { read: async () => undefined, swap: async () => "1" } } });
+    await node.clock.advance(100);
+    await node.emit("arbiterCall", { id: 2 });
+    expect([node.sent("arbitrated"), node.troubles]).toMatchObject([
+      [
+        { id: 1, record },
+        { id: 2, record: undefined, hasFailed: false },
+      ],
+      [],
+    ]);
+  });
+
   test("answers only the latest call", async () => {
     const { node, takes } = setUp();
     takes(100);

@@ -15,6 +15,7 @@ import { arbiterOf, resolveRingOptions } from "./ring-options.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
+import type { ArbiterChoice } from "./arbiter-client.ts";
 import { DrainingMembers } from "./draining-members.ts";
 import { Group } from "./group.ts";
 import { ObsoleteVotes } from "./obsolete-votes.ts";
@@ -145,26 +146,30 @@ export class Groups implements Subsystem {
     isDormant: boolean = options.rule === "all",
   ): Group {
     const { host, clock } = this;
-    const { rule, policy } = options;
+    const { rule } = options;
     this.#sweep();
     const before = this.#entries.get(name);
     const trouble = (error: Error): void => host.trouble(error);
     const hasVotes = rule !== "all" && rule !== "arbiter" && options.locks !== "standby";
     const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
-    const given = arbiterOf(policy);
+    const choice = this.#arbiterChoice(options);
     const needsLeader = (): boolean => this.#entries.get(name)?.group.needsLeader !== false;
-    const onFailing = options.claimsRows
-      ? (message: string): void => void (this.databaseFailure = { at: clock.now(), message })
-      : undefined;
+    this.reopened(name, options);
     const arbiter =
-      given &&
+      choice &&
       (before?.arbiter ??
-        new ArbiterClient(name, given, clock, this.#leaseMs, trouble, needsLeader, onFailing));
+        new ArbiterClient(name, choice, clock, this.#leaseMs, trouble, needsLeader));
     const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
     if (this.#isOver) group.close();
     else group.refresh();
     return group;
+  }
+
+  /** The program has reopened a ring that this node has not left yet. Its new arbiter applies. */
+  reopened(name: string, options: ResolvedRingOptions): void {
+    const client = this.#entries.get(name)?.arbiter;
+    if (client !== undefined) client.choice = this.#arbiterChoice(options) ?? client.choice;
   }
 
   /** The vote file of a ring that is not open here; `undefined` if this node keeps its votes in memory. */
@@ -296,6 +301,14 @@ export class Groups implements Subsystem {
     const agreement = this.host.running?.agreement;
     const groups = Array.from(this.#entries.values(), ({ group }) => group);
     return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
+  }
+
+  #arbiterChoice({ policy, claimsRows }: ResolvedRingOptions): ArbiterChoice | undefined {
+    const arbiter = arbiterOf(policy);
+    const onDatabaseFailing = claimsRows
+      ? (message: string): void => void (this.databaseFailure = { at: this.clock.now(), message })
+      : undefined;
+    return arbiter && { arbiter, onDatabaseFailing };
   }
 
   /** Tells the machine of the vote files of maps, which count also while a map is not open. */

@@ -75,6 +75,8 @@ export class MapUpdates {
     const draining = this.#entries.get(store);
     if (draining !== undefined && draining.policy?.fingerprint === policy?.fingerprint) {
       draining.isReleased = false;
+      draining.policy = policy;
+      if (policy !== undefined) this.#node.rings.groups.reopened(GROUP_PREFIX + store, policy);
       return;
     }
     this.closed(store);
