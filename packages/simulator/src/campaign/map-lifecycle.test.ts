@@ -49,9 +49,18 @@ const RESTORED_WRITE = 442_492_500;
 const SLOW_CLOCK = 43;
 /** With this seed, a fast clock expires a key on one replica, and is then corrected. */
 const EARLY_EXPIRY = 199;
+/** With this seed, instances that start together each see another one importing a durable map. */
+const JOINT_IMPORT = 498;
 
 test.each(
-  seeds(24, 1000, [JOIN_IN_FLIGHT, RESTART_AT_END, RESTORED_WRITE, SLOW_CLOCK, EARLY_EXPIRY]),
+  seeds(24, 1000, [
+    JOIN_IN_FLIGHT,
+    RESTART_AT_END,
+    RESTORED_WRITE,
+    SLOW_CLOCK,
+    EARLY_EXPIRY,
+    JOINT_IMPORT,
+  ]),
 )("the history of seed %i keeps all guarantees", (seed) => {
   return expectGuarantees(planLifecycle(seed));
 });

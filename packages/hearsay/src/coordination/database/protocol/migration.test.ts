@@ -1,6 +1,6 @@
 /** The rules by which a plain map becomes durable. */
 import { describe, expect, test } from "vitest";
-import type { DatabaseRow } from "../../../core/kernel/index.ts";
+import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
 import { stampOf } from "../../../gossip/crdt/index.ts";
 import { MigratingNode } from "./test/migrating-node.ts";
 import { PEER_A, PEER_C, storedRow } from "./test/scripted-node.ts";
@@ -345,6 +345,41 @@ describe("the start", () => {
       expect([node.isPlainOpen, node.hasMark("~searched")]).toEqual([false, met === "nothing"]);
     },
   );
+
+  /** The node has ended its search, while "a" and "c" still import. */
+  function besideImporters(isNodeEnding = false): MigratingNode {
+    const node = new MigratingNode([], { hasDisk: true }).tell("joined");
+    node.declared["store n"] = [PEER_A, PEER_C];
+    node.declared["durable n"] = [PEER_A, PEER_C];
+    return node.tell("plainReady", { isNodeEnding });
+  }
+
+  function closeAt(node: MigratingNode, peer: PeerId, ...kinds: ("durable" | "store")[]): boolean {
+    for (const kind of kinds) node.declare(peer, kind, "n", false);
+    node.serve();
+    return node.hasMark("~searched");
+  }
+
+  test("a search becomes final when the last other member has finished its import", () => {
+    const node = besideImporters();
+    expect([
+      closeAt(node, PEER_A, "store"),
+      closeAt(node, PEER_A, "durable"),
+      closeAt(node, PEER_C, "store"),
+    ]).toEqual([false, false, true]);
+  });
+
+  test("a search does not become final if a member stops during its import", () => {
+    const node = besideImporters();
+    closeAt(node, PEER_A, "store", "durable");
+    expect(closeAt(node, PEER_C, "store")).toBe(false);
+  });
+
+  test("a search that met the shutdown does not become final later", () => {
+    const node = besideImporters(true);
+    closeAt(node, PEER_A, "store");
+    expect(closeAt(node, PEER_C, "store")).toBe(false);
+  });
 });
 
 const voter = (rows: DatabaseRow[] = []) =>

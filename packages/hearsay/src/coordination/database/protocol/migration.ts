@@ -86,6 +86,7 @@ export function migrate(step: Step, map: DurableMap): void {
   if (map.migration === undefined && (map.plain.size > 0 || map.needsImport)) begin(step, map);
   if (map.migration !== undefined) map.migration.isInconclusive ||= map.plain.size > 0;
   if (map.migration !== undefined && map.load === undefined) advance(step, map, map.migration);
+  if (map.importers !== undefined) followImporters(step, map, map.importers);
   recordProgress(step, map);
   if (map.blocked.size > 0 && !isMigrating(parts, map)) {
     for (const pending of map.blocked) enqueue(step, map, pending);
@@ -115,6 +116,24 @@ function recordProgress(step: Step, map: DurableMap): void {
   if (map.membership !== "listed") return;
   const isMigrated = !isMigrating(step.parts, map);
   if (isMigrated !== map.isMarkedMigrated) writeMark(step, map, "~migrated", isMigrated);
+}
+
+/**
+ * Sets the mark `~searched` when the other members have finished their imports too. Members that
+ * finish together each see another member still importing, so none of them is the last.
+ */
+function followImporters(step: Step, map: DurableMap, importers: readonly PeerId[]): void {
+  const { directory } = step.parts;
+  const durable = new Set(directory.membersWith("durable", map.name));
+  const remaining = directory.membersWith("store", map.name);
+  // A member that has stopped or closed the map may not have finished.
+  if (importers.some((peer) => !durable.has(peer))) map.importers = undefined;
+  else if (remaining.length > 0 || !isMarkIdle(step, map, "~searched"))
+    map.importers = [...remaining];
+  else {
+    map.importers = undefined;
+    writeMark(step, map, "~searched", true);
+  }
 }
 
 /** `rows` has the row of the mark, if that exists. It is `undefined` if the call has failed. */
@@ -157,6 +176,7 @@ function plainReplicas({ parts, state }: Step, map: DurableMap): Map<PeerId, str
 
 function begin(step: Step, map: DurableMap): void {
   map.needsImport = false;
+  map.importers = undefined;
   if (map.isPartial) resetTable(step, map, "all");
   map.migration = {
     phase: map.isReady ? "seeding" : "searching",
@@ -207,9 +227,12 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
     writeMark(step, map, "~imported", true);
   }
   if (!isOver) return;
-  // Other members may stop before their disks are imported. The next instance must then search again.
-  const isLast = step.parts.directory.membersWith("store", name).length === 0;
-  if (map.disks !== "none") writeMark(step, map, "~searched", isLast && !migration.isInconclusive);
+  if (map.disks !== "none") {
+    // Other members may stop before their disks are imported. The next instance must then search again.
+    const others = step.parts.directory.membersWith("store", name);
+    writeMark(step, map, "~searched", others.length === 0 && !migration.isInconclusive);
+    if (others.length > 0 && !migration.isInconclusive) map.importers = [...others];
+  }
   map.migration = undefined;
   if (map.isPartial) resetTable(step, map, "recent");
   notify(step, { type: "plainWanted", map: name, isOpen: false });

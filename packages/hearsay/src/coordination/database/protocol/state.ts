@@ -87,6 +87,8 @@ export interface DurableMap {
   needsImport: boolean;
   /** What the mark `~searched` says of the members' snapshots. `none` if this node, and so its program, keeps no snapshots. */
   disks: "none" | "unknown" | "unsearched" | "searched";
+  /** After a conclusive search: the members that must finish their imports before `~searched` is set. */
+  importers: readonly PeerId[] | undefined;
   /** The replicas without the option, with those that have failed recently and may only be partitioned. */
   plain: Map<PeerId, string>;
   migration: Migration | undefined;
@@ -334,6 +336,7 @@ export function newMap(name: string, opening: number, isPartial = false): Durabl
     votes: undefined,
     needsImport: false,
     disks: "none",
+    importers: undefined,
     plain: new Map(),
     migration: undefined,
   };
