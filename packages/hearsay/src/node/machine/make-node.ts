@@ -28,6 +28,7 @@ import { serfMembersOf } from "./serf-members.ts";
 import type { TenantContext } from "../../runtime/options/tenant-context.ts";
 import type { Blueprint, NodeHooks } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
+import { databaseClustersOf } from "./database-clusters.ts";
 import { zonesOf } from "./zones.ts";
 
 export interface MadeNode {
@@ -190,7 +191,17 @@ export function makeNode(
   const limits = configs.maps ?? {};
   const durable =
     hasDatabase === true
-      ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs, limits, schema })
+      ? new DurableProtocol({
+          name,
+          peers,
+          directory,
+          plain: antiEntropy,
+          keepMs,
+          limits,
+          schema,
+          cluster: blueprint.cluster ?? "",
+          clusterOf: databaseClustersOf(membership),
+        })
       : undefined;
   if (durable !== undefined) all.push(durable);
   const replicas = antiEntropy && new ReplicaProtocol();

@@ -9,7 +9,7 @@
  * @module
  */
 import { reportOf, SAFE_PACKET_BYTES } from "../../cluster/diagnosis/api/index.ts";
-import type { NodeReport } from "../../cluster/diagnosis/api/index.ts";
+import type { NodeReport, ReportedCondition } from "../../cluster/diagnosis/api/index.ts";
 import type { TriedPort } from "../../runtime/driver/driver.ts";
 import { HearsayError, NO_CHANNELS } from "../../core/kernel/index.ts";
 import {
@@ -21,6 +21,7 @@ import {
 import type { MembershipOptions, MemberView, PathTried } from "../../gossip/swim/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
+import { databaseClusterIn } from "../machine/database-clusters.ts";
 import type { RunningNode } from "../running/running-node.ts";
 import { paced, nextTurn } from "../../runtime/calls/pacing.ts";
 
@@ -79,7 +80,7 @@ export async function examine(
       conditions.push(...own);
     }),
   );
-  conditions.push(...(await ofSuspects).flat());
+  conditions.push(...(await ofSuspects).flat(), ...clusterConditions(membership.members()));
   const { maps } = life.subsystems;
   // A flapping member may have been declared dead during the trials.
   const degraded = [
@@ -170,6 +171,22 @@ async function isInOtherCluster({ node, options }: Examined, member: MemberView)
     () => false,
     (error: Error) => namesTwoClusters(error.message),
   );
+}
+
+/**
+ * The cluster names of members with a database, if those names differ. Metadata shows them even to
+ * a node without a database, and for members of earlier versions.
+ */
+function clusterConditions(members: Iterable<MemberView>): ReportedCondition[] {
+  const byCluster = new Map<string, ReportedCondition[]>();
+  for (const { name: member, state, meta } of members) {
+    const name = state === "alive" || state === "suspect" ? databaseClusterIn(meta) : undefined;
+    if (name === undefined) continue;
+    const alike = byCluster.get(name) ?? [];
+    if (alike.length < MAX_TRIED) alike.push({ member, kind: "cluster", name });
+    byCluster.set(name, alike);
+  }
+  return byCluster.size > 1 ? [...byCluster.values()].flat() : [];
 }
 
 function sample(all: readonly MemberView[], count: number): MemberView[] {

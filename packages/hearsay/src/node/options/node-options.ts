@@ -84,7 +84,8 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * The name of the cluster, 1 to 64 bytes long. Nodes with different cluster names never join each
    * other. A node without a cluster name joins any cluster, so you can add the name to a running
    * cluster one node at a time, unless the cluster has a `database`, whose rows are keyed by the
-   * name. The name is not a secret.
+   * name: members with a database and different names report `ERR_OPTION`. The name is not a
+   * secret.
    * @default none
    */
   readonly cluster?: string;

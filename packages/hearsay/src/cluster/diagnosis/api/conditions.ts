@@ -42,9 +42,23 @@ function findingOf(
   alike: readonly [ReportedCondition, ...ReportedCondition[]],
 ): Finding | undefined {
   const about = [...new Set(alike.map(({ member }) => member))].toSorted();
+  if (alike[0].kind === "cluster") return clusterFinding(alike, about);
   const maps = [...new Set(alike.flatMap(({ name }) => name ?? []))].toSorted();
   const finding = describe(alike[0], namesOf(about), namesOf(maps));
   return finding && { ...finding, about, ...(alike[0].isNote && { isNote: true as const }) };
+}
+
+function clusterFinding(all: readonly ReportedCondition[], about: string[]): Finding {
+  const parts = groupBy(all, ({ name = "" }) => name).map((alike) => {
+    const members = namesOf([...new Set(alike.map(({ member }) => member))].toSorted());
+    return `${alike[0].name ? JSON.stringify(alike[0].name) : "none"} on ${members}`;
+  });
+  return {
+    code: "cluster-differs",
+    about,
+    sentence: `Members with a database have different cluster names: ${parts.toSorted().join("; ")}.`,
+    cure: "Restart them with the `--cluster`, or the option `cluster`, under which your data was written. Until then, they use different rows of the database: they share no durable maps, a lock or job can have two holders, and a tick can run twice.",
+  };
 }
 
 function describe(

@@ -59,9 +59,15 @@ export interface NodeReport {
 /** A problem that a member has with itself. */
 export interface ReportedCondition {
   readonly member: string;
-  /** `database`, `replica`, `snapshots`, `dropped`, `slow` or `size`. Later versions may add kinds. */
+  /**
+   * `database`, `replica`, `snapshots`, `dropped`, `slow`, `size` or `cluster`. Later versions may
+   * add kinds.
+   */
   readonly kind: string;
-  /** The map, for the kinds `replica` and `snapshots`; the feature, for `size`. */
+  /**
+   * The map, for the kinds `replica` and `snapshots`; the feature, for `size`; the cluster name or
+   * an empty string, for `cluster`.
+   */
   readonly name?: string | undefined;
   /** The latest error, the reason why the replica is behind, or the size and its limit. */
   readonly detail?: string | undefined;

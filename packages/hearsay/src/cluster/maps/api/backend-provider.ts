@@ -63,6 +63,8 @@ export interface BackendProvider<Services = unknown> extends BackendFactory {
   pollDatabase(): void;
   /** Whether a durable map has every row of the latest poll. @throws HearsayError `ERR_STATE` */
   isCaughtUp(map: string): boolean;
+  /** The members whose writes of a durable map go to other rows of the database. */
+  foreignReplicas(map: string): readonly string[];
   /** Resolves with the maps whose writes have not committed within `timeoutMs`. */
   drain(timeoutMs: number): Promise<string[]>;
   /** The node has stopped. */

@@ -295,10 +295,14 @@ export class Maps<Services = unknown> implements Subsystem {
       case "storeUnknown":
         this.#heardOf(event.store);
         return true;
-      case "storeSought":
-        if (!this.#open.stores.has(event.store)) this.#lend(event.store);
+      case "storeSought": {
+        const backend = this.#open.stores.get(event.store)?.backend;
+        // A durable map whose opening was refused has no table, and will not import its snapshot.
+        const isRefused = backend?.isMigrating !== undefined && backend.table === undefined;
+        if (backend === undefined || isRefused) this.#lend(event.store);
         else this.#backends.intercept(event.store, event);
         return true;
+      }
       case "mapPartial":
         return this.#backends.intercept(event.map, event) || this.#reports.report(event);
       case "mapWaits":

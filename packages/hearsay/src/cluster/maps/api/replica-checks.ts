@@ -18,7 +18,7 @@ import type { Membership } from "../../../gossip/swim/index.ts";
 import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 
 export interface ReplicaChecksDependencies {
-  readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp">;
+  readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp" | "foreignReplicas">;
   readonly host: NodeMapHost;
   /** The replicas that were declared dead, and that may still run. @internal */
   separated?(store: string): readonly string[];
@@ -214,6 +214,10 @@ class Verification {
     backends.pollDatabase();
     do await this.#pause(() => this.#databaseError());
     while (!backends.isCaughtUp(this.#open.store));
+    const names = backends.foreignReplicas(this.#open.store);
+    if (names.length === 0) return;
+    const message = `${this.#name} lacks the writes of members that have another cluster name or schema than this node, and so use other rows of the database: ${namesOf(names)}. Give all members the same --cluster and --database-schema`;
+    this.#miss(names, new HearsayError("ERR_OPTION", message));
   }
 
   #checkRefusal(): void {

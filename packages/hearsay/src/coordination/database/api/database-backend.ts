@@ -10,7 +10,7 @@ import {
   within,
 } from "../../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
-import type { DurableResult, DurableTable, Version } from "../protocol/index.ts";
+import type { DurableResult, DurableTable, Operation, Version } from "../protocol/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { deadlineAfter } from "../../../cluster/maps/api/closing-maps.ts";
@@ -41,6 +41,8 @@ export class DatabaseBackend implements MapBackend {
   #waiting: BackendListener | undefined;
   /** Set while the map waits for its last writes. Opening the map again clears it. */
   #closing: Error | undefined;
+  /** Why the map could not be opened. All its calls fail with this error. */
+  #refusal: HearsayError | undefined;
   /** The writes of one statement resolve together, and share one confirmation. */
   #confirmation: Promise<DurableResult> | undefined;
 
@@ -50,7 +52,7 @@ export class DatabaseBackend implements MapBackend {
     this.#commands = commands;
     this.#onClosed = onClosed;
     this.#updates = new DurableUpdates(host, {
-      operate: (key, operation, timeoutMs) => commands.operate(map, key, operation, timeoutMs),
+      operate: (key, operation, timeoutMs) => this.#operate(key, operation, timeoutMs),
       cached: (key) => this.#cached(key),
       abandon: (key) => commands.send({ type: "abandonUpdate", map, key }),
     });
@@ -82,6 +84,16 @@ export class DatabaseBackend implements MapBackend {
     else listener?.failed(error);
   }
 
+  /** Closes the map in the machine, so that other members no longer count this replica. */
+  refuse(error: HearsayError, unsent: readonly number[]): void {
+    const failure = { code: error.code, message: error.message, mayHaveRun: false };
+    for (const id of unsent) this.#commands.settle({ type: "durableSettled", id, failure });
+    this.#refusal = error;
+    this.#closing = new HearsayError("ERR_STATE", `${JSON.stringify(this.#map)} was closed`);
+    this.finishClosing();
+    this.settle(error);
+  }
+
   configure({ durable }: BackendOptions): void {
     if (durable === false)
       throw optionError("durable", "true, with which the map was opened", durable);
@@ -94,9 +106,9 @@ export class DatabaseBackend implements MapBackend {
   write(asked: AskedWrite, { copies, strict, timeoutMs }: CheckedWriteOptions): PendingWrite {
     invariant(asked.type !== "add", "a counter cannot be durable");
     const { value, ttlMs } = asked.type === "set" ? asked : { value: undefined, ttlMs: undefined };
-    return this.#commands
-      .operate(this.#map, asked.key, { type: "put", value, ttlMs }, timeoutMs)
-      .then(copies === "all" ? () => this.#confirm(strict === true) : noop);
+    return this.#operate(asked.key, { type: "put", value, ttlMs }, timeoutMs).then(
+      copies === "all" ? () => this.#confirm(strict === true) : noop,
+    );
   }
 
   updates(): KeyUpdates {
@@ -105,6 +117,7 @@ export class DatabaseBackend implements MapBackend {
 
   async scan(after: string | undefined): Promise<ScannedPage> {
     const map = this.#map;
+    if (this.#refusal !== undefined) throw this.#refusal;
     this.#commands.machineWith(map);
     const { page } = await this.#commands.ask(map, (id) => ({ type: "scan", id, map, after }));
     return page as ScannedPage;
@@ -133,6 +146,7 @@ export class DatabaseBackend implements MapBackend {
 
   async close(remove: () => Error): Promise<void> {
     const closed = remove();
+    if (this.#refusal !== undefined) return;
     this.#closing = closed;
     await this.drain(CLOSE_TIMEOUT_MS);
     if (this.#closing === closed) this.finishClosing();
@@ -146,6 +160,11 @@ export class DatabaseBackend implements MapBackend {
     this.#onClosed();
     this.#commands.send({ type: "close", map: this.#map });
     this.#commands.rejectAll(this.#map, closed);
+  }
+
+  #operate(key: string, operation: Operation, timeoutMs: number): Promise<DurableResult> {
+    if (this.#refusal !== undefined) throw this.#refusal;
+    return this.#commands.operate(this.#map, key, operation, timeoutMs);
   }
 
   #cached(key: string): Version | undefined {

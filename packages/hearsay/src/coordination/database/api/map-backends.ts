@@ -29,6 +29,7 @@ type BackendsDependencies = BackendHost & Pick<DurableDependencies, "durableNode
 const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
   "durableChanged",
   "durableReady",
+  "durableRefused",
   "plainWanted",
   "plainSeeded",
   "plainLost",
@@ -127,6 +128,10 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
 
   isCaughtUp(map: string): boolean {
     return this.#dependencies.durableNode?.need().durable?.isCaughtUp(map) === true;
+  }
+
+  foreignReplicas(map: string): readonly string[] {
+    return this.#commands?.machine?.foreignReplicas(map) ?? [];
   }
 
   async drain(timeoutMs: number): Promise<string[]> {

@@ -11,6 +11,7 @@ import type { DurableCommand, DurableEvent, DurableTable } from "../protocol/ind
 import type { MapEvent } from "../../../gossip/maps/protocol/index.ts";
 import { noop } from "../../../runtime/noop.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
+import { refusedMapError } from "./cluster-errors.ts";
 import { DatabaseBackend } from "./database-backend.ts";
 import type { DurableCommands } from "./durable-commands.ts";
 import type { GossipBackend } from "../../../gossip/maps/api/gossip-backend.ts";
@@ -185,6 +186,9 @@ export class MigrationBackend implements MapBackend {
         break;
       case "durableReady":
         this.database.settle();
+        break;
+      case "durableRefused":
+        this.database.refuse(refusedMapError(map, event.member, event.received), event.unsent);
         break;
       case "mapChanged":
         this.#send({ type: "plainChanged", map, keys: event.changes.map(({ key }) => key) });

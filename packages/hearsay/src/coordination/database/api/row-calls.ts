@@ -24,6 +24,7 @@ import { noop } from "../../../runtime/noop.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { detached } from "../../../runtime/host/clock.ts";
 import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
+import { otherClusterError } from "./cluster-errors.ts";
 
 export class RowCalls implements Subsystem {
   /** The latest failure that the machine has reported. */
@@ -32,7 +33,7 @@ export class RowCalls implements Subsystem {
   readonly #node: CoordinationHost;
   readonly #clock: Clock;
   readonly #open = new TransientMap<number, CallSignal>();
-  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 2);
+  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 3);
 
   constructor(database: DatabaseServices, node: CoordinationHost, clock: Clock) {
     this.#database = database;
@@ -77,6 +78,10 @@ export class RowCalls implements Subsystem {
         this.#node.trouble(new HearsayError("ERR_OPTION", message, details));
         return true;
       }
+      case "clusterDiffers":
+        if (this.#reports.passes("cluster", this.#clock.now()))
+          this.#node.trouble(otherClusterError(event.member, event.expected, event.received));
+        return true;
       default:
         return false;
     }

@@ -9,6 +9,7 @@
  */
 import { CONTROL_FLOW, later, MAIN_FLOW, NEVER } from "../../../core/kernel/index.ts";
 import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
+import { hasOtherRows } from "./cluster-names.ts";
 import type { Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { DurableMessage } from "./wire.ts";
@@ -86,7 +87,10 @@ export function postToAll(step: Step, name: string, message: DurableMessage): vo
     post(step, peer, message, flow);
 }
 
-function post({ state, effects }: Step, peer: PeerId, message: DurableMessage, flow: number): void {
+function post(step: Step, peer: PeerId, message: DurableMessage, flow: number): void {
+  const { state, effects } = step;
+  // A member of 0.7 would accept the rows of another cluster name.
+  if (hasOtherRows(step, peer)) return;
   if (state.full.has(peer)) effects.drop("peerFull");
   else effects.post(peer, message, flow);
 }

@@ -15,6 +15,7 @@ import type { SessionInput, Tenant, TenantInput, TenantWire } from "../../../cor
 import type { WriteOutcome } from "../../../core/kernel/index.ts";
 import { sendBatches, sendBatchesTo } from "./batches.ts";
 import { CALL_TIMEOUT_MS, databaseMs, endCall, noteAnswer, noteFailure } from "./calls.ts";
+import { hasOtherRows, namedMembers, reportOtherCluster } from "./cluster-names.ts";
 import { DURABLE } from "./events.ts";
 import type { DurableCommand } from "./events.ts";
 import { fetchMissing, onFetched } from "./fetching.ts";
@@ -24,6 +25,7 @@ import { continueLoad, onPage } from "./loading.ts";
 import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
 import { onPeerFailed } from "./migration.ts";
 import { onRingFound, VOTES_READY_MS } from "./old-votes.ts";
+import { holdsPuts, keepsPlainStore } from "./opening.ts";
 import { dropUnusedRows, onScanned, scanRows } from "./partial.ts";
 import {
   CLEAN_UP_MS,
@@ -36,7 +38,7 @@ import {
 } from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
 import type { PollAnswer } from "./polling.ts";
-import { declareSchema, hasOtherSchema, reportOtherSchema } from "./schemas.ts";
+import { declareSchema, reportOtherSchema } from "./schemas.ts";
 import { declare, newMap, newState, notify, workAt } from "./state.ts";
 import type { DurableMap, DurableParts, DurableState, Pending, Step } from "./state.ts";
 import type { DurableTable } from "./table.ts";
@@ -159,6 +161,16 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return stores.filter((peer) => !durable.has(peer)).map((peer) => peers.nameOf(peer));
   }
 
+  /** The live members that write this map to other rows of the database, or would do so. */
+  foreignReplicas(name: string): string[] {
+    const step = { parts: this.#parts };
+    const { directory, peers } = step.parts;
+    const replicas = directory
+      .membersWith("durable", name)
+      .filter((peer) => hasOtherRows(step, peer));
+    return Array.from(new Set([...replicas, ...namedMembers(step)]), (peer) => peers.nameOf(peer));
+  }
+
   /** Whether another live member has this map open with the option. */
   isListed(name: string): boolean {
     return this.#parts.directory.membersWith("durable", name).length > 0;
@@ -212,7 +224,8 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
       if (known !== undefined && input.kind === "store") migrate(step, known);
       if (known !== undefined || input.kind !== "durable") continue;
       if (map.startsWith("~")) reportOtherSchema(step, input.peer, map);
-      else notify(step, { type: "durableUnknown", map });
+      else if (!keepsPlainStore(step, input.peer, map))
+        notify(step, { type: "durableUnknown", map });
     }
   }
 
@@ -246,7 +259,7 @@ function onCommand(step: Step, command: DurableCommand): void {
       state.pending.set(id, pending);
       state.timeouts.set(id, later(now, timeoutMs));
       const mustWait = map.blocked.size > 0 || isMigrating(step.parts, map);
-      if (operation.type !== "put" && mustWait) map.blocked.add(pending);
+      if (operation.type === "put" ? holdsPuts(step, map) : mustWait) map.blocked.add(pending);
       else enqueue(step, map, pending);
       return;
     }
@@ -330,7 +343,7 @@ function close(step: Step, { name }: DurableMap): void {
 }
 
 function onMessage(step: Step, peer: PeerId, message: DurableMessage): void {
-  if (hasOtherSchema(step, peer)) return step.effects.drop("otherSchema");
+  if (hasOtherRows(step, peer)) return step.effects.drop("otherSchema");
   if (message.type === "polled") return onPolled(step, peer, message);
   if (message.type === "claim") return onClaim(step, peer, message);
   onRows(step, message);
@@ -404,6 +417,7 @@ function onSignal(step: Step, signal: NodeSignal): void {
   const { failed, exited } = step.state;
   const { type, peer } = signal;
   if (type !== "peerUp" && type !== "peerDown" && type !== "processExited") return;
+  if (type === "peerUp") reportOtherCluster(step, [peer]);
   const hasFailed = signal.type === "peerDown" && signal.reason === "failed";
   if (hasFailed && !exited.has(peer)) failed.set(peer, step.now);
   else failed.delete(peer);
@@ -425,7 +439,11 @@ function onTimeout(step: Step): void {
     else timeOut(step, pending);
   }
   if (now >= state.batchesAt) sendBatches(step);
-  if (now >= state.cleanUpAt) cleanUp(step);
+  if (now >= state.cleanUpAt) {
+    // No signal shows that a member has restarted with another cluster name.
+    reportOtherCluster(step, step.parts.directory.members);
+    cleanUp(step);
+  }
   if (now < earlier(earlier(state.retryAt, state.tickAt), state.workAt)) return;
   if (now >= state.retryAt) state.retryAt = NEVER;
   if (now >= state.tickAt) tick(step);

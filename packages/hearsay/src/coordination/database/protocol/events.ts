@@ -139,9 +139,9 @@ export type DurableEvent =
   | { readonly type: "databaseCallEnded"; readonly call: number }
   | { readonly type: "databaseFailing"; readonly message: string }
   | { readonly type: "databaseRestored" }
-  /** A member uses the schema `received`. */
+  /** A member uses the schema, or the cluster name, `received`. */
   | {
-      readonly type: "databaseDiffers";
+      readonly type: "databaseDiffers" | "clusterDiffers";
       readonly member: string;
       readonly expected: string;
       readonly received: string;
@@ -159,6 +159,15 @@ export type DurableEvent =
       readonly isLocal: boolean;
     }
   | { readonly type: "durableReady"; readonly map: string }
+  /** Only members of the cluster `received` have the map. The host must close it. */
+  | {
+      readonly type: "durableRefused";
+      readonly map: string;
+      readonly member: string;
+      readonly received: string;
+      /** The operations that have certainly not reached the database. */
+      readonly unsent: readonly number[];
+    }
   /** Another node has opened a durable map that is not open here. */
   | { readonly type: "durableUnknown"; readonly map: string }
   /** The plain store has the rows of the table, and can begin its search. */

@@ -8,8 +8,8 @@ import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
 import type { MapRowChange } from "../../../gossip/maps/protocol/index.ts";
 import { sendBatches } from "./batches.ts";
 import { databaseMs } from "./calls.ts";
+import { hasOtherRows } from "./cluster-names.ts";
 import { tracksKey } from "./partial.ts";
-import { hasOtherSchema } from "./schemas.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
 import type { RowHead, Rows, SentRow } from "./wire.ts";
@@ -91,7 +91,7 @@ export function confirm(step: Step, id: number, map: DurableMap): void {
   const awaited = new Map<PeerId, string>();
   const unconfirmed = [...map.plain.values()];
   for (const peer of parts.directory.membersWith("durable", map.name)) {
-    if (state.full.has(peer) || hasOtherSchema(step, peer))
+    if (state.full.has(peer) || hasOtherRows(step, peer))
       unconfirmed.push(parts.peers.nameOf(peer));
     else awaited.set(peer, parts.peers.nameOf(peer));
   }

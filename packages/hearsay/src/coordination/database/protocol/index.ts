@@ -8,6 +8,9 @@
  *     gossip              committed rows go to the other replicas
  *     polling, loading    what gossip has missed, and whole maps
  *     fetching, paging    the values of polled keys, and the size of pages
+ *     schemas             members with another schema
+ *     cluster-names       members with another cluster name
+ *     opening             the maps that a node without a cluster name refuses
  *     migration, marks    replicas without the option `durable`
  *     old-votes           updates that exist only in the replicated states of the map's old ring
  *

@@ -18,6 +18,7 @@ import type { CommittedRow, MapStore } from "../../../gossip/maps/protocol/index
 import { databaseMs } from "./calls.ts";
 import { isMarkIdle, readMark, writeMark } from "./marks.ts";
 import { followVotes, onVotesMark } from "./old-votes.ts";
+import { mayOpen } from "./opening.ts";
 import { resetTable } from "./partial.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, Mark, Migration, Step } from "./state.ts";
@@ -67,6 +68,7 @@ export function migrate(step: Step, map: DurableMap): void {
   const lacksMark =
     dependsOnMarks && (map.disks === "unknown" || map.isMarkedMigrated === undefined);
   if (map.membership === "joined" && !lacksMark && parts.directory.isSettled("durable", name)) {
+    if (!mayOpen(step, map)) return recordProgress(step, map);
     map.membership = "listed";
     // The search of the plain store makes the other members lend their snapshots. A rollback writes new ones.
     map.needsImport ||=

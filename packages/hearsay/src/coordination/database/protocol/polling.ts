@@ -19,12 +19,12 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { postToAll } from "./batches.ts";
 import { callDatabase } from "./calls.ts";
+import { hasOtherRows } from "./cluster-names.ts";
 import { fetchMissing, noteChangedKey } from "./fetching.ts";
 import { mergeAnswer, notePolled } from "./gossip.ts";
 import { continueLoad, reloadAll } from "./loading.ts";
 import { MAX_STATEMENT_BYTES, nextPageRows } from "./paging.ts";
 import { tracksKey } from "./partial.ts";
-import { hasOtherSchema } from "./schemas.ts";
 import { idOf, notify } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
@@ -62,7 +62,8 @@ export function cleanerName({ parts }: Step): string {
 export function cleanUp(step: Step): void {
   step.state.cleanUpAt = later(step.now, CLEAN_UP_MS);
   const { directory, plain } = step.parts;
-  if (plain === undefined && directory.membersWith("durable", CLEANS).length > 0) return;
+  const cleans = (peer: PeerId): boolean => !hasOtherRows(step, peer);
+  if (plain === undefined && directory.membersWith("durable", CLEANS).some(cleans)) return;
   if (firstWith(step, cleanerName(step)) !== undefined) return;
   callDatabase(step, { method: "cleanUp", keepMs: step.parts.keepMs }, { type: "background" });
 }
@@ -216,7 +217,7 @@ function firstWith(step: Step, declared: string): PeerId | undefined {
   let first: PeerId | undefined;
   let lowest = name;
   for (const peer of directory.membersWith("durable", declared)) {
-    if (peers.nameOf(peer) >= lowest || hasOtherSchema(step, peer)) continue;
+    if (peers.nameOf(peer) >= lowest || hasOtherRows(step, peer)) continue;
     [first, lowest] = [peer, peers.nameOf(peer)];
   }
   return first;

@@ -18,7 +18,8 @@ export function declareSchema(step: Step): void {
   declare(step, HAS_SCHEMA, true);
 }
 
-export function hasOtherSchema({ parts: { schema, directory } }: Step, peer: PeerId): boolean {
+export function hasOtherSchema({ parts }: Pick<Step, "parts">, peer: PeerId): boolean {
+  const { schema, directory } = parts;
   if (schema === undefined) return false;
   const all = directory.membersWith("durable", HAS_SCHEMA);
   const same = directory.membersWith("durable", IN_SCHEMA + schema);

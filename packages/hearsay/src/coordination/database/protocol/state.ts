@@ -77,7 +77,9 @@ export interface DurableMap {
   /** The deadlines of `drain` commands, by id. */
   readonly drains: Map<number, Instant>;
   /** How far the host has come with `joined`, and whether the directory has listed the replicas since. */
-  membership: "unknown" | "contacted" | "joined" | "listed";
+  membership: "unknown" | "contacted" | "joined" | "listed" | "refused";
+  /** Whether `blocked` also takes sets and deletions; see opening.ts. */
+  holdsPuts: boolean;
   /** Whether the database has the mark `~migrated`; `undefined` until that is read. */
   isMarkedMigrated: boolean | undefined;
   /** The marks with a call in flight. */
@@ -260,6 +262,10 @@ export interface DurableParts {
   readonly limits: Pick<ByteLimits, "maxBytes" | "maxMapBytes">;
   /** See `DatabaseServices.schema`. */
   readonly schema: string | undefined;
+  /** This node's cluster name; empty if it has none. */
+  readonly cluster: string;
+  /** The same for another member; `undefined` if that member is unknown or has no database. */
+  readonly clusterOf: (member: string) => string | undefined;
 }
 
 export interface Step {
@@ -331,6 +337,7 @@ export function newMap(name: string, opening: number, isPartial = false): Durabl
     blocked: new Set(),
     drains: new Map(),
     membership: "unknown",
+    holdsPuts: false,
     isMarkedMigrated: undefined,
     markCalls: new Set(),
     votes: undefined,

@@ -42,6 +42,8 @@ export class ScriptedNode {
   readonly commands: { mutation: object }[] = [];
   /** The members that have declared each `kind name`. */
   readonly declared: Record<string, PeerId[]> = {};
+  /** The cluster names of peers, where they differ from that of this node. */
+  readonly clusters: Record<string, string> = {};
   /** Raising it directly simulates a pause of the process. */
   now = 0;
   isDirectorySettled = true;
@@ -73,10 +75,13 @@ export class ScriptedNode {
       peers: { nameOf: (peer: PeerId) => (peer === PEER_A ? "a" : "c"), has: () => true },
       directory: {
         membersWith: (kind: string, name: string) => this.declared[`${kind} ${name}`] ?? [],
+        members: [PEER_A, PEER_C],
         isSettled: () => this.isDirectorySettled,
       },
       keepMs: SCRIPT_KEEP_MS,
       limits: {},
+      cluster: "",
+      clusterOf: (member: string) => this.clusters[member] ?? parts.cluster ?? "",
       ...parts,
     } as unknown as DurableParts);
     this.handle({ type: "start" });
