@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { createNode } from "hearsay";
+import type { HearsayNode } from "hearsay";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
@@ -52,6 +53,23 @@ const failure = (status: number, text: string) => ({
   status,
   stderr: expect.stringContaining(text),
 });
+
+/** Calls the routes below /v1/maps of a virtual node, and resolves with the body of the answer. */
+function mapRoutesOf(cluster: VirtualCluster, agent: HearsayNode) {
+  const api = createApi(agent);
+  return async (path: string, body?: string): Promise<string> => {
+    const headers = { "content-type": BACKUP_TYPE };
+    const init = body === undefined ? {} : { method: "POST", headers, body };
+    const state = { isDone: false };
+    const answer = api
+      .fetch(new Request(`http://localhost/v1/maps/${path}`, init))
+      .then((response) => response.text())
+      .finally(() => (state.isDone = true));
+    // The routes use the real event loop, and the node uses virtual time.
+    while (!state.isDone) await cluster.sleep(20).then(() => setImmediate());
+    return answer;
+  };
+}
 
 it("restores any keys and bytes after clear(), and keeps other keys", async () => {
   const encoding = {
@@ -195,19 +213,7 @@ it("restores a map into the place where it lives, or fails", async () => {
   onTestFinished(() => cluster.close());
   const database = new VirtualDatabase(cluster);
   const [agent] = await cluster.form(["agent"], { database });
-  const api = createApi(agent);
-  const call = async (path: string, body?: string): Promise<string> => {
-    const headers = { "content-type": BACKUP_TYPE };
-    const init = body === undefined ? {} : { method: "POST", headers, body };
-    const state = { isDone: false };
-    const answer = api
-      .fetch(new Request(`http://localhost/v1/maps/${path}`, init))
-      .then((response) => response.text())
-      .finally(() => (state.isDone = true));
-    // The routes use the real event loop, and the node uses virtual time.
-    while (!state.isDone) await cluster.sleep(20).then(() => setImmediate());
-    return answer;
-  };
+  const call = mapRoutesOf(cluster, agent);
   agent.map("durable", { durable: true });
   agent.map("plain");
   for (const name of ["durable", "plain"]) await call(`${name}/import`, GOOD);
@@ -221,6 +227,41 @@ it("restores a map into the place where it lives, or fails", async () => {
   expect(agent.maps()).toHaveLength(2);
   expect(await call("unknown/import", plain)).toContain('"imported":1');
   expect(await kv(["import", "unknown"], durable)).toMatchObject(failure(1, "--database"));
+});
+
+it("an agent without the application's cluster name exports and imports nothing", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  onTestFinished(() => cluster.close());
+  const database = new VirtualDatabase(cluster);
+  const [app] = await cluster.form(["app"], { database, cluster: "shop" });
+  await cluster.run(() => app.map("flags", { durable: true }).set("old", 1));
+  const options = { name: "agent", database, seeds: ["app"], maps: { holdAll: true } };
+  const call = mapRoutesOf(cluster, await cluster.run(() => cluster.launch(options)));
+  for (const answer of [
+    await call("flags/export"),
+    await call("flags/export?allowMissingReplicas=true"),
+    await call("flags/import", GOOD),
+  ])
+    expect(answer).toMatch(/ERR_OPTION.*the cluster name \\"shop\\".*--cluster/u);
+  expect(await mapRoutesOf(cluster, app)("flags/export")).toContain('{"key":"old","value":1}');
+});
+
+it("an empty export names its cluster", async () => {
+  node.map("nothing");
+  const warning = "warning: the backup is empty, because the map had no keys in the cluster";
+  const unnamed = await kv(["export", "nothing"]);
+  expect(unnamed).toMatchObject(failure(0, `${warning} without a name`));
+  expect(await kv(["import", "nothing"], unnamed.stdout)).toMatchObject({ status: 0 });
+
+  const cluster = new VirtualCluster({ seed: 1 });
+  onTestFinished(() => cluster.close());
+  const database = new VirtualDatabase(cluster);
+  const [agent] = await cluster.form(["agent"], { database, cluster: "shpo" });
+  agent.map("flags", { durable: true });
+  const backup = await mapRoutesOf(cluster, agent)("flags/export");
+  expect(await kv(["import", "nothing"], backup.replace("true", "false"))).toMatchObject(
+    failure(0, `${warning} "shpo"`),
+  );
 });
 
 it.each([

@@ -180,7 +180,7 @@ export const AGENT_OPTIONS = [
     flags: "--cluster <name>",
     variable: "HEARSAY_CLUSTER",
     description:
-      "name of the cluster; agents with a different name cannot join, but agents without a name can, so you can add the name one agent at a time",
+      "name of the cluster; agents with a different name cannot join, but agents without a name can, so you can add the name one agent at a time, except with --database, where the name selects the rows",
   },
   {
     key: "label",

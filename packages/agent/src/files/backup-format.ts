@@ -9,6 +9,7 @@
  * The header promises the end line, so a truncated export is detected. A handwritten file needs neither.
  * An export is ASCII, because shells re-encode other characters. Version 1 was UTF-8, and had neither `durable` nor `keys`.
  * The header of an incomplete export has `missingReplicas`, which 0.6 ignores.
+ * The header of an empty export has the agent's `cluster`, or `null` if the agent has no cluster name.
  * @module
  */
 import { isUtf8 } from "node:buffer";
@@ -39,7 +40,7 @@ export interface BackupLine {
   readonly content: BackupEntry | "header" | "end";
   /** Of a header. */
   readonly durability?: Durability;
-  /** About missing replicas, the first rounded number, or a wrong count in an end line. */
+  /** About missing replicas, an empty export, the first rounded number, or a wrong count in an end line. */
   readonly warning?: string | undefined;
 }
 
@@ -61,8 +62,10 @@ export function backupHeader(
   map: string,
   durable?: boolean,
   missingReplicas?: readonly string[],
+  cluster?: string | null,
 ): string {
-  return `${ascii(JSON.stringify({ format: FORMAT, version: 2, map, durable, missingReplicas }))}\n`;
+  const header = { format: FORMAT, version: 2, map, durable, missingReplicas, cluster };
+  return `${ascii(JSON.stringify(header))}\n`;
 }
 
 export function backupEnd(keys: number): string {
@@ -157,6 +160,12 @@ function missingWarning(replicas: unknown): string | undefined {
   return `the backup may lack the writes of missing replicas: ${names}`;
 }
 
+function emptyWarning(cluster: unknown): string | undefined {
+  if (cluster !== null && typeof cluster !== "string") return undefined;
+  const where = cluster === null ? "without a name" : printable(JSON.stringify(cluster));
+  return `the backup is empty, because the map had no keys in the cluster ${where}; if you expected keys, give the exporting agent the cluster name of your application with --cluster`;
+}
+
 function countWarning(line: number, keys: number, entries: number): string {
   return `line ${line}: the end line has "keys":${keys}, but the backup has ${entries}; unless you have filtered or edited the backup, it is damaged`;
 }
@@ -216,7 +225,8 @@ function parseLine(text: string, mayRound: boolean): ParsedLine {
   if (format === FORMAT) {
     const unstated = version === 2 || durable === "unknown" ? "unknown" : undefined;
     const durability = typeof durable === "boolean" ? durable : unstated;
-    const warning = missingWarning(fields["missingReplicas"]);
+    const warnings = [missingWarning(fields["missingReplicas"]), emptyWarning(fields["cluster"])];
+    const warning = warnings.filter(Boolean).join("; ") || undefined;
     if (version === 1 || version === 2) return { content: "header", version, durability, warning };
     throw new Error(
       "expected version 1 or 2 of the format; use the hearsay that wrote this backup",

@@ -9,6 +9,7 @@
 import { HearsayError } from "hearsay";
 import type { HearsayNode, ReplicatedMap } from "hearsay";
 import { DAY_MS } from "hearsay/kernel";
+import { clusterIn } from "hearsay/membership";
 import * as z from "zod";
 import { importedSchema } from "../../../answers/maps.ts";
 import {
@@ -97,6 +98,8 @@ function* exportedLines(
     map.name,
     node.hasDatabase ? map.view().isDurable === true : undefined,
     missing,
+    // An agent with the wrong cluster name may never meet the application, and reads other rows.
+    map.size === 0 ? (clusterIn(node.local.meta) ?? null) : undefined,
   );
   let keys = 0;
   for (const line of new KeyPage(node, () => map.keys(), {}, lineOf).items.items) {
