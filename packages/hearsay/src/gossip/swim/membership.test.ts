@@ -189,6 +189,7 @@ describe("joining", () => {
     const exchange = 1 as ExchangeId;
     expect(hands.handle("a", { type: "failed", exchange, reason: "refused" })).toEqual([
       '{"type":"joined","id":1,"contacted":[],"failed":[{"address":"10.1.0.1:1","reason":"refused"}]}',
+      "signal dialEnded",
     ]);
   });
 });

@@ -25,7 +25,7 @@ test("an old disk recovers a ring with members that have ended it meanwhile", as
 test("a halt names the missing member, also if another is back without its memory", async () => {
   const cluster = new VirtualCluster();
   const [, , c] = await cluster.form(["a", "b", "c", "d"], { tags: TAGS }, ringOf);
-  await cluster.sleep("3s");
+  await cluster.until(() => c.rings()[0]?.voters?.length === 4);
   await Promise.all([cluster.kill("b"), cluster.restart("a")]);
   await cluster.sleep("20s");
   expect(c.rings()[0]?.halt?.missing).toEqual(["b"]);

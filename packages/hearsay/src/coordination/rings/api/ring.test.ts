@@ -36,7 +36,7 @@ test("a node that is cut off acts as long as leaseMs has said, and then once end
     node.ring("work", { policy: "majority" }),
   );
   const ring = c.ring("work");
-  await cluster.sleep("5s");
+  await cluster.until(() => ring.leaseMs > 0);
   cluster.partition([a, b], [c]);
   await cluster.sleep(10);
   const { leaseMs } = ring;
