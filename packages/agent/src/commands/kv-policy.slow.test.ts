@@ -80,3 +80,15 @@ it(
     expect(await kv(ready, "get ids n --latest --policy majority")).toBe("1");
   },
 );
+
+it(
+  "an agent without --join gives running members 5 s to find it before it starts a ring",
+  { timeout: PROCESS_TEST_MS },
+  async () => {
+    const startedAt = performance.now();
+    const { ready } = await startAgent("a");
+    await kv(ready, "open ids --policy majority");
+    await until(async () => expect(await kv(ready, "add ids n")).toMatch(/^\d+$/u));
+    expect(performance.now() - startedAt).toBeGreaterThan(5000);
+  },
+);
