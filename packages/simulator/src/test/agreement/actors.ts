@@ -18,8 +18,11 @@ export interface Turn {
 /** What an offence breaks. */
 export type Promised = "lease" | "token" | "memory";
 
-/** `sinceMs` is the time of the earlier tick or token. */
-type Offend = (promised: Promised, description: string, sinceMs?: number) => void;
+/** The time of the earlier tick or token, or the two processes that act at once. */
+export type Evidence = number | readonly [Process, Process];
+
+/** Returns whether a second ring explains the offence. */
+type Offend = (promised: Promised, description: string, evidence: Evidence) => boolean;
 
 export const KEYS: readonly string[] = Array.from({ length: 12 }, (_, i) => `key-${i}`);
 
@@ -29,6 +32,8 @@ export class Actors {
   /** By tick, the node that ran it. */
   readonly ticks: Map<number, { readonly name: string; readonly atMs: number }> = new Map();
   readonly #latest = new Map<string, Turn>();
+  /** The turns that a turn of another ring has overlapped. */
+  readonly #rivalled = new WeakSet<Turn>();
   /** By key, those that owned it when they were last asked. */
   readonly #owners = new Map(KEYS.map((key) => [key, new Map<Process, Ring>()]));
   readonly #offend: Offend;
@@ -56,9 +61,16 @@ export class Actors {
       const { what, process } = turn;
       const latest = this.#latest.get(what) as Turn;
       if (process.isOver) this.turns.delete(turn);
+      // The later turn has ended, because its ring has yielded.
+      else if (this.#rivalled.has(turn) && !this.turns.has(latest)) this.#latest.set(what, turn);
       else if (latest !== turn && process.stalls === 0) {
         const both = `${process.node.name} and ${latest.process.node.name}`;
-        this.#offend("lease", `two act for ${what}: ${both}`);
+        const isExcused = this.#offend("lease", `two act for ${what}: ${both}`, [
+          process,
+          latest.process,
+        ]);
+        if (isExcused) this.#rivalled.add(turn);
+        else this.#rivalled.delete(turn);
       }
     }
   }
@@ -69,8 +81,9 @@ export class Actors {
       if (process.isOver || !ring.isMine(key)) continue;
       for (const [other, its] of owners) {
         if (other === process) continue;
+        const both = [other, process] as const;
         if (other.isOver || !its.isMine(key)) owners.delete(other);
-        else this.#offend("lease", `two own ${key}: ${other.node.name} and ${process.node.name}`);
+        else this.#offend("lease", `two own ${key}: ${other.name} and ${process.name}`, both);
       }
       owners.set(process, ring);
     }

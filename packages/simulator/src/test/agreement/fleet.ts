@@ -40,7 +40,7 @@ const SEEDS = 3;
 /** Longer than a lease. */
 const PAUSE_MS = 7000;
 const ORDERLY =
-  /^(?:run|calm|revive|leave|stop|close|kill|re\w+|add|role|weight|upgrade)\b(?<!repair)/u;
+  /^(?:run|bootstrap|calm|revive|leave|stop|close|kill|re\w+|add|role|weight|upgrade)\b(?<!repair)/u;
 /** The faults that `repair` ends. */
 const PARTITIONS = /^(?:partition|bridge|ring|isolate|cut|coordinator isolate)\b/u;
 /** The commands that leave no fault of the network, a disk or the arbiter behind. */
@@ -61,6 +61,8 @@ export class Fleet {
   hasWrongClock = false;
   /** Whether new processes run an earlier release. */
   startsOld = false;
+  /** The configured addresses of machines that no longer exist, until an operator removes them. */
+  retiredAddresses: readonly string[];
   #isPartitioned = false;
   #hasLastingFault = false;
   readonly #setup: Setup;
@@ -74,6 +76,8 @@ export class Fleet {
     this.#setup = setup;
     this.#dependencies = dependencies;
     this.#names = new Set(Array.from({ length: setup.nodes }, (_, i) => `n${i + 1}`));
+    const length = setup.start?.retired ?? 0;
+    this.retiredAddresses = Array.from({ length }, (_, i) => `10.99.0.${i + 1}:7946`);
   }
 
   get cluster(): VirtualCluster {
@@ -100,16 +104,40 @@ export class Fleet {
     for (const name of this.#names) if (!names.includes(name)) this.#names.delete(name);
   }
 
-  /** Seeds are some nodes that should run, and some that do. */
-  options(): CommonOptions {
-    const wanted = [...this.#names].filter((name) => !this.retired.has(name));
-    const ready = this.staying.map(({ node }) => node.name);
-    const seeds = [...new Set([...wanted.slice(0, SEEDS), ...ready.slice(0, SEEDS)])];
+  options(name: string): CommonOptions {
+    const { hasList, hasDisks, start } = this.#setup;
+    const seeds = this.addressesOf(name);
+    const discovery = hasList ? "auto" : start?.by === "list" ? seeds : undefined;
     return {
-      ...(this.#setup.hasList ? { discovery: "auto", seeds: [] } : { seeds }),
+      ...(discovery === undefined ? { seeds } : { discovery, seeds: [] }),
       tags: { role: "worker" },
-      ...(this.#setup.hasDisks && { maps: { snapshots: "data" } }),
+      ...(hasDisks && { maps: { snapshots: "data" } }),
     };
+  }
+
+  /** Unless the setup fixes them, seeds are some nodes that should run, and some that do. */
+  addressesOf(name: string): string[] {
+    const { start } = this.#setup;
+    if (start?.by === "firstNode" && name === "n1") return [];
+    const names = [...this.#names];
+    if (start !== undefined) return [...names.slice(0, start.count), ...this.retiredAddresses];
+    const wanted = names.filter((one) => !this.retired.has(one));
+    const ready = this.staying.map(({ node }) => node.name);
+    return [...new Set([...wanted.slice(0, SEEDS), ...ready.slice(0, SEEDS)])];
+  }
+
+  /** Whether a process would get an answer or a refusal from an address. */
+  connects(name: string, address: string): boolean {
+    const isPaused = [name, address].some((one) => (this.running.get(one)?.stalls ?? 0) > 0);
+    return !isPaused && this.#names.has(address) && this.cluster.links.connects(name, address);
+  }
+
+  /** As an operator: restarts all processes without the addresses of retired machines. */
+  async removeRetiredAddresses(): Promise<void> {
+    this.retiredAddresses = [];
+    const names = [...this.running.keys()];
+    for (const name of names) await this.#kill(name);
+    for (const name of names) await this.#launch(name);
   }
 
   enter(node: HearsayNode, platform: VirtualPlatform): Process {
@@ -253,7 +281,10 @@ export class Fleet {
   async #launch(name: string, files?: ReadonlyMap<string, Uint8Array>): Promise<void> {
     this.#names.add(name);
     this.retired.delete(name);
-    const launched = this.cluster.launch({ ...this.options(), name }, this.#dependencies.program);
+    const launched = this.cluster.launch(
+      { ...this.options(name), name },
+      this.#dependencies.program,
+    );
     if (files !== undefined) this.cluster.disk(name).replace(files);
     if (this.cluster.disk(name).copy().size > 0) this.#dependencies.returned();
     await launched;
@@ -323,7 +354,7 @@ export class Fleet {
       if (!running.has(name) && !retired.has(name)) await this.#launch(name);
     }
     while (running.size < this.#setup.least) await this.#launch(`y${this.#names.size}`);
-    if (this.#setup.hasList) return;
+    if (this.#setup.hasList || this.#setup.start !== undefined) return;
     // Seeds are fixed here. In a deployment, a name in DNS would lead to the nodes of today.
     const [first = "", ...others] = running.keys();
     for (const name of others) {

@@ -103,3 +103,18 @@ test("each key is judged alone, and a history is a line of JSON for each call", 
   const lines = jsonLinesOf(calls).trimEnd().split("\n");
   expect(lines.map((line) => JSON.parse(line))).toEqual(calls);
 });
+
+test("two rings excuse only the calls that overlap their time", () => {
+  const added = (seen: number, calledMs: number): Call => {
+    return { key: "k", process: "p", f: "add", value: 1, seen, calledMs, returnedMs: calledMs + 1 };
+  };
+  const split = [{ splitMs: 100, fromMs: 200, toMs: 200 }];
+  const before = [added(1, 10), added(2, 20)];
+  const during = [added(1, 110), added(3, 120), added(2, 130), added(4, 140)];
+  const calls = [...before, ...during, added(5, 210)];
+  expect(firstIllegalCall(calls, [{ fromMs: 100, toMs: 200 }])).toBeDefined();
+  expect(firstIllegalCall(calls, split)).toBeUndefined();
+  expect(firstIllegalCall([...calls, added(2, 30)], split)).toBeDefined();
+  expect(firstIllegalCall([...calls, added(5, 220)], split)).toBeDefined();
+  expect(firstIllegalCall([...before, ...during, added(50, 210)], split)).toBeDefined();
+});

@@ -27,6 +27,8 @@ interface Rollback {
   readonly toMs: number;
   /** When a replica has returned that may have the writes of this period. */
   readonly returnMs?: number;
+  /** Since when two rings have served. The calls from then until `toMs` have no common order. */
+  readonly splitMs?: number;
 }
 
 interface State {
@@ -128,11 +130,26 @@ export function firstIllegalCall(
   });
   for (const key of new Set(history.map((call) => call.key))) {
     const own = history.filter((call) => call.key === key);
-    const steps = [...own, ...extra].toSorted((a, b) => a.calledMs - b.calledMs);
+    const steps = [...own.flatMap((call) => orderedPart(call, rollbacks)), ...extra].toSorted(
+      (a, b) => a.calledMs - b.calledMs,
+    );
     const stuck = search(steps, mergingModelOf(own, rollbacks));
     if (stuck !== undefined) return stuck;
   }
   return undefined;
+}
+
+/** A call within a split is left out, and one that reaches into it may or may not have an effect. */
+function orderedPart(call: Call, rollbacks: readonly Rollback[]): Call[] {
+  const endMs = call.returnedMs ?? Infinity;
+  const splits = rollbacks.filter(
+    ({ splitMs, toMs }) => splitMs !== undefined && splitMs <= endMs && call.calledMs <= toMs,
+  );
+  if (splits.length === 0) return [call];
+  const isWithin = splits.some(
+    ({ splitMs = 0, toMs }) => splitMs <= call.calledMs && endMs <= toMs,
+  );
+  return isWithin ? [] : [{ ...call, returnedMs: null }];
 }
 
 /** A call of `take` that got the same value as an earlier call. Every update must write a new value. */

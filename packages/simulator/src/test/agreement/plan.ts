@@ -11,6 +11,7 @@
  *     coordinator isolate | pause | kill | restart | reopen     strikes the current leader
  *     skew n1 40000                      steps a wall clock by so many ms, within what the manual allows
  *     upgrade                            from now on, processes start with this release
+ *     bootstrap                          waits until the first ring serves, which must not take long
  *     revive                             after the faults, all that are not retired run and meet
  *
  * @module

@@ -3,8 +3,22 @@
  * @module
  */
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+import { pickOne } from "../../campaign/planning.ts";
 
 export const POLICIES = ["majority", "arbiter", "oldest", "quorum", "all", "none"] as const;
+
+/** Without a provider that lists every instance, a new ring with a quorum waits this long. */
+export const NEW_RING_MS = 5000;
+
+/** Addresses that are configured once, and stay the same whoever runs. */
+export interface Start {
+  /** The option `seeds`, a fixed list as `discovery`, or `seeds` on all nodes but the first. */
+  readonly by: "seeds" | "list" | "firstNode";
+  /** How many of the first nodes the addresses name. */
+  readonly count: number;
+  /** Further addresses, of machines that no longer exist. They stay silent. */
+  readonly retired: number;
+}
 
 export interface Setup {
   readonly seed: number;
@@ -21,6 +35,8 @@ export interface Setup {
   readonly isOrderly: boolean;
   /** Whether discovery lists every instance and reports exits. Otherwise the nodes have seeds. */
   readonly hasList: boolean;
+  /** Only in a history of starts. Other histories without a list have seeds that run. */
+  readonly start?: Start;
 }
 
 const DRAWN = ["majority", "majority", "arbiter", ...POLICIES] as const;
@@ -38,4 +54,25 @@ export function setupOf(seed: number, [fewest, most]: readonly [number, number])
   const latencyMs = isOrderly || rng.below(3) === 0 ? ([1, 5] as const) : ([10, 90] as const);
   const hasList = rng.below(4) > 0;
   return { seed, nodes, policy, least, latencyMs, hasDisks, hasMap, isOrderly, hasList };
+}
+
+/** A history of starts. The policies are those that promise one holder with seeds. */
+export function startSetupOf(seed: number, range: readonly [number, number]): Setup {
+  const rng = new Sfc32(seed, 29);
+  const setup = setupOf(seed, range);
+  const { nodes } = setup;
+  const policy =
+    rng.below(4) > 0 ? "majority" : pickOne(["arbiter", "oldest", "none"] as const, rng);
+  const by = pickOne(["seeds", "seeds", "seeds", "list", "list", "firstNode"] as const, rng);
+  const some = 1 + rng.below(Math.min(3, nodes - 1));
+  const count = by === "firstNode" ? 1 : by === "list" && rng.below(3) > 0 ? nodes : some;
+  const retired = by === "firstNode" || rng.below(5) > 0 ? 0 : pickOne([1, 1, nodes], rng);
+  const own = { least: 1, hasDisks: rng.below(4) === 0, isOrderly: false, hasList: false };
+  return { ...setup, ...own, policy, start: { by, count, retired } };
+}
+
+/** How long the first ring waits for running voters, beyond the time that it takes with a list. */
+export function newRingMsOf({ hasList, policy }: Setup): number {
+  const isAtOnce = policy === "all" || policy === "arbiter" || policy === "listed-majority";
+  return hasList || isAtOnce ? 0 : NEW_RING_MS;
 }

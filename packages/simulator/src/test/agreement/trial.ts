@@ -16,13 +16,15 @@ import type { NetworkOptions } from "../../network/network-options.ts";
 import type { MakeNode, Program, VirtualCluster } from "../../programs/index.ts";
 import { ScenarioError } from "../../scenario/scenario-text.ts";
 import { Actors, KEYS } from "./actors.ts";
-import type { Promised } from "./actors.ts";
+import type { Evidence, Promised } from "./actors.ts";
 import { Census } from "./census.ts";
 import type { Loss } from "./census.ts";
 import { Fleet } from "./fleet.ts";
 import type { Process } from "./fleet.ts";
 import { firstIllegalCall, secondTake } from "./linearizability.ts";
 import type { Call } from "./linearizability.ts";
+import { SecondRings } from "./second-rings.ts";
+import { NEW_RING_MS, newRingMsOf } from "./setup.ts";
 import type { Setup } from "./setup.ts";
 import { expectRefusal, MAP_GROUP, repeatCalls, TICK_MS, work } from "./workload.ts";
 import type { Work, Workplace } from "./workload.ts";
@@ -47,6 +49,10 @@ const RECOVERY_MS = 40_000;
 const LOSSY_RECOVERY_MS = 200_000;
 /** A ring that goes on after `forceLeave` first lets all leases end. */
 const DISMISSAL_MS = 10_000;
+/** After its wait, a new ring has this long to run the job: a repeated election, but no second wait. */
+const BOOTSTRAP_MS = 4500;
+/** The default of `aloneAfterMs`: so long a silent address in a list delays a node. */
+const ALONE_MS = 30_000;
 
 export class AgreementTrial implements Trial, Workplace {
   readonly setup: Setup;
@@ -60,8 +66,11 @@ export class AgreementTrial implements Trial, Workplace {
   readonly #works = new Map<Process, Work>();
   /** The losses after which a fencing token has fallen. */
   readonly #tokenLosses = new Set<Loss>();
-  /** Those that have reported a halt. */
-  readonly #halted = new Set<Process>();
+  /** Those that have reported a halt, with their reports. */
+  readonly #halted = new Map<Process, string>();
+  /** Only histories of starts may have any, and an arbiter prevents them. */
+  readonly #secondRings: SecondRings<Process> | undefined;
+  #hasBegun = false;
   #offence: string | undefined;
   #looks = 0;
 
@@ -74,6 +83,7 @@ export class AgreementTrial implements Trial, Workplace {
       program: this.program,
       stopped: (process) => this.#stopped(process),
       closing: (process) => {
+        this.#secondRings?.closing(process, MAP_GROUP);
         for (const [ring, { census }] of this.#watched) {
           census.leaving(process, ring === MAP_GROUP && setup.hasDisks);
         }
@@ -95,16 +105,37 @@ export class AgreementTrial implements Trial, Workplace {
     const now = (): number => this.fleet.cluster.now();
     for (const ring of ["job", "work", ...(setup.hasMap ? ["hearsay.maps", MAP_GROUP] : [])]) {
       this.#watched.set(ring, {
-        actors: new Actors(now, (...offence) => this.#judge(ring, ...offence)),
+        actors: new Actors(now, (promised, description, evidence) => {
+          if (this.#isOfSecondRing(ring, evidence)) return true;
+          this.#judge(ring, promised, description, evidence);
+          return false;
+        }),
         census: new Census(setup, now),
         hasTags: ring === "job" || ring === "work",
         lapses: [],
         reportedMs: -Infinity,
       });
     }
+    if (setup.start === undefined || setup.policy === "arbiter") return;
+    this.#secondRings = new SecondRings<Process>({
+      rings: this.#watched.size,
+      now,
+      running: () => [...this.fleet.running.values()],
+      addressesOf: (name) => this.fleet.addressesOf(name),
+      connects: (name, address) => this.fleet.connects(name, address),
+      isDisturbed: () => this.fleet.isDisturbed,
+      sees: ({ node }, { name }) => node.member(name)?.state === "alive",
+      follows: ({ node }, { name }) =>
+        node.rings().some(({ halt, coordinator }) => halt === undefined && coordinator === name),
+      ringsOf: (process) => {
+        const rings = [...(this.#works.get(process)?.rings ?? [])];
+        const names = rings.flatMap(([name, ring]) => (namesOwner(ring) ? name : []));
+        return setup.hasMap && servesMap(process) ? [...names, MAP_GROUP] : names;
+      },
+    });
   }
 
-  readonly options = () => this.fleet.options();
+  readonly options = (name: string) => this.fleet.options(name);
 
   readonly begin = (cluster: VirtualCluster, names: readonly string[]): void => {
     this.fleet.begin(cluster, names);
@@ -116,7 +147,9 @@ export class AgreementTrial implements Trial, Workplace {
       const said = `${error.message} ${String(error.cause)}`;
       const { code } = error as { code?: string };
       if (said.includes("BUG:") || code === undefined) this.#offend(`${node.name}: ${error.stack}`);
-      if (code === "ERR_HALTED") this.#halted.add(process);
+      if (code === "ERR_HALTED") {
+        this.#halted.set(process, `${this.#halted.get(process) ?? ""}${error.message}\n`);
+      }
       if (code !== "ERR_MEMORY_LOST") return;
       this.#count("memoryLost");
       for (const [ring, watched] of this.#watched) {
@@ -126,16 +159,21 @@ export class AgreementTrial implements Trial, Workplace {
       }
     });
     for (const { census } of this.#watched.values()) census.started(process);
+    if (this.#hasBegun) this.#secondRings?.started(process);
     this.#works.set(process, work(process, this));
     this.#workOf(process)?.watch(() => this.#ask(process));
   };
 
   readonly obey = async (
     line: string,
-    _: VirtualCluster,
+    cluster: VirtualCluster,
     usual: () => Promise<void>,
   ): Promise<void> => {
-    await this.fleet.obey(line, usual);
+    // The times of a plan count from when the first ring may begin, with a list and with seeds.
+    const waitMs = this.#hasBegun || this.fleet.startsOld ? 0 : newRingMsOf(this.setup);
+    this.#hasBegun = true;
+    if (waitMs > 0 && this.setup.start === undefined) await cluster.sleep(waitMs);
+    await this.fleet.obey(line, line === "bootstrap" ? () => this.#awaitBootstrap(cluster) : usual);
     this.#noteFaults();
   };
 
@@ -156,18 +194,22 @@ export class AgreementTrial implements Trial, Workplace {
     const idle = fleet.staying.filter(({ isWorker }) => !isWorker);
     const lacking = setup.least - (fleet.running.size - idle.length);
     for (const one of idle.slice(0, Math.max(0, lacking))) fleet.setTag(one, "role", "worker");
+    if (this.#isOutnumbered) await this.#removeRetiredAddresses(cluster);
     if ((await this.#recover(cluster)) !== undefined) await this.#forceLeave(cluster);
+    await cluster.until(() => this.#secondRings?.isOpen !== true);
     const last = fleet.staying.findLast(({ isWorker }) => isWorker) as Process;
     await repeatCalls(last, this.#workOf(last) as Ring, this);
     this.#checkLocks();
     if (setup.hasMap) this.#checkMap();
     if (setup.policy !== "all") this.#checkReports();
+    this.#checkMeetings();
     this.always();
     const watched = [...this.#watched.values()];
     const causes = watched.flatMap(({ census }) => census.losses.map(({ cause }) => cause));
-    for (const cause of new Set(causes)) this.#count(cause);
+    const seconds = this.#secondRings?.all.map(({ cause }) => cause) ?? [];
+    for (const cause of new Set([...causes, ...seconds])) this.#count(cause);
     if (watched.some(({ lapses }) => lapses.length > 0)) this.#count("forgot");
-    if (causes.length === 0) this.#count(`no loss permitted: ${setup.policy}`);
+    if (causes.length + seconds.length === 0) this.#count(`no loss permitted: ${setup.policy}`);
     for (const { f, returnedMs } of this.calls) this.#count(returnedMs === null ? "unknown" : f);
     this.#count("histories");
     this.#count("ticks", this.actorsOf("work").ticks.size);
@@ -204,17 +246,27 @@ export class AgreementTrial implements Trial, Workplace {
     this.#count("reopened");
   }
 
-  /** A promise was broken: that fails the history, unless a loss since `sinceMs` excuses it. */
-  #judge(ring: string, promised: Promised, description: string, sinceMs = Infinity): void {
+  #isOfSecondRing(ring: string, evidence: Evidence): boolean {
+    const rings = this.#secondRings;
+    rings?.review();
+    const second =
+      typeof evidence === "number" ? rings?.since(evidence) : rings?.between(...evidence);
+    second?.acted.add(ring);
+    return second !== undefined;
+  }
+
+  /** A promise was broken: that fails the history, unless a loss since the evidence excuses it. */
+  #judge(ring: string, promised: Promised, description: string, evidence: Evidence): void {
     const { fleet, setup } = this;
+    const { census, lapses } = this.#watched.get(ring) as Watched;
+    const isLease = typeof evidence !== "number";
     // Without a policy, every side of a partition continues.
     if (setup.policy === "all" && !fleet.isOrderly) return;
     // An arbiter stores the tokens and the ticks. Its ticks expire by the wall clock, so they need assumption 3 of the manual.
     const isStored = setup.policy === "arbiter" && !(promised === "memory" && fleet.hasWrongClock);
-    if (promised === "lease" || isStored) return this.#offend(description);
-    const { census, lapses } = this.#watched.get(ring) as Watched;
+    if (isLease || isStored) return this.#offend(description);
     const losses = census
-      .lossesBetween(sinceMs, fleet.cluster.now())
+      .lossesBetween(evidence, fleet.cluster.now())
       .filter((loss) => promised === "memory" || this.#mayLowerTokens(loss));
     if (losses.length === 0) return this.#offend(description);
     lapses.push(losses);
@@ -238,7 +290,46 @@ export class AgreementTrial implements Trial, Workplace {
   }
 
   #noteFaults(): void {
-    if (this.fleet.isDisturbed) for (const { census } of this.#watched.values()) census.disturbed();
+    this.#secondRings?.review();
+    // The instances of a second ring do not vote in the first, as if a partition separated them.
+    if (!this.fleet.isDisturbed && this.#secondRings?.isOpen !== true) return;
+    for (const { census } of this.#watched.values()) census.disturbed();
+  }
+
+  /** Whether silent addresses keep the running instances from bootstrapping a ring. */
+  get #isOutnumbered(): boolean {
+    const { retiredAddresses, running } = this.fleet;
+    return this.setup.policy !== "arbiter" && retiredAddresses.length >= running.size;
+  }
+
+  async #awaitBootstrap(cluster: VirtualCluster): Promise<void> {
+    if (this.#isOutnumbered) return;
+    const { by, retired = 0 } = this.setup.start ?? {};
+    // Discovery has a margin of the same length, also with an arbiter.
+    const waitMs = by === "list" ? (retired > 0 ? ALONE_MS : NEW_RING_MS) : newRingMsOf(this.setup);
+    // On a slow network, elections can collide several times.
+    const withinMs = waitMs + (this.setup.latencyMs[1] < 10 ? BOOTSTRAP_MS : RECOVERY_MS);
+    const endsAt = cluster.now() + withinMs;
+    while (this.actorsOf("job").turns.size === 0) {
+      if (cluster.now() >= endsAt) throw new Error(`no job runs after ${withinMs} ms`);
+      await cluster.sleep(100);
+    }
+  }
+
+  /** As an operator: removes the silent addresses, which a halt must name. */
+  async #removeRetiredAddresses(cluster: VirtualCluster): Promise<void> {
+    const { retiredAddresses } = this.fleet;
+    await cluster.sleep(ALONE_MS + RECOVERY_MS);
+    if (this.actorsOf("job").turns.size > 0) {
+      throw new Error(`a new ring acts beside ${retiredAddresses.length} silent addresses`);
+    }
+    for (const process of this.fleet.staying) {
+      // A message shortens a long list.
+      if (retiredAddresses.some((one) => this.#halted.get(process)?.includes(one))) continue;
+      throw new Error(`${process.name} reports no halt that names a silent address`);
+    }
+    this.#count("outnumbered");
+    await this.fleet.removeRetiredAddresses();
   }
 
   /** A ring serves an instance if it names the owner of a key. */
@@ -333,21 +424,31 @@ export class AgreementTrial implements Trial, Workplace {
   }
 
   #checkLocks(): void {
-    this.#checkOrder(this.calls.filter(isOfLock), [...this.#tokenLosses]);
+    this.#checkOrder("work", this.calls.filter(isOfLock), [...this.#tokenLosses]);
   }
 
   #checkMap(): void {
     const { census, lapses } = this.#watched.get(MAP_GROUP) as Watched;
     const calls = this.calls.filter((call) => !isOfLock(call));
     if (firstIllegalCall(calls) === undefined) return;
-    this.#checkOrder(calls, census.losses);
-    lapses.push(census.losses);
+    this.#checkOrder(MAP_GROUP, calls, census.losses);
+    if (firstIllegalCall(calls, this.#splits) !== undefined) lapses.push(census.losses);
     const twice = secondTake(calls);
     if (twice !== undefined) this.#offend(`taken twice: ${JSON.stringify(twice)}`);
   }
 
-  #checkOrder(calls: readonly Call[], losses: readonly Loss[]): void {
-    const illegal = firstIllegalCall(calls, losses);
+  get #splits() {
+    const seconds = this.#secondRings?.all ?? [];
+    return seconds.map(({ fromMs, toMs }) => ({ splitMs: fromMs, fromMs: toMs, toMs }));
+  }
+
+  #checkOrder(ring: string, calls: readonly Call[], losses: readonly Loss[]): void {
+    let illegal = firstIllegalCall(calls, losses);
+    const seconds = this.#secondRings?.all ?? [];
+    if (illegal !== undefined && seconds.length > 0) {
+      illegal = firstIllegalCall(calls, [...losses, ...this.#splits]);
+      seconds[0]?.acted.add(ring);
+    }
     if (illegal === undefined) return;
     const times = losses.map(({ toMs }) => `${Math.round(toMs)} ms`).join(", ") || "none";
     this.#offend(`not linearizable: ${JSON.stringify(illegal)}; losses: ${times}`);
@@ -363,6 +464,16 @@ export class AgreementTrial implements Trial, Workplace {
     }
   }
 
+  #checkMeetings(): void {
+    for (const { acted, fromMs } of this.#secondRings?.witnessed() ?? []) {
+      for (const ring of acted) {
+        const { reportedMs } = this.#watched.get(ring) as Watched;
+        if (reportedMs < fromMs) this.#offend(`nobody reports that two rings ${ring} have met`);
+        this.#count("meetings");
+      }
+    }
+  }
+
   #offend(description: string): void {
     this.#offence ??= `at ${Math.round(this.fleet.cluster.now())} ms, ${description}`;
   }
@@ -374,6 +485,11 @@ export class AgreementTrial implements Trial, Workplace {
 
 function isOfLock({ f }: Call): boolean {
   return f === "acquire" || f === "release";
+}
+
+/** The ring of a map has no handle that could name an owner. */
+function servesMap({ node }: Process): boolean {
+  return node.rings().some(({ name, halt }) => name === MAP_GROUP && halt === undefined);
 }
 
 function namesOwner(ring: Ring): boolean {

@@ -1,0 +1,158 @@
+/** With seeds and fixed lists, restarts leave one holder, except in the two cases that the manual states. */
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { SEED, seeds, sized } from "../../../../scripts/gate.mjs";
+import { AgreementProtocol } from "../../../hearsay/src/coordination/agreement/protocol/index.ts";
+import { HearsayNode } from "../../../hearsay/src/node/node.ts";
+import { Fleet } from "../test/agreement/fleet.ts";
+import { startSetupOf } from "../test/agreement/setup.ts";
+import type { Setup, Start } from "../test/agreement/setup.ts";
+import { startPlanOf } from "../test/agreement/start-plan.ts";
+import { AgreementTrial } from "../test/agreement/trial.ts";
+import type { Tally } from "../test/agreement/trial.ts";
+import { runCampaign } from "./program-campaign.ts";
+import { runTrial } from "./trial.ts";
+
+const DAY_MS = 86_400_000;
+
+const ONE_SEED: Start = { by: "seeds", count: 1, retired: 0 };
+const NO_SEEDS: Start = { ...ONE_SEED, by: "firstNode" };
+const HIDDEN_RESTART = "partition n1 | n2 n3;restart n1;run 9s;repair";
+
+/** Plays faults with the policy `"majority"`. `verdict` is what the checkers say. */
+async function play(nodes: number, start: Start, faults: string, own: Partial<Setup> = {}) {
+  const plain = { policy: "majority", latencyMs: [1, 5], hasMap: false, hasDisks: false } as const;
+  const setup = { ...startSetupOf(1, [nodes, nodes]), ...plain, start, ...own };
+  const plan = `cluster n1..n${nodes} seed=${setup.seed};bootstrap;run 2500ms;${faults};calm;revive`;
+  const tally: Tally = {};
+  const report = await runTrial(new AgreementTrial(setup, tally), plan.replaceAll(";", "\n"));
+  return { verdict: "error" in report ? String(report.error) : "right", tally };
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test(
+  "restarts of seeds leave one holder, or a second ring of a stated case is reported",
+  async () => {
+    const count = seeds(3, 300).length;
+    const tally: Tally = {};
+    const setupOf = (seed: number): Setup => startSetupOf(seed, [3, sized(4, 7)]);
+    const plan = (seed: number): string => startPlanOf(setupOf(seed));
+    const options = { seeds: count, firstSeed: SEED, maxTries: 40, plan };
+    await runCampaign((seed) => new AgreementTrial(setupOf(seed), tally), options);
+    process.stdout.write(`agreement, starts: ${JSON.stringify(tally)}\n`);
+    expect(tally["acquire"]).toBeGreaterThan(count);
+    if (count < 200) return;
+    for (const name of ["unreached", "seedless", "meetings", "outnumbered"]) {
+      expect(tally[name], name).toBeGreaterThan(0);
+    }
+    expect(tally["no loss permitted: majority"]).toBeGreaterThan(count / 10);
+  },
+  DAY_MS,
+);
+
+// Each of these histories has two holders in 0.7.
+test.each<[string, number, Start, string, Partial<Setup>]>([
+  [
+    "both seeds close, and start at once on empty disks",
+    4,
+    { ...ONE_SEED, count: 2 },
+    "close n1 n2;run 0ms;reinstall n1 n2;run 7s",
+    { seed: 17, latencyMs: [10, 90], hasDisks: true },
+  ],
+  [
+    "the three seeds, which are the oldest voters, crash and start at once",
+    5,
+    { by: "seeds", count: 3, retired: 1 },
+    "kill n1 n2 n3;run 0ms;restart n1 n2 n3;run 7s",
+    { seed: 13, latencyMs: [10, 90], hasMap: true },
+  ],
+  ["the only seed returns after 20 s", 3, ONE_SEED, "close n1;run 20s;restart n1;run 7s", {}],
+  [
+    "a minority restarts during a partition, and its list names the majority",
+    5,
+    { by: "list", count: 5, retired: 0 },
+    "partition n1 n2 n3 | n4 n5;restart n4 n5;run 38s;repair",
+    {},
+  ],
+])("no second ring starts if %s", async (_, nodes, start, faults, own) => {
+  const { verdict, tally } = await play(nodes, start, faults, own);
+  expect(verdict).toBe("right");
+  expect(tally).not.toHaveProperty("unreached");
+});
+
+test.each([
+  ["unreached", ONE_SEED],
+  ["seedless", NO_SEEDS],
+])("a second ring of the case %s is reported when the rings meet", async (cause, start) => {
+  const { verdict, tally } = await play(3, start, HIDDEN_RESTART);
+  expect(verdict).toBe("right");
+  expect(tally).toMatchObject({ [cause]: 1, meetings: 2 });
+});
+
+test("a seed that restarts while the other seed is down joins the ring", async () => {
+  const faults = "kill n2;retire n2;run 10s;restart n1;run 1s";
+  expect((await play(5, { ...ONE_SEED, count: 2 }, faults)).verdict).toBe("right");
+});
+
+test("seeds that a voter has reached start no second ring in a later partition", async () => {
+  const faults = "close n1 n2;run 3s;restart n1 n2;run 500ms;partition n1 n2 | n3;run 8s;repair";
+  const own = { seed: 3021, latencyMs: [10, 90] } as const;
+  expect((await play(3, { ...ONE_SEED, count: 2 }, faults, own)).verdict).toBe("right");
+});
+
+test("a new ring halts beside as many silent addresses as members, until they are removed", async () => {
+  const { verdict, tally } = await play(3, { ...ONE_SEED, retired: 3 }, "run 0ms");
+  expect(verdict).toBe("right");
+  expect(tally["outnumbered"]).toBe(1);
+});
+
+describe("a planted fault is found:", () => {
+  /** Changes the seeds that nodes get, without the knowledge of the checkers. */
+  function changeSeeds(change: (given: readonly string[], fleet: Fleet) => string[]): void {
+    const { options } = Fleet.prototype;
+    vi.spyOn(Fleet.prototype, "options").mockImplementation(function (this: Fleet, name) {
+      return { ...options.call(this, name), seeds: change(this.addressesOf(name), this) };
+    });
+  }
+
+  test("a hidden seed does not wait", async () => {
+    changeSeeds((given, fleet) => (fleet.hasKilled ? [] : [...given]));
+    expect((await play(3, ONE_SEED, HIDDEN_RESTART)).verdict).toMatch(/two (?:own|act)/u);
+  });
+
+  test("a hidden seed ignores a silent seed", async () => {
+    changeSeeds((given, fleet) => (fleet.hasKilled ? ["n1"] : [...given]));
+    const { verdict } = await play(3, { ...ONE_SEED, count: 2 }, HIDDEN_RESTART);
+    expect(verdict).toMatch(/two (?:own|act)/u);
+  });
+
+  test("two of the first ring act beside a second ring", async () => {
+    vi.spyOn(AgreementProtocol.prototype, "mayAct").mockReturnValue(true);
+    const faults = "isolate n1;run 5s;restart n1;run 2s;partition n1 | n2 | n3 n4 n5;run 9s";
+    expect((await play(5, NO_SEEDS, faults)).verdict).toMatch(
+      /two own key-\d+: n[2-5] and n[2-5]/u,
+    );
+  });
+
+  test("the meeting of two rings is not reported", async () => {
+    const { on } = HearsayNode.prototype;
+    vi.spyOn(HearsayNode.prototype, "on").mockImplementation(function (
+      this: HearsayNode,
+      type,
+      listener,
+    ) {
+      const filtered = (event: never): void => {
+        const { error } = event as { error?: { code?: string } };
+        if (error?.code !== "ERR_MEMORY_LOST") listener(event);
+      };
+      return on.call(this, type, filtered as never);
+    });
+    expect((await play(3, ONE_SEED, HIDDEN_RESTART)).verdict).toContain("nobody reports");
+  });
+
+  test("a new ring halts although its members outnumber the silent addresses", async () => {
+    changeSeeds((given) => [...given, "10.98.0.1:7946"]);
+    const { verdict } = await play(3, { ...ONE_SEED, retired: 2 }, "run 0ms");
+    expect(verdict).toContain("no job runs");
+  });
+});
