@@ -398,6 +398,7 @@ export class Lifecycle implements ShutdownNode {
     }
     if (this.subsystems.deliver(event)) return;
     if (event.type === "degradedChanged") return;
+    if (event.type === "join") this.#running?.seeds.memberJoined?.();
     const emitted = asHearsayEvent(event);
     this.emitter.emit(emitted);
     if (emitted.type === "conflict") reportConflict(this.#troubles, emitted);

@@ -80,6 +80,7 @@ export class Readiness implements Subsystem {
     | undefined;
   /** Whether a second list has added members before the node was ready, so that the directory must ask again. */
   hasSeveralLists = false;
+  #hasList = false;
 
   constructor(dependencies: ReadinessDependencies) {
     this.#dependencies = dependencies;
@@ -169,6 +170,11 @@ export class Readiness implements Subsystem {
     this.#firstJoin = undefined;
   }
 
+  /** Whether another member has sent its whole member list. */
+  get hasList(): boolean {
+    return this.#hasList || this.#by === "joined";
+  }
+
   /** Whether the node has a member list that may be that of a seed which has just restarted. */
   get hasUncertainList(): boolean {
     return this.#uncertain !== undefined;
@@ -196,6 +202,7 @@ export class Readiness implements Subsystem {
 
   /** Another member has sent its whole member list. */
   onList(from: string): void {
+    this.#hasList = true;
     if (from === this.#uncertain?.from || (this.#by ?? "alone") !== "alone") return;
     const { clock } = this.#dependencies;
     const waitMs = this.#listWaitMs?.() ?? 0;

@@ -9,6 +9,7 @@ import { Seeds } from "./seeds.ts";
 function seedsOf(names: readonly string[]) {
   const lines: string[] = [];
   const resolved: string[] = [];
+  const list = { isMissing: false };
   const known = new Map<string, readonly string[]>();
   let answers = new Set<string>();
   let now = 0 as Instant;
@@ -21,6 +22,8 @@ function seedsOf(names: readonly string[]) {
     unanswered: () => {},
     hasOthers: () => true,
     isFirst: () => {},
+    lacksList: () => list.isMissing,
+    fetchList: async () => lines.push("fetch a list"),
     call: (addresses) => lines.push(`call ${addresses.join()}`),
     resolved: (addresses) => resolved.push(addresses.join()),
     rng: { unit: () => 0.5 },
@@ -60,6 +63,7 @@ function seedsOf(names: readonly string[]) {
     seeds,
     take,
     resolved,
+    list,
     forget: (name: string) => known.delete(name),
     resolve: (name: string, ...addresses: string[]) => known.set(name, addresses),
     answer: (...addresses: string[]) => (answers = new Set(addresses)),
@@ -120,6 +124,21 @@ test("a call looks the seeds up even while they are being joined, and survives a
   void seeds.call();
   expect(await take()).toEqual(["call 2"]);
   expect(resolved).toEqual(["", "1", "2"]);
+});
+
+test("a node that knows members only from gossip fetches a list each second, until it has one", async () => {
+  const { seeds, take, list, wake } = seedsOf(["one"]);
+  seeds.memberJoined();
+  expect(await take()).toEqual([]);
+  list.isMissing = true;
+  seeds.memberJoined();
+  seeds.memberJoined();
+  expect(await take()).toEqual(["again in 1000"]);
+  wake();
+  expect(await take()).toEqual(["fetch a list", "again in 1000"]);
+  list.isMissing = false;
+  wake();
+  expect(await take()).toEqual([]);
 });
 
 test("after the stop nothing is asked any more", async () => {

@@ -8,10 +8,11 @@
  * @module
  */
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
-import { HearsayError, later, shortenedValue } from "../../../core/kernel/index.ts";
+import { HearsayError, later, RESPONSE_MS, shortenedValue } from "../../../core/kernel/index.ts";
 import { isGossipSeed, OTHER_KIND_REMEDY } from "../../../core/kernel/index.ts";
 import type { Membership } from "../../swim/index.ts";
 import { DEFAULT_PORT } from "../../../runtime/options/network-options.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Clock, Logger, Resolver } from "../../../runtime/host/clock.ts";
 
 /** The result of `node.join`. */
@@ -33,6 +34,8 @@ export interface SeedSource {
   listWanted?(): void;
   /** A ring wants the seeds to know of this node, because they may have restarted. */
   call?(): void;
+  /** Membership has added a member. */
+  memberJoined?(): void;
   /** Starts to join in the background. */
   start(): void;
   /** Membership needs the addresses of the seeds, to find lost or unknown members. */
@@ -66,6 +69,10 @@ export interface SeedsOptions {
   readonly join: (addresses: readonly Address[]) => Promise<JoinResult>;
   /** Whether this node knows another live member. */
   readonly hasOthers: () => boolean;
+  /** Whether this node knows members, but only from gossip. */
+  readonly lacksList: () => boolean;
+  /** Exchanges state with a member. */
+  readonly fetchList: () => Promise<unknown>;
   /** Gives membership the current addresses of the seeds. */
   readonly ask: (addresses: readonly Address[]) => void;
   /** The same for a call. */
@@ -93,6 +100,7 @@ export class Seeds implements SeedSource {
   #tries = 0;
   #addresses: readonly Address[] = [];
   #isCalling = false;
+  #cancelFetch: (() => void) | undefined;
 
   constructor(options: SeedsOptions) {
     this.#options = options;
@@ -125,9 +133,25 @@ export class Seeds implements SeedSource {
     if (!this.#stopped) this.#options.call(this.#addresses);
   }
 
+  /**
+   * A call tells a restarted seed of single members, and its other seeds may be down. Only a whole
+   * member list makes the node ready, so the node fetches a list unless one arrives soon.
+   */
+  memberJoined(): void {
+    const { clock, lacksList, fetchList } = this.#options;
+    if (this.#stopped || this.#cancelFetch !== undefined || !lacksList()) return;
+    const fetch = async (): Promise<void> => {
+      if (lacksList()) await fetchList().catch(noop);
+      this.#cancelFetch = undefined;
+      this.memberJoined();
+    };
+    this.#cancelFetch = clock.wake(later(clock.now(), RESPONSE_MS), () => void fetch());
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#cancel?.();
+    this.#cancelFetch?.();
   }
 
   async #lookUp(): ReturnType<typeof resolveAll> {
