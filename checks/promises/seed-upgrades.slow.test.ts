@@ -7,7 +7,7 @@ import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const makeOld = await nodesOf(PREVIOUS);
-const numbers = (node: HearsayNode) => node.map("numbers", { policy: "majority" });
+const numbers = (node: HearsayNode) => node.map<number>("numbers", { policy: "majority" });
 
 test.for([
   { how: "the only seed is upgraded last", seeds: ["a"], order: "cba" },

@@ -59,7 +59,8 @@ describe.each(CHANGES)("from the policy %s to %s", (before, after) => {
     for (const seed of SEEDS) {
       const fleet = new TickFleet({ seed });
       await fleet.start(OLD, before);
-      await fleet.sleep(4000);
+      await fleet.untilTickRuns();
+      await fleet.sleep(2000);
       await roll(fleet, after, "kill");
       await expectOnce(fleet, seed);
       expect(fleet.skipped.size, `seed ${seed}`).toBeGreaterThan(0);
@@ -77,6 +78,7 @@ describe.each(CHANGES)("from the policy %s to %s", (before, after) => {
         node.single("job", ({ token }) => void tokens.push(token), { policy });
       });
     const old = await launch("old", before, "0s");
+    await cluster.until(() => tokens.length === 1);
     await cluster.sleep("3s");
     for (const name of ["a", "b"]) await launch(name, after, "-1h");
     await cluster.sleep("3s");
@@ -246,7 +248,8 @@ test("a ring that recovers without a quorum's memory skips the calls that waited
     const fleet = new TickFleet({ seed });
     const { cluster } = fleet;
     await fleet.start(["a", "b", "c"], "majority");
-    await fleet.sleep(4000);
+    await fleet.untilTickRuns();
+    await fleet.sleep(2000);
     cluster.partition(["a", "b"], ["c"]);
     await fleet.sleep(10_000);
     await Promise.all([cluster.kill("a"), cluster.kill("b")]);

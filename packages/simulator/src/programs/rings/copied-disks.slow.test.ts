@@ -7,7 +7,7 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 
 const policy = "majority";
 const NAMES = ["a", "b", "c"];
-const numbers = (node: HearsayNode) => node.map("numbers", { policy });
+const numbers = (node: HearsayNode) => node.map<number>("numbers", { policy });
 const maps = { snapshots: "data" };
 const FINDING = { discovery: { discovery: "auto" }, seeds: { seeds: NAMES } } as const;
 

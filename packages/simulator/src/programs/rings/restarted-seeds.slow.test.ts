@@ -6,7 +6,7 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 
 const policy = "majority";
 const FIVE = ["a", "b", "c", "d", "e"];
-const numbers = (node: HearsayNode) => node.map("invoices", { policy });
+const numbers = (node: HearsayNode) => node.map<number>("invoices", { policy });
 
 function sceneOf(seed = 1) {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.3, 3] } });

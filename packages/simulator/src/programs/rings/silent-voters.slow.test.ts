@@ -217,7 +217,8 @@ test.each(["partition", "crash"])(
         { policy: "majority" },
       );
     });
-    await cluster.sleep("5s");
+    await cluster.until(() => running().length > 0);
+    await cluster.sleep("4s");
     const runner = running()[0]!;
     if (fault === "crash") await cluster.kill(runner);
     else cluster.partition([runner], [..."abc".replace(runner, "")]);
