@@ -10,7 +10,7 @@ import { borrowedLetter, NodeMachine, PeerTable } from "../../core/composition/i
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../gossip/detection/index.ts";
 import { Exits } from "../../gossip/exits/protocol/index.ts";
 import { Directory } from "../../cluster/directory/index.ts";
-import { LivingMembers } from "../../core/kernel/index.ts";
+import { LivingMembers, SECOND_MS } from "../../core/kernel/index.ts";
 import type { HearsayError, Incarnation, Tenant } from "../../core/kernel/index.ts";
 import { areSerfs, Membership } from "../../gossip/swim/index.ts";
 import { Messaging } from "../../gossip/messaging/index.ts";
@@ -182,6 +182,9 @@ export function makeNode(
     hasExternalWork,
     hasDatabase,
     degraded: membership.degraded,
+    // The first incarnation is the time of the start in seconds, and later ones are close to it.
+    seniorityMs: (member) =>
+      SECOND_MS * (epoch - (membership.member(member)?.incarnation ?? epoch)),
   });
   const hasDiscovery = blueprint.isForming === true;
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));

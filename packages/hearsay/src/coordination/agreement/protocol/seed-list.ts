@@ -16,10 +16,14 @@ import type { Address, Instant } from "../../../core/kernel/index.ts";
 const CALL_MS = 2 * SECOND_MS;
 /** Longer than two intervals between calls, so one call may be lost. */
 export const SEED_WAIT_MS: number = 5 * SECOND_MS;
+/** Older members that a starting node remembers. The answer of any one of them is enough. */
+const OLDER_MEMBERS = 16;
 
 export class SeedList {
   /** `NEVER` while the node has no member and is not the first. A node without seeds never waits. */
   waitEndsAt: Instant = -Infinity as Instant;
+  /** Members that this node met during its wait, and that are old enough to run a ring. */
+  readonly olderMembers: Set<string> = new LazySet();
   private addresses: Set<Address> = new LazySet();
   /** Seeds at which no member is known, but whose latest connection was answered or refused. */
   private readonly responsive = new LazySet<Address>();
@@ -59,6 +63,12 @@ export class SeedList {
   onJoin(address: Address, now: Instant): void {
     this.responsive.delete(address);
     this.startWait(now);
+  }
+
+  /** @param seniorityMs how long before this node the member has started, in whole seconds */
+  onMemberInWait(name: string, seniorityMs: number): void {
+    if (seniorityMs >= SEED_WAIT_MS - SECOND_MS && this.olderMembers.size < OLDER_MEMBERS)
+      this.olderMembers.add(name);
   }
 
   /** Returns whether a seed has ceased to be silent. */

@@ -36,6 +36,8 @@ interface Situation {
   readonly removed?: readonly string[];
   /** When the wait for the calls of running members began. */
   readonly waitsSince?: Instant;
+  /** The older members that the node has met in that wait. */
+  readonly older?: string;
   /** The cause of the loss that the result must report. */
   readonly loss?: string;
 }
@@ -92,6 +94,14 @@ const OUTDATED = {
 };
 const EMPTY_DISK = { rule: "", position: emptyReplicatedState().position, voterId: 0 };
 const AMNESIACS = { b: { voterId: 8 }, c: { voterId: 9 } };
+
+/** The ring was opened during a wait that ended at the time 0, and in which `a` met the older `c`. */
+const CALLED = {
+  ring: { ...NEW, leaderlessSince: -1 as Instant },
+  answers: { b: {} },
+  waitsSince: -5000 as Instant,
+  older: "c",
+};
 
 const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   "later state": [
@@ -153,7 +163,13 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   minority: [{ ring: NEW }, { ring: NEW, silent: ["b", "c"] }],
   "too few": [{ ring: { ...NEW, rule: 3 }, answers: { b: {} } }],
   "too early": [{ ring: NEW, answers: { b: {} }, waitsSince: NOW }],
+  "caller missing": [CALLED],
   "new ring": [
+    { ...CALLED, exited: ["c"] },
+    { ...CALLED, removed: ["c"], loss: "dismissed" },
+    { ...CALLED, older: "bc" },
+    { ...CALLED, answers: { b: { rule: "" } } },
+    { ...CALLED, ring: NEW },
     { ring: NEW, answers: { b: OUTDATED }, removed: ["c"], loss: "dismissed" },
     { ring: NEW, answers: { b: OUTDATED, c: EMPTY_DISK }, loss: "restarted" },
     { ring: NEW, answers: { b: OUTDATED, c: { ...EMPTY_DISK, term: 2, isStarting: true } } },
@@ -170,6 +186,7 @@ function clusterOf({
   exited = [],
   removed = [],
   waitsSince,
+  older = "",
 }: Situation): ClusterState {
   const peers = { understands: () => true, addressOf: String } as unknown as Peers;
   const cluster = new ClusterState(peers);
@@ -184,6 +201,7 @@ function clusterOf({
   if (waitsSince !== undefined) {
     cluster.seeds.update([]);
     cluster.seeds.startWait(waitsSince);
+    for (const name of older) cluster.seeds.onMemberInWait(name, 4000);
   }
   for (const name of exited) cluster.onExit(name, name, EXIT);
   for (const name of removed) cluster.dismiss(name, EXIT);

@@ -29,7 +29,7 @@ import type { ElectionFindings } from "./findings.ts";
 import { isOnlyRestored } from "./kept-states.ts";
 import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
-import { isTooEarly, seedObstacle } from "./seed-check.ts";
+import { isTooEarly, missingCallers, seedObstacle } from "./seed-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult = {
@@ -63,6 +63,7 @@ type Row =
   | "minority"
   | "too few"
   | "too early"
+  | "caller missing"
   | "new ring"
   | "ring lost";
 
@@ -207,6 +208,8 @@ function bootstrap(
   if (others.length > 0) return wait("minority", others);
   if (eligible < Math.max(1, minMembers(ring.rule))) return wait("too few");
   if (isTooEarly(facts, election)) return wait("too early");
+  const callers = missingCallers(facts, election);
+  if (callers.length > 0) return wait("caller missing", callers);
   const names = namedWitnesses(election).filter(
     (name) => !election.answers.has(name) && !cluster.hasEnded(name),
   );

@@ -45,9 +45,20 @@ export function awaitsCall(
  * Whether an election began too early to bootstrap the ring. A member that no longer counts as
  * starting has finished its own wait, so a new node in an old cluster need not wait again.
  */
-export function isTooEarly(facts: CandidateFacts, { startedAt, answers }: Election): boolean {
-  if (!awaitsCall(facts, startedAt)) return false;
-  return ![...answers.values()].some(({ rule, isStarting }) => rule === "" && !isStarting);
+export function isTooEarly(facts: CandidateFacts, election: Election): boolean {
+  return awaitsCall(facts, election.startedAt) && !hasEstablishedAnswer(election);
+}
+
+/**
+ * The older members that may have called this node for the ring, and were cut off before they
+ * could answer it. Any other older member that answers would know of that ring.
+ */
+export function missingCallers(facts: CandidateFacts, election: Election): string[] {
+  const { ring, cluster } = facts;
+  if (!awaitsCall(facts, ring.leaderlessSince) || hasEstablishedAnswer(election)) return [];
+  const older = [...cluster.seeds.olderMembers];
+  if (older.some((name) => election.answers.has(name))) return [];
+  return older.filter((name) => !cluster.hasEnded(name) && !cluster.isExitedMember(name));
 }
 
 /** Silent seeds may be a majority that runs the ring. A fixed quorum needs no majority. */
@@ -58,4 +69,8 @@ export function seedObstacle(
   if (ring.dropsUnlisted || typeof ring.rule === "number") return undefined;
   const addresses = cluster.silentSeeds;
   return addresses.length >= answers.size ? { type: "silentSeeds", addresses } : undefined;
+}
+
+function hasEstablishedAnswer({ answers }: Election): boolean {
+  return [...answers.values()].some(({ rule, isStarting }) => rule === "" && !isStarting);
 }
