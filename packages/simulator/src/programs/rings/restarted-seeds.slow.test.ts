@@ -123,6 +123,38 @@ test("a lock that times out during the first 5 s says why", async () => {
   expect(await secondsToLock(node)).toBe(4);
 });
 
+test("a tick that times out during the first 5 s says why", async () => {
+  const { cluster, program, coded } = sceneOf();
+  const ring = (await cluster.launch({ name: "a", seeds: ["a"] }, program)).ring("x", { policy });
+  expect(await cluster.run(() => ring.once("monday", { ttlMs: 2000 }))).toBe(false);
+  expect(coded("ERR_TICK_SKIPPED")[0]?.message).toContain("starts no ring in its first 5 s");
+});
+
+test("a lone node names its silent seed", async () => {
+  const { cluster, program, coded } = sceneOf();
+  const { address } = await cluster.launch({ name: "b" });
+  cluster.links.isolate(["b"]);
+  await cluster.launch({ name: "a", seeds: ["a", "b"] }, program);
+  await cluster.sleep("2m");
+  expect(coded("ERR_HALTED").at(-1)?.message).toMatch(new RegExp(`${address}.*retired`, "u"));
+});
+
+test("forty retired addresses do not delay the call to a restarted seed", async () => {
+  const { cluster, program } = sceneOf();
+  const retired = Array.from({ length: 40 }, (_, i) => `10.99.0.${i + 1}:7946`);
+  const options = (name: string) => ({ seeds: name === "a" ? ["a"] : ["a", ...retired] });
+  await cluster.run(async () => {
+    const [, b] = await cluster.form(["a", "b", "c"], options, program);
+    for (let number = 1; number <= 8; number++) {
+      expect(await numbers(cluster.node("a")).add("next", 1)).toBe(number);
+      await cluster.until(() => b.rings().every(({ voters }) => voters?.length === 3));
+      await cluster.node("a").close();
+      await cluster.sleep("15s");
+      await cluster.restart("a");
+    }
+  });
+});
+
 test("a node without seeds does not wait", async () => {
   const { cluster, program, secondsToLock } = sceneOf();
   expect(await secondsToLock(await cluster.launch({ name: "a" }, program))).toBe(0);

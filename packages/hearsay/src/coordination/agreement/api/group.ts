@@ -9,6 +9,7 @@ import type { AgreementEvent, ClaimEnd, Halt, RingCommand, RingState } from "../
 import {
   hasWork,
   isPlaceholder,
+  listed,
   MAX_CLAIMS,
   MAX_TICKS,
   TICK_MEMORY_FACTOR,
@@ -24,6 +25,8 @@ import type { ResolvedRingOptions } from "./ring-options.ts";
 import { noop } from "../../../runtime/noop.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
+import { describeFailure } from "../../../gossip/bootstrap/api/seeds.ts";
+import type { JoinResult } from "../../../gossip/bootstrap/api/seeds.ts";
 import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
 import type { VoterFile } from "./voter-file.ts";
@@ -68,13 +71,6 @@ type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
 
 /** See `headStartMs`. More than a claim takes in a LAN, and too short to delay a job noticeably. */
 const HEAD_START_MS = 200;
-
-const NOT_READY: Halt = {
-  why: "notReady",
-  words: "this node has not joined its cluster yet: wait for ring.ready()",
-  cure: "Check its seeds. If no other instance exists, start it without seeds",
-  missing: [],
-};
 
 const NOT_READ: Halt = {
   why: "notReady",
@@ -205,7 +201,8 @@ export class Group {
     if (this.#phase === "loading") return NOT_READ;
     const { state } = this;
     const { host, clock } = this.#groups;
-    return (state && host.running?.agreement.haltOf(state, clock.now())) ?? NOT_READY;
+    const halt = state && host.running?.agreement.haltOf(state, clock.now());
+    return halt ?? notJoined(host.running?.seeds.failed ?? []);
   }
 
   /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */
@@ -465,6 +462,17 @@ export class Group {
   #command(body: RingCommandBody<RingCommand>): void {
     this.#groups.command({ ...body, ring: this.name } as RingCommand);
   }
+}
+
+/** @param failed the addresses, or the discovery provider, that have not answered */
+function notJoined(failed: JoinResult["failed"]): Halt {
+  const detail = listed(failed.map(describeFailure)) || "wait for ring.ready()";
+  return {
+    why: "notReady",
+    words: `this node has not joined its cluster yet: ${detail}`,
+    cure: "Check that discovery and the other instances answer, and remove the addresses of retired instances",
+    missing: [],
+  };
 }
 
 /** What all groups of a node share. `Groups` implements it. */

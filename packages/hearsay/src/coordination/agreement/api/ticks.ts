@@ -76,6 +76,8 @@ export function claimInRing(
   { signal, headStartMs = 0, lookbackMs, granted }: RingClaimOptions,
 ): Promise<boolean> {
   const { name, ttlMs, askedAt } = tick;
+  const reportLate = (): void =>
+    group.skipped.add(name, "late", group.isHalted ? group.halt.words : undefined);
   const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
     // An old member may run the tick now, so this node must not run it when that member has gone.
     if (group.isBlocked) {
@@ -93,7 +95,8 @@ export function claimInRing(
           granted: () => (granted?.(), resolve(true)),
           ended: (why) => {
             if (why === "full") return reject(fullError(group, tick));
-            if (why === "late" || why === "uncovered") group.skipped.add(name, why);
+            if (why === "late") reportLate();
+            if (why === "uncovered") group.skipped.add(name, why);
             resolve(false);
           },
         });
@@ -115,7 +118,7 @@ export function claimInRing(
     };
   };
   const onTimeout = (): boolean => {
-    group.skipped.add(name, "late");
+    reportLate();
     return false;
   };
   const deadline = { clock, at: later(askedAt, ttlMs), onTimeout };

@@ -157,10 +157,10 @@ test("a seed that answers without becoming a member is dialed again only if the 
 
 test("calls to many silent seeds stay small, and leave half of the exchanges free", () => {
   const scene = healerOf(20, true);
-  const seeds = Array.from({ length: 20 }, (_, i) => [`s${i}`, `alive${i}`]).flat();
+  const seeds = Array.from({ length: 70 }, (_, i) => [`s${i}`, `alive${i}`]).flat();
   const calls = Array.from({ length: 4 }, () => scene.call(...seeds));
   expect(calls.map((lines) => lines.length - 1)).toEqual([3, 3, 2, 0]);
-  expect(calls.map((lines) => lines.at(-1)!.split(",").length)).toEqual([6, 6, 6, 6]);
+  expect(calls.map((lines) => lines.at(-1)!.split(",").length)).toEqual([67, 67, 67, 67]);
 });
 
 test("sixteen exchanges may be under way", () => {

@@ -42,8 +42,10 @@ const SECOND_EXCHANGE_GOSSIPS = 10;
  * Further exchanges follow in a later round (`tooManyExchanges`).
  */
 const MAX_EXCHANGES = 16;
-/** Seeds of each kind, alive and missing, that one call reaches. Restarted seeds tell each other. */
+/** Missing seeds that one call dials, and live seeds that it greets. Restarted seeds tell each other. */
 const CALLED_SEEDS = 3;
+/** Missing seeds that one call greets. A greeting is one datagram, and most of them may be retired. */
+const GREETED_SEEDS = 64;
 
 export interface HealerNeeds {
   readonly lost: LostMembers;
@@ -161,7 +163,7 @@ export class Healer {
       this.called.add(address);
       this.#exchange(address, effects);
     }
-    return [...takeRandom(alive, CALLED_SEEDS, rng), ...takeRandom(missing, CALLED_SEEDS, rng)];
+    return [...takeRandom(alive, CALLED_SEEDS, rng), ...takeRandom(missing, GREETED_SEEDS, rng)];
   }
 
   handleExchanged(exchange: ExchangeId, failed: boolean, now: Instant): void {
