@@ -21,6 +21,8 @@ test("all nodes open a ring at once, and its coordinator crashes", async () => {
   const platforms = new Map<string, VirtualPlatform>();
   const names = Array.from({ length: NODES }, (_, i) => `n${i}`);
   await cluster.form(names, {}, (node, platform) => platforms.set(node.name, platform));
+  // A new cluster with seeds starts no ring for 5 s.
+  await cluster.sleep("5s");
   const received = new Map<unknown, number>();
   const { handle } = AgreementProtocol.prototype;
   const spy = vi.spyOn(AgreementProtocol.prototype, "handle");
