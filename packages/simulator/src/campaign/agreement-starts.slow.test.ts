@@ -100,6 +100,14 @@ test("seeds that a voter has reached start no second ring in a later partition",
   expect((await play(3, { ...ONE_SEED, count: 2 }, faults, own)).verdict).toBe("right");
 });
 
+test("a fellow starter that joins the ring behind a partition is no voter's call", async () => {
+  const faults =
+    "run 2500ms;leave n1 n2 n3;run 8s;restart n1 n2 n3;run 500ms;partition n1 n2 | n3 n4;run 8s;repair";
+  const own = { seed: 100_113, latencyMs: [10, 90] } as const;
+  const { verdict, tally } = await play(4, { ...ONE_SEED, count: 3 }, faults, own);
+  expect([verdict, tally["unreached"]]).toEqual(["right", 1]);
+});
+
 test("a new ring halts beside as many silent addresses as members, until they are removed", async () => {
   const { verdict, tally } = await play(3, { ...ONE_SEED, retired: 3 }, "run 0ms");
   expect(verdict).toBe("right");

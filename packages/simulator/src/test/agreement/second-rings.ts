@@ -173,7 +173,10 @@ export class SecondRings<Instance extends Counted> {
     const finder = running.find((other) => {
       if (this.#newcomers.has(other)) return false;
       const reachableMs = now - (newcomer.reachableSince.get(other) ?? Infinity);
-      return reachableMs >= REACH_MS || this.#world.sees(instance, other);
+      // A member stays listed for seconds after a partition, and may join a ring in that time.
+      const isInTouch =
+        this.#world.sees(instance, other) && this.#world.connects(instance.name, other.name);
+      return reachableMs >= REACH_MS || isInTouch;
     });
     if (finder === undefined) return;
     newcomer.foundMs = Math.min(newcomer.foundMs, now);
