@@ -37,7 +37,7 @@ const RESTARTS = ["seeds", "discovery"].flatMap((option) =>
       { how: "close", downMs: 0 },
       { how: "kill", downMs: 100 },
       { how: "kill", downMs: 20_000 },
-    ].map((restart) => ({ option, ...scene, ...restart })),
+    ].map((restart) => Object.assign({ option }, scene, restart)),
   ),
 );
 
