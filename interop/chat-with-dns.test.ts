@@ -3,12 +3,12 @@ import { execFileSync, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import os, { tmpdir } from "node:os";
 import { join } from "node:path";
 import { discoveryConformance } from "hearsay/conformance";
 import { dnsDiscovery } from "hearsay/discovery";
 import { parse as parseToml } from "smol-toml";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { parse as parseYaml } from "yaml";
 import { freePort } from "../scripts/free-port.mjs";
 import { lacksProgram } from "../scripts/gate.mjs";
@@ -104,7 +104,13 @@ describe.skipIf(lacksDnsmasq).each([
       return { connect, show, fail, close: () => void silent.close() };
     },
   });
-  test.each(cases)("$name", ({ run }) => run());
+  test.each(cases)("$name", ({ run }) => {
+    // The cases list an instance with IPv6, which a host without IPv6 omits.
+    const eth0 = [{ address: "2001:db8::1", family: "IPv6", internal: false }];
+    const spy = vi.spyOn(os, "networkInterfaces").mockReturnValue({ eth0 } as never);
+    onTestFinished(() => spy.mockRestore());
+    return run();
+  });
 });
 
 describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deployment", () => {
