@@ -108,6 +108,12 @@ test("a fellow starter that joins the ring behind a partition is no voter's call
   expect([verdict, tally["unreached"]]).toEqual(["right", 1]);
 });
 
+test("instances whose close timed out continue their ring from their disks, and report no meeting", async () => {
+  const setup = startSetupOf(200_097, [3, 7]);
+  const report = await runTrial(new AgreementTrial(setup, {}), startPlanOf(setup));
+  expect(report).not.toHaveProperty("error");
+});
+
 test("a new ring halts beside as many silent addresses as members, until they are removed", async () => {
   const { verdict, tally } = await play(3, { ...ONE_SEED, retired: 3 }, "run 0ms");
   expect(verdict).toBe("right");

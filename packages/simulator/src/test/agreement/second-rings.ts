@@ -40,7 +40,7 @@ export interface SecondRing {
   isMeeting: boolean;
   /** The names of the rings that have certainly acted twice. */
   readonly acted: Set<string>;
-  /** The names of the rings that its founders have resumed from their disks. */
+  /** The names of the rings that its founders may have resumed from their disks. */
   readonly resumed: readonly string[];
   readonly founders: readonly Counted[];
   /** The instances that belonged to other rings at its start. */
@@ -75,6 +75,8 @@ export class SecondRings<Instance extends Counted> {
   /** The names of the rings whose state a memory has. */
   readonly #states = new Map<Memory, Set<string>>();
   readonly #released = new Map<Memory, string>();
+  /** The rings that an instance has closed during a fault, so that its disk may still have their votes. */
+  readonly #unconfirmed = new Map<Memory, readonly string[]>();
   #unitedAt = Infinity;
 
   constructor(world: Surroundings<Instance>) {
@@ -88,6 +90,8 @@ export class SecondRings<Instance extends Counted> {
   /** An instance that closes gives up its votes, also those on its disk, except in the given ring. */
   closing({ memory }: Instance, keptRing: string): void {
     this.#released.set(memory, keptRing);
+    const rings = this.#world.isDisturbed() ? this.#states.get(memory) : undefined;
+    if (rings !== undefined) this.#unconfirmed.set(memory, [...rings]);
   }
 
   /** Not for the first instances, which all meet before any fault. */
@@ -199,12 +203,17 @@ export class SecondRings<Instance extends Counted> {
     if (cause !== undefined && side === undefined) {
       const fromMs = Math.min(...group.map((one) => this.#newcomers.get(one)?.startMs ?? 0));
       const state = { toMs: Infinity, isMeeting: false, acted: new Set<string>() };
-      const resumed = group.flatMap(({ memory }) => Array.from(this.#states.get(memory) ?? []));
+      const resumed = group.flatMap(({ memory }) =>
+        Array.from(this.#states.get(memory) ?? []).concat(this.#unconfirmed.get(memory) ?? []),
+      );
       side = { cause, fromMs, resumed, founders: group, others, ...state };
       this.all.push(side);
       this.#unitedAt = Infinity;
     }
-    for (const one of group) this.#assign(one, side);
+    for (const one of group) {
+      this.#assign(one, side);
+      this.#unconfirmed.delete(one.memory);
+    }
   }
 
   #causeOf(group: readonly Instance[]): SecondRing["cause"] | undefined {
