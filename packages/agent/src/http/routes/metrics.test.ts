@@ -36,6 +36,7 @@ it("metrics have conventional names, units and types", () => {
     "hearsay_avoided_members 1",
     'hearsay_troubles_total{code="ERR_SEND"} 2',
     'hearsay_troubles_total{code="ERR_DATABASE"} 0',
+    'hearsay_troubles_total{code="ERR_DISCOVERY"} 0',
     'hearsay_members{state="alive"} 5',
     'hearsay_members{state="dead"} 2',
     'hearsay_drops_total{reason="malformed"} 1',

@@ -4,6 +4,7 @@
  */
 import type { HearsayStats, ReportedHalt } from "hearsay";
 import type { GossipNode, GossipStats } from "hearsay/gossip";
+import { NO_TROUBLES } from "./trouble-codes.ts";
 
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -41,18 +42,6 @@ const NO_DROPS = zeros(
   "sendsInFlight",
   "linkBacklogFull",
   "nameConflict",
-);
-const NO_TROUBLES = zeros(
-  "ERR_ARBITER",
-  "ERR_CLOCK",
-  "ERR_DATABASE",
-  "ERR_HALTED",
-  "ERR_HANDLER",
-  "ERR_INTERNAL",
-  "ERR_MEMORY_LOST",
-  "ERR_QUEUE_FULL",
-  "ERR_SEPARATED",
-  "ERR_SNAPSHOT",
 );
 const NO_ANSWERS = zeros("200", "401", "403", "429", "500");
 const NO_ENVELOPE_DROPS = zeros(
