@@ -62,7 +62,7 @@ export class Capacities {
       member === this.#host.running?.machine.name
         ? this.#nearlyFull()
         : await this.#requests
-            ?.requestTo(member, CAPACITY_REQUESTS, null, { timeoutMs: 2 * RESPONSE_MS })
+            ?.survey(member, CAPACITY_REQUESTS, null, { timeoutMs: 2 * RESPONSE_MS })
             .catch(() => undefined);
     if (!Array.isArray(answer)) return [];
     return answer

@@ -89,7 +89,7 @@ export class Conditions {
       member === this.#host.running?.machine.name
         ? this.sample()
         : await this.#made.requests
-            ?.requestTo(member, CONDITION_REQUESTS, null, { timeoutMs: 2 * RESPONSE_MS })
+            ?.survey(member, CONDITION_REQUESTS, null, { timeoutMs: 2 * RESPONSE_MS })
             .catch(() => undefined);
     if (!Array.isArray(answer)) return [];
     return answer

@@ -75,6 +75,8 @@ interface PreparedRequest {
   readonly signal: AbortSignalLike | undefined;
   /** Names the owner, in place of a ring. */
   readonly ownerOf?: () => string;
+  /** See `NodeRequests.survey`. */
+  readonly isSurvey?: true;
 }
 
 /** A request whose outcome the application waits for. */
@@ -83,6 +85,7 @@ interface OpenRequest {
   readonly answer: AnswerStream<unknown> | ((value: unknown) => void);
   readonly fail: (error: unknown) => void;
   readonly ownerOf: PreparedRequest["ownerOf"];
+  readonly isSurvey: boolean;
   /** Takes the listener off the caller's signal. */
   readonly release: (() => void) | undefined;
 }
@@ -160,6 +163,17 @@ export class NodeRequests implements Subsystem {
     });
   }
 
+  /**
+   * Like `requestTo`, for the questions of scrapes and of the doctor. A member without a handler or
+   * an answer is a result of such a question, and does not count as a failed request.
+   */
+  survey(to: string, name: string, value: unknown, options: RequestOptions): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { command, signal } = this.#toMember(to, name, value, options);
+      this.#begin({ command, signal, isSurvey: true }, resolve, reject);
+    });
+  }
+
   /** The request is sent when the first value is asked for. */
   stream(
     name: string,
@@ -221,7 +235,7 @@ export class NodeRequests implements Subsystem {
         streamOf(this.#end(outcome.id))?.end();
         break;
       case "requestFailed":
-        this.#stats.failed++;
+        if (this.#open.get(outcome.id)?.isSurvey !== true) this.#stats.failed++;
         this.#end(outcome.id)?.fail(errorOf(outcome));
         break;
       case "requestOwnerWanted":
@@ -287,7 +301,7 @@ export class NodeRequests implements Subsystem {
   }
 
   #begin(
-    { command, signal, ownerOf }: PreparedRequest,
+    { command, signal, ownerOf, isSurvey }: PreparedRequest,
     answer: OpenRequest["answer"],
     fail: OpenRequest["fail"],
   ): void {
@@ -300,6 +314,7 @@ export class NodeRequests implements Subsystem {
       answer,
       fail,
       ownerOf,
+      isSurvey: isSurvey === true,
       release: signal && this.#listen(id, signal),
     });
     try {

@@ -107,7 +107,7 @@ export class WorkSurvey implements Subsystem {
     const requests = this.#rings.requests();
     if (requests === undefined) return "not asked, because this node has requests turned off";
     try {
-      const answer = await requests.requestTo(member, WORK_REQUESTS, scope, {
+      const answer = await requests.survey(member, WORK_REQUESTS, scope, {
         timeoutMs: ANSWER_MS,
       });
       return isMemberWork(answer) ? answer : "malformed answer";

@@ -87,7 +87,7 @@ export class Halts implements Subsystem {
   async #ask(member: string): Promise<ReportedHalt[]> {
     const answer = await this.#rings
       .requests()
-      ?.requestTo(member, HALT_REQUESTS, null, { timeoutMs: ANSWER_MS })
+      ?.survey(member, HALT_REQUESTS, null, { timeoutMs: ANSWER_MS })
       .catch(() => undefined);
     return reportedBy(member, Array.isArray(answer) ? answer.filter(isHalt) : []);
   }
