@@ -26,3 +26,11 @@ test("neither a note nor the death of a member that is back changes the headline
     WELL,
   );
 });
+
+test("a cause leads the headline, with the tone of the outage that it explains", () => {
+  expect(headline(DEAD, [{ code: "key-differs" }, { code: "ring-halted" }])).toEqual({
+    tone: "dead",
+    main: "Encryption keys differ",
+    detail: "A ring has halted. 1 of 3 members is dead. c died 4 s ago.",
+  });
+});

@@ -57,7 +57,7 @@ export function isOutage({ code, isNote }: Pick<Finding, "code" | "isNote">): bo
   return isNote !== true && OUTAGES.has(code);
 }
 
-/** @param findings the worst first */
+/** @param findings the worst first, and a cause before the outage that it explains */
 export function headline(
   members: ClusterSentence,
   findings: readonly Pick<Finding, "code" | "isNote">[],
@@ -65,9 +65,11 @@ export function headline(
   const worst = findings.find(({ code, isNote }) => isNote !== true && HEADLINES[code]);
   const main = worst && HEADLINES[worst.code];
   if (worst === undefined || main === undefined) return members;
-  if (members.tone === "dead" && !isOutage(worst)) {
+  const outage = findings.find(isOutage);
+  if (members.tone === "dead" && outage === undefined) {
     return { ...members, detail: `${members.detail} ${main}.` };
   }
-  const detail = `${members.main}. ${members.detail}`.trimEnd();
-  return { tone: isOutage(worst) ? "dead" : "suspect", main, detail };
+  const symptom = outage === undefined || outage === worst ? "" : `${HEADLINES[outage.code]}. `;
+  const detail = `${symptom}${members.main}. ${members.detail}`.trimEnd();
+  return { tone: outage === undefined ? "suspect" : "dead", main, detail };
 }

@@ -19,6 +19,7 @@ import { deaths } from "./deaths.ts";
 import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, hostOf, isLive } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
+import { ordered } from "./order.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
 import { MAX_PAUSES, RECENT_MS } from "../../../runtime/driver/recent-troubles.ts";
 import { refusalFindings } from "./refusal.ts";
@@ -28,15 +29,6 @@ import { namesOf, seconds, time } from "./format.ts";
 
 /** The probe timeout of the preset `lan`. A busy machine has shorter pauses now and then. */
 const HARMFUL_PAUSE_MS = 500;
-
-/** The findings of critical alerts. A failing database precedes even these, because it causes halts. */
-const CRITICAL: ReadonlySet<FindingCode> = new Set([
-  "ring-halted",
-  "job-halted",
-  "cluster-split",
-  "node-alone",
-  "join-failed",
-]);
 
 /** Options of `diagnose`. */
 export interface DiagnoseOptions {
@@ -48,7 +40,7 @@ export const DIAGNOSE_OPTIONS: OptionTable<Required<DiagnoseOptions>> = optionTa
   Required<DiagnoseOptions>
 >({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) }, { ignoresUnknown: true });
 
-/** Derives findings from the reports of nodes, the worst first, and notes last. The result is empty if no problem was observed. */
+/** Derives findings from the reports of nodes, the worst first, a cause before its symptoms, and notes last. The result is empty if no problem was observed. */
 export function diagnose(
   observations: Observations,
   options: DiagnoseOptions = {},
@@ -88,7 +80,7 @@ export function diagnose(
   found.push(
     ...deaths(
       reports.filter(({ name }) => !stalled.has(name)),
-      new Set([...explained, ...stalled]),
+      new Set([...explained, ...refused, ...stalled]),
       running,
       noteAfterMs,
     ),
@@ -100,13 +92,14 @@ export function diagnose(
     ...reports.flatMap((report) => degradedMembers(report, found)),
   );
   found.push(...unjoined(reports, found));
-  return [
+  const all = [
     ...haltFindings(reports),
     ...distinct(found),
     ...jobFindings(reports),
     ...conditionFindings(unexplainedConditions(reports, found)),
     ...capacityFindings(reports.flatMap(({ nearlyFull = [] }) => nearlyFull)),
-  ].toSorted((a, b) => rank(a) - rank(b));
+  ];
+  return ordered(all, reports);
 }
 
 /** Any other finding about a slow member names the cause of its slowness. */
@@ -152,11 +145,6 @@ function distinct(found: readonly Finding[]): Finding[] {
       return i !== at && other.code === code && isFirst && about.every((name) => set.has(name));
     });
   });
-}
-
-function rank({ code, isNote }: Finding): number {
-  if (isNote === true) return 3;
-  return code === "database-failing" ? 0 : CRITICAL.has(code) ? 1 : 2;
 }
 
 function agentSilent(at: string): Finding {

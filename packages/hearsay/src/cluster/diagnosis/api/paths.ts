@@ -18,7 +18,7 @@
  */
 import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, traitOf } from "./groups.ts";
-import type { NodeReport, TriedPath } from "./report.ts";
+import type { NodeReport, ReportedMember, TriedPath } from "./report.ts";
 import { namesOf } from "./format.ts";
 
 /**
@@ -119,7 +119,13 @@ export function pathFindings(
     const faults = report.paths.flatMap((path) => {
       const isRejected = path.packets.answered === 0 && REJECTIONS.test(path.stream);
       if (isRejected && (refused.has(path.name) || refused.has(report.name))) return [];
-      return faultsOf(report, path, reports).map((fault) => ({ fault, path }));
+      return faultsOf(report, path, reports).map((fault) => {
+        // Any new node may have the address of a dead member.
+        const isDead = ({ name, state }: ReportedMember): boolean =>
+          name === path.name && state === "dead";
+        const isUnknown = fault === "key-differs" && report.members.some(isDead);
+        return { fault, path: isUnknown ? { ...path, name: path.address } : path };
+      });
     });
     return groupBy(faults, ({ fault }) => fault).map((alike) => {
       return { report, fault: alike[0].fault, paths: alike.map(({ path }) => path) };

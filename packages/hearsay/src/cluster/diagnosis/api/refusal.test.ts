@@ -56,7 +56,7 @@ test("a stopped member is not blamed for the wrong key of an unknown peer on its
 
 test("the port, or a rejected trial, shows which members of a host have the wrong key", () => {
   expect(sentences(["open", "open", "answered"], ["undecryptable", 2])).toEqual([
-    "m2",
+    "10.0.0.2:2",
     "member-dead m1",
   ]);
   expect(sentences(["taken", "undecryptable", "undecryptable"], ["undecryptable", 9])).toEqual([
@@ -73,7 +73,11 @@ test("two members of a host with different faults get one reason each", () => {
 });
 
 test("without evidence, the only member of a host is not called the sender", () => {
-  expect(sentences(["open"], ["undecryptable", 40_000])).toEqual(["the host of m1"]);
+  expect(sentences(["malformed"], ["undecryptable", 40_000], ["wrongLabel", 40_001])).toEqual([
+    "the host of m1",
+    "the host of m1",
+  ]);
+  expect(sentences(["open"], ["undecryptable", 40_000])).toEqual(["10.0.0.2"]);
 });
 
 test("explain says when another process of the host may be the sender", () => {
