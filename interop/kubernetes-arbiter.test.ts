@@ -114,6 +114,31 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     await expect(arbiter.swap("a", undefined, "1")).rejects.toMatchObject(cure);
   });
 
+  test("with an exceeded quota of Leases, the error names the quota and no Role", async () => {
+    await kubernetes.createNamespace("full");
+    await kubernetes.apply("full", blockOfManual("yaml"));
+    const arbiter = connect({
+      serviceAccountDirectory: await kubernetes.mountAccount("full", "my-app"),
+    });
+    await until("the Role counts", 5000, () =>
+      arbiter.read("a").then(
+        () => true,
+        () => false,
+      ),
+    );
+    const quotas = "/api/v1/namespaces/full/resourcequotas";
+    const hard = { "count/leases.coordination.k8s.io": "0" };
+    const body = JSON.stringify({ metadata: { name: "objects" }, spec: { hard } });
+    const quota = JSON.parse(await kubernetes.call("POST", quotas, body));
+    // No controller runs that would fill in the status.
+    const status = { hard, used: hard };
+    await kubernetes.call("PUT", `${quotas}/objects/status`, JSON.stringify({ ...quota, status }));
+    // The server enforces the quota once its cache has it.
+    await expect
+      .poll(() => arbiter.swap(`${++clusters}`, undefined, "1").catch(String), { timeout: 30_000 })
+      .toMatch(/status 403 .*; raise count\/leases.coordination.k8s.io in the ResourceQuota/u);
+  });
+
   test("a token that was replaced counts at the next call", async () => {
     const directory = await kubernetes.mountAccount("shop", "my-app");
     const arbiter = connect({ serviceAccountDirectory: directory });

@@ -38,7 +38,11 @@ export function recordOf(answer: ApiAnswer, namespace: string, lease: string): A
   if (!isSuccess || typeof uid !== "string" || typeof resourceVersion !== "string") {
     const detail = cutText(typeof message === "string" ? message : answer.text, 500);
     const received = `status ${answer.status} (${detail})`;
-    throw new ServiceFailure({ expected, received, cure: remedyOf(answer, namespace) });
+    throw new ServiceFailure({
+      expected,
+      received,
+      cure: remedyOf(answer.status, detail, namespace),
+    });
   }
   if (typeof value !== "string") {
     const received = `one without the annotation ${VALUE_ANNOTATION}`;
@@ -62,11 +66,18 @@ function parse({ text }: ApiAnswer): ApiObject {
   }
 }
 
-function remedyOf({ status }: ApiAnswer, namespace: string): string {
+function remedyOf(status: number, detail: string, namespace: string): string {
   switch (status) {
     case 401:
       return "check that the service account exists, and that its token has not expired";
     case 403:
+      // A quota has the same status and reason as a missing permission. Only the message differs.
+      if (detail.includes("exceeded quota")) {
+        return (
+          `raise count/leases.coordination.k8s.io in the ResourceQuota of the namespace ${namespace}; ` +
+          "the arbiter needs one Lease for each ring or job"
+        );
+      }
       return (
         `bind a Role in the namespace ${namespace} to the service account, with the verbs ` +
         "get, create and update on leases in the API group coordination.k8s.io"
