@@ -33,6 +33,12 @@ const MAX_RETRY_AFTER_MS = 5 * MINUTE_MS;
 const MAX_STARTING_RETRY_AFTER_MS = 5 * SECOND_MS;
 /** After its first list, a node can wait 30 s for its address, and 30 s for its cluster. */
 const START_MS = MINUTE_MS;
+/**
+ * Field selectors. Evicted and completed pods stay listed until they are deleted. The watch has no
+ * such selector: for a pod that stops matching, the server would send the previous status.
+ */
+const UNFINISHED = "status.phase!=Succeeded,status.phase!=Failed";
+const FINISHED = "status.phase!=Pending,status.phase!=Running";
 
 export class Pods {
   readonly #api: KubernetesApi;
@@ -50,6 +56,10 @@ export class Pods {
   #watchedVersion: string | undefined;
   /** The latest watch, until it ends normally or is due for renewal. */
   #watch: { readonly until: number; isOpen: boolean; stop(): void } | undefined;
+  /** Whether a pod may have finished without appearing in a list or in the watch. */
+  #mayHaveMissedPods = false;
+  /** The continue token of `readFinished`. */
+  #nextFinished: string | undefined;
 
   /** @param observe gets every pod that is read or that changes */
   constructor(options: KubernetesArbiterOptions, observe: (pod: Pod) => void) {
@@ -64,10 +74,10 @@ export class Pods {
     return this.#watch?.isOpen === true;
   }
 
-  /** Lists the pods, and watches them from then on if the Role allows it. */
+  /** Lists the unfinished pods, and watches all pods from then on if the Role allows it. */
   async list(labelSelector: string, abort: AbortOptions): Promise<Pod[]> {
     const pods: Pod[] = [];
-    const query = new URLSearchParams({ labelSelector });
+    const query = new URLSearchParams({ labelSelector, fieldSelector: UNFINISHED });
     for (;;) {
       const { items, metadata } = await this.#page(query, abort);
       if (!Array.isArray(items)) throw this.#failure(200, "no list");
@@ -79,6 +89,7 @@ export class Pods {
       for (const pod of pods) this.#observe(pod);
       if (metadata?.resourceVersion)
         this.#listed = { labelSelector, version: metadata.resourceVersion };
+      if (!this.isWatching) this.#mayHaveMissedPods = true;
       this.#keepWatching();
       return pods;
     }
@@ -94,10 +105,11 @@ export class Pods {
     token: string | undefined,
     labelSelector: string,
     abort: AbortOptions,
+    fieldSelector: string = UNFINISHED,
   ): Promise<{ readonly pods: readonly Pod[]; readonly next: string | undefined }> {
     const read = (at: string | undefined, accepted?: readonly number[]): Promise<ApiObject> =>
       this.#page(
-        new URLSearchParams({ labelSelector, ...(at && { continue: at }) }),
+        new URLSearchParams({ labelSelector, fieldSelector, ...(at && { continue: at }) }),
         abort,
         accepted,
       );
@@ -106,6 +118,21 @@ export class Pods {
       answer = await read(answer.metadata?.continue);
     if (!Array.isArray(answer.items)) throw this.#failure(200, "no list");
     return { pods: answer.items as readonly Pod[], next: answer.metadata?.continue || undefined };
+  }
+
+  /** Reads the next page of finished pods, unless all of them have been observed. */
+  async readFinished(abort: AbortOptions): Promise<void> {
+    const token = this.#nextFinished;
+    if (this.#listed === undefined || (token === undefined && !this.#mayHaveMissedPods)) return;
+    if (token === undefined) this.#mayHaveMissedPods = false;
+    try {
+      const { pods, next } = await this.pageAt(token, this.#listed.labelSelector, abort, FINISHED);
+      for (const pod of pods) this.#observe(pod);
+      if (this.#nextFinished === token) this.#nextFinished = next;
+    } catch (error) {
+      if (token === undefined) this.#mayHaveMissedPods = true;
+      throw error;
+    }
   }
 
   async get(name: string, abort: AbortOptions): Promise<Pod> {
@@ -134,6 +161,7 @@ export class Pods {
     if (this.#listed === undefined) return;
     if (this.#watch !== undefined && realTime.now() < this.#watch.until) return;
     this.#watch?.stop();
+    if (this.#watchedVersion === undefined) this.#mayHaveMissedPods = true;
     const query = new URLSearchParams({
       labelSelector: this.#listed.labelSelector,
       resourceVersion: (this.#watchedVersion ??= this.#listed.version),

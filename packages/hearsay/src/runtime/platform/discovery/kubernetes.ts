@@ -64,7 +64,7 @@ const PART_LABELS = ["app.kubernetes.io/instance", COMPONENT_LABEL];
 const UNSTABLE_LABELS =
   /hash$|generation$|pod-name$|pod-index$|version$|^topology\.|controller-uid$/u;
 
-/** Pages that a gossip node reads in one lookup. Thousands of pods can be pending or evicted. */
+/** Pages of pods in one lookup of a gossip node, or in one search for a finished pod. */
 const MAX_PAGES_A_LOOKUP = 4;
 
 /** Without a watch, the pod of a missing process is read at most once in this time. */
@@ -87,6 +87,8 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
   let mayDescribe = false;
   /** When the pods of recently missed processes were last read. */
   const polledAt = new Map<string, number>();
+  /** The pods in the latest list, and those read since. Others may have finished unobserved. */
+  let currentUids = new Set<string | undefined>();
   const addressesOf = (some: readonly Pod[]): string[] =>
     withPort(
       some.flatMap(({ status }) => status?.podIP ?? []),
@@ -116,6 +118,7 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
       const all = await pods.list(selector, { signal });
       uid ??= all.find((pod) => isOwn(pod, address))?.metadata?.uid;
       mayDescribe = true;
+      currentUids = new Set(all.map(({ metadata }) => metadata?.uid));
       // A pod that has ended keeps its address in the list, and another pod may have it by now.
       const running = all.filter((pod) => !hasEnded(pod) && mayRun(pod, container));
       const late = running.filter(isOverdue);
@@ -134,12 +137,18 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
     async hasExited(description, abort) {
       const other = parsePodProcess(description);
       if (other === undefined) return false;
-      const [name, now] = [history.nameOf(other.uid), realTime.now()];
+      if (history.hasExited(other)) return true;
+      const [name, now, uids] = [history.nameOf(other.uid), realTime.now(), currentUids];
       for (const [pod, at] of polledAt) if (now - at >= POLL_MS) polledAt.delete(pod);
-      const isCurrent = pods?.isWatching === true || history.hasExited(other);
-      if (!isCurrent && name !== undefined && !polledAt.has(name)) {
+      const isCurrent = pods?.isWatching === true && uids.has(other.uid);
+      if (name === undefined) {
+        // The API server cannot select a pod by its UID.
+        for (let i = 0; i < MAX_PAGES_A_LOOKUP && history.nameOf(other.uid) === undefined; i++)
+          await pods?.readFinished(abort);
+      } else if (!isCurrent && !polledAt.has(name)) {
         polledAt.set(name, now);
         await pods?.refresh(name, abort);
+        uids.add(other.uid);
       }
       return history.hasExited(other);
     },
