@@ -1,18 +1,56 @@
 /** examples/chat with its manifests on a real API server. No kubelet runs: the test makes the pods, in network namespaces. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import type { ClientRequest } from "node:http";
 import { join } from "node:path";
 import { discoveryConformance } from "hearsay/conformance";
 import type { StagedProcess } from "hearsay/conformance";
 import { kubernetesDiscovery } from "hearsay/discovery";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { DEPLOYMENT, fileOfChat, mounting, START_MS } from "./test/chat.ts";
-import { blockOf, callsOf, slowChat, variablesOf } from "./test/deploy-pages.ts";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { DEPLOYMENT, fileOfChat, HEARSAY_SECRET, mounting, START_MS } from "./test/chat.ts";
+import { runInContainer } from "./test/container.ts";
+import { blockOf, blocksIn, callsOf, slowChat, variablesOf } from "./test/deploy-pages.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
 import { playRollout } from "./test/rollout.ts";
 import { until } from "./test/until.ts";
 
 const PODS = "/api/v1/namespaces/shop/pods";
 const ACCOUNT = "/run/secrets/kubernetes.io/serviceaccount";
+const ROOT = join(import.meta.dirname, "..");
+
+/** The manifests with containers in the repository's YAML files and Markdown pages. */
+function shippedWorkloads(): string[] {
+  const search = ["grep", "-lE", "^ *containers:", "--", "*.yaml", "*.yml", "*.md"];
+  const files = execFileSync("git", search, { cwd: ROOT, encoding: "utf8" }).trim().split("\n");
+  return files
+    .flatMap((file) => {
+      const text = readFileSync(join(ROOT, file), "utf8");
+      return file.endsWith(".md") ? blocksIn(text).map((block) => block.text) : [text];
+    })
+    .filter((text) => /^ *containers:/mu.test(text));
+}
+
+/** The pod template of the only workload in a YAML file. */
+function workloadIn(manifests: string) {
+  const objects = parseAllDocuments(manifests).map((document) => document.toJS());
+  const templates = objects.flatMap(({ spec }) => spec?.template ?? []);
+  expect(templates).toHaveLength(1);
+  return templates[0];
+}
+
+/** Collects the queries of this process's lists of pods, until the test ends. */
+function recordLists(): URLSearchParams[] {
+  const lists: URLSearchParams[] = [];
+  const record = (message: unknown): void => {
+    const query = new URLSearchParams((message as { request: ClientRequest }).request.path);
+    if (query.has("limit")) lists.push(query);
+  };
+  subscribe("http.client.request.start", record);
+  onTestFinished(() => void unsubscribe("http.client.request.start", record));
+  return lists;
+}
 
 describe.skipIf(lacksKubernetes)("Kubernetes", () => {
   let kubernetes: KubernetesServer;
@@ -50,11 +88,14 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     const body = JSON.stringify({ metadata: { name, labels: { app } }, spec });
     const { uid } = JSON.parse(await kubernetes.call("POST", PODS, body)).metadata;
     let changes = 0;
-    const setState = async (stateAt: (time: string) => object): Promise<void> => {
+    const setState = async (
+      stateAt: (time: string) => object,
+      phase = "Running",
+    ): Promise<void> => {
       const pod = JSON.parse(await kubernetes.call("GET", `${PODS}/${name}`));
       const time = new Date(Date.now() + 60_000 * changes++).toISOString().replace(/\.\d+/u, "");
       const container = { name: "app", image: "none", imageID: "", state: stateAt(time) };
-      const status = { phase: "Running", podIP: "192.0.2.9", containerStatuses: [container] };
+      const status = { phase, podIP: "192.0.2.9", containerStatuses: [container] };
       await kubernetes.call("PUT", `${PODS}/${name}/status`, JSON.stringify({ ...pod, status }));
     };
     /** Starts a process with a token that is bound to the pod, as the projected token is. */
@@ -81,7 +122,9 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     await setState((startedAt) => ({ running: { startedAt } }));
     const remove = (seconds: number) =>
       kubernetes.call("DELETE", `${PODS}/${name}?gracePeriodSeconds=${seconds}`);
-    return { ...(await startProcess()), name, remove };
+    const finish = (phase: string) =>
+      setState((finishedAt) => ({ terminated: { exitCode: 137, finishedAt } }), phase);
+    return { ...(await startProcess()), name, remove, finish };
   }
 
   const connect = (selector: string, serviceAccountDirectory = account) =>
@@ -107,7 +150,7 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     JSON.parse(await kubernetes.call("GET", `${group}/namespaces/shop/${path}`));
 
   beforeAll(async () => {
-    kubernetes = await KubernetesServer.create(4);
+    kubernetes = await KubernetesServer.create(6);
     await kubernetes.createNamespace("shop");
     for (const call of callsOf("kubectl", blockOf("deploy", "Deploy on Kubernetes")))
       await kubectl(call);
@@ -163,6 +206,60 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     await provider.find(query());
     await pod.kill();
     await expect.poll(() => provider.hasExited?.(pod.description, query())).toBe(true);
+    const evicted = await startPod("polled");
+    await provider.find(query());
+    await evicted.finish("Failed");
+    await provider.find(query());
+    expect(await provider.hasExited?.(evicted.description, query())).toBe(true);
+  });
+
+  test("finished pods are downloaded only for an unknown process, and only once", async () => {
+    for (let i = 0; i < 60; i++) {
+      const metadata = { name: `finished-${i}`, labels: { app: "evicted" } };
+      const spec = { serviceAccountName: "chat", containers: [{ name: "app", image: "none" }] };
+      const pod = JSON.parse(
+        await kubernetes.call("POST", PODS, JSON.stringify({ metadata, spec })),
+      );
+      const body = JSON.stringify({ ...pod, status: { phase: i < 5 ? "Succeeded" : "Failed" } });
+      await kubernetes.call("PUT", `${PODS}/${metadata.name}/status`, body);
+    }
+    const [last, running] = [await startPod("evicted", "last"), await startPod("evicted")];
+    await last.finish("Failed");
+    const [lists, provider] = [recordLists(), connect("app=evicted")];
+    const hasExited = (description: string) => provider.hasExited?.(description, query());
+
+    // All 62 pods would take two pages.
+    expect(await provider.find(query())).toEqual(["192.0.2.9"]);
+    expect(await connect("app=evicted").find({ ...query(), enough: 16 })).toEqual(["192.0.2.9"]);
+    expect(await hasExited(running.description)).toBe(false);
+    expect(lists.splice(0)).toHaveLength(2);
+
+    expect(await hasExited(last.description)).toBe(true);
+    expect(lists.splice(0)).toHaveLength(2);
+
+    await provider.find(query());
+    expect(await hasExited("pod:deleted::1")).toBe(false);
+    expect(lists).toHaveLength(1);
+    await provider.withdraw?.(query());
+  });
+
+  test.each(["Failed", "Succeeded"])("the watch reports a pod that ends as %s", async (phase) => {
+    const [pod, provider] = [await startPod("ended"), connect("app=ended")];
+    await provider.find(query());
+    await pod.finish(phase);
+    await pod.remove(0);
+    await expect.poll(() => provider.hasExited?.(pod.description, query())).toBe(true);
+    await provider.withdraw?.(query());
+  });
+
+  test("a pod that finished while no watch was open is reported", async () => {
+    const [pod, provider] = [await startPod("missed"), connect("app=missed")];
+    await provider.find(query());
+    await provider.withdraw?.(query());
+    await pod.finish("Failed");
+    expect(await provider.find(query())).toEqual([]);
+    expect(await provider.hasExited?.(pod.description, query())).toBe(true);
+    await provider.withdraw?.(query());
   });
 
   test("a pod past its deletion deadline is overdue", async () => {
@@ -184,9 +281,121 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     );
   });
 
-  test("the manifests of the agent are valid", async () => {
-    const path = new URL("../deploy/kubernetes/hearsay.yaml", import.meta.url);
-    await expect(kubernetes.apply("shop", readFileSync(path, "utf8"))).resolves.toBeUndefined();
+  test("every manifest passes the Pod Security level restricted", async () => {
+    const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
+    const namespace = JSON.stringify({ metadata: { name: "strict", labels } });
+    await kubernetes.call("POST", "/api/v1/namespaces", namespace);
+    await kubernetes.apply(
+      "strict",
+      "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: default }",
+    );
+    // The server enforces the level only on pods, and no controller runs that would create them.
+    const createPod = (spec: object) =>
+      kubernetes.call(
+        "POST",
+        "/api/v1/namespaces/strict/pods",
+        JSON.stringify({ metadata: { generateName: "pod-" }, spec }),
+      );
+    const workloads = shippedWorkloads();
+    expect(workloads.length).toBeGreaterThanOrEqual(2);
+    for (const manifests of workloads) {
+      await kubernetes.apply("strict", manifests);
+      const { spec } = workloadIn(manifests);
+      await createPod(spec);
+      await expect(createPod({ ...spec, securityContext: {} })).rejects.toThrow(
+        'violates PodSecurity \\"restricted',
+      );
+    }
+  });
+
+  /** Waits until a request from the API server's namespace gets status 200, as a probe must. */
+  async function probe(host: string, port: number, path: string, pod: { output: string }) {
+    const url = `http://${host}:${port}${path}`;
+    const [curl, ...more] = kubernetes.within(
+      "curl",
+      "--fail",
+      "--max-time",
+      "5",
+      "--noproxy",
+      "*",
+      url,
+    );
+    await until(
+      () => `${url} answers: ${pod.output}`,
+      START_MS,
+      () => spawnSync(curl, more).status === 0,
+    );
+  }
+
+  test.each([
+    { family: "only IPv4", at: 5, ip: "10.77.0.6", host: "10.77.0.6" },
+    { family: "IPv6", at: 6, ip: "fd77::7", host: "[fd77::7]" },
+  ])(
+    "the agent answers its probes and commands in a pod with $family",
+    async ({ at, ip, host }) => {
+      const { spec } = workloadIn(
+        readFileSync(join(ROOT, "deploy/kubernetes/hearsay.yaml"), "utf8"),
+      );
+      const [{ env: variables, ports, startupProbe, livenessProbe, readinessProbe }] =
+        spec.containers;
+      const env: Record<string, string> = {
+        HEARSAY_SECRET,
+        HEARSAY_HTTP_TOKEN: "0123456789abcdef",
+      };
+      for (const { name, value = "agent-0" } of variables)
+        env[name] = value.replace("$(POD_IP)", ip);
+      const within = kubernetes.network.within(at);
+      const run = (script: string, place = within): void => {
+        const [program, ...more] = place("sh", "-ec", script);
+        execFileSync(program, more);
+      };
+      if (host === ip) run("echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6");
+      else {
+        run(`ip address flush dev eth0 && ip address add ${ip}/64 dev eth0 nodad`);
+        run("ip address add fd77::1/64 dev eth0 nodad", kubernetes.within);
+      }
+      const setUp = `echo "${ip} hearsay" > /run/hosts && mount --bind /run/hosts /etc/hosts`;
+      const container = {
+        within,
+        user: spec.securityContext.runAsUser,
+        env: { ...env, POD_IP: ip },
+        setUp,
+      };
+
+      const agent = runInContainer(container, "packages/agent/bin/hearsay.js", "agent");
+      for (const { httpGet } of [startupProbe, livenessProbe, readinessProbe]) {
+        const { containerPort } = ports.find(({ name }: { name: string }) => name === httpGet.port);
+        await probe(host, containerPort, httpGet.path, agent);
+      }
+      const members = runInContainer(container, "packages/agent/bin/hearsay.js", "members");
+      await members.ended;
+      expect(members.output).toContain(`${host}:7946`);
+    },
+  );
+
+  test("the chat becomes ready as the user of its manifest, without privileges", async () => {
+    const { network } = kubernetes;
+    const { spec } = workloadIn(fileOfChat("kubernetes.yaml"));
+    const [{ ports, readinessProbe }] = spec.containers;
+    await show("restricted", new Map([["restricted-0", network.address(1)]]));
+    const directory = await kubernetes.mountAccount("shop", "chat");
+    chmodSync(directory, 0o755);
+    const env = {
+      HEARSAY_SECRET,
+      NODE_ENV: "production",
+      KUBERNETES_SERVICE_HOST: network.address(0),
+      KUBERNETES_SERVICE_PORT: `${API_PORT}`,
+    };
+    const setUp = `mkdir -p ${ACCOUNT}; mount --bind "${directory}" ${ACCOUNT}; hostname restricted-0`;
+    const container = {
+      within: network.within(1),
+      user: spec.securityContext.runAsUser,
+      env,
+      setUp,
+    };
+    const chat = runInContainer(container, "examples/chat/chat.mjs");
+    await probe(network.address(1), ports[0].containerPort, readinessProbe.httpGet.path, chat);
+    expect(chat.output).not.toContain("ERR_");
   });
 
   test("the headless service of the page selects the chat's pods, also before they are ready", async () => {

@@ -54,10 +54,11 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            # An IPv6 cluster wants brackets: "[$(POD_IP)]:7946".
-            - { name: HEARSAY_BIND, value: "$(POD_IP):7946" }
+            # An IPv6 address needs the brackets, and an IPv4 address may have them.
+            - { name: HEARSAY_BIND, value: "[$(POD_IP)]:7946" }
             - { name: HEARSAY_DISCOVERY, value: "dns:hearsay" }
-            - { name: HEARSAY_HTTP, value: "0.0.0.0:7980" }
+            # All addresses: probes use the pod's IPv4 or IPv6 address, and port-forward uses loopback.
+            - { name: HEARSAY_HTTP, value: "[::]:7980" }
             # Prometheus finds the pods by their annotations, and has no token for them.
             - { name: HEARSAY_HTTP_OPEN_METRICS, value: "true" }
           envFrom:

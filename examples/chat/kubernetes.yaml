@@ -37,6 +37,12 @@ spec:
       labels: { app: chat }
     spec:
       serviceAccountName: chat
+      # With the container's securityContext, this meets the Pod Security level "restricted".
+      securityContext:
+        runAsNonRoot: true
+        # The image's user "node". The kubelet can verify only a numeric user.
+        runAsUser: 1000
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: chat
           image: hearsay-chat:latest
@@ -50,3 +56,6 @@ spec:
           readinessProbe:
             httpGet: { path: /ready, port: http }
             periodSeconds: 1
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }

@@ -226,7 +226,7 @@ export const AGENT_OPTIONS = [
     key: "http",
     flags: "--http <host:port>",
     variable: "HEARSAY_HTTP",
-    description: `address of the HTTP API; an address other than loopback requires a token; port 0 picks a free port (default: ${DEFAULT_HTTP})`,
+    description: `address of the HTTP API; an address other than loopback requires a token; port 0 picks a free port, and [::] accepts IPv4 and, if the host has it, IPv6 (default: ${DEFAULT_HTTP})`,
   },
   {
     ...TOKEN_OPTIONS[0],

@@ -21,7 +21,9 @@ const SERVED: Rule<string> = {
   read: (text) => {
     if (/^https?:/iu.test(text)) return urlOf(text);
     const address = API_ADDRESS.read(text);
-    return address === undefined || address.port === 0 ? undefined : formatHostPort(address);
+    if (address === undefined || address.port === 0) return undefined;
+    // Commands share HEARSAY_HTTP with the agent. An agent on [::] accepts IPv4 on every host.
+    return formatHostPort(address.host === "::" ? { ...address, host: "127.0.0.1" } : address);
   },
 };
 

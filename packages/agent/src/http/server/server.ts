@@ -228,7 +228,8 @@ function listen(server: Server, at: HostPort): Promise<void> {
       const message = `--http: cannot listen on ${formatHostPort(at)}: ${why}`;
       reject(new CommandError(message, { cause: error }));
     });
-    server.listen(at.port, at.host, resolve);
+    // Without a host, Node.js listens on [::], or on 0.0.0.0 if the kernel has no IPv6.
+    server.listen(at.port, at.host === "::" ? undefined : at.host, resolve);
   });
 }
 
