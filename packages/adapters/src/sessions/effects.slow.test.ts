@@ -18,7 +18,7 @@ const GONE = { code: "ENOENT" };
 
 /** One request of an application that derives the session's id from the client. */
 interface Visit {
-  save(user: string): Promise<unknown>;
+  save(user: unknown): Promise<unknown>;
   regenerate(): Promise<unknown>;
 }
 
@@ -54,7 +54,7 @@ function express(node: HearsayNode): Instance {
 }
 
 class Session {
-  declare user?: string;
+  declare user?: unknown;
 }
 
 /** Makes the calls of `@fastify/session`. @param isAtomic as of 11.2 */
@@ -111,6 +111,39 @@ function followerOf(cluster: VirtualCluster): 0 | 1 {
 }
 
 const PLACES = ["memory", "a database"];
+
+describe.each([
+  { name: "express-session", open: express },
+  { name: "@fastify/session 10", open: (node: HearsayNode) => fastify(node, false) },
+])("$name", ({ open }) => {
+  test.each(PLACES)("overlapping logouts succeed, and restore nothing, in %s", (place) =>
+    withInstances(place, open, async ([a, b, c]) => {
+      // Passport deletes a nested field.
+      for (const removed of [undefined, null, { theme: "dark" }]) {
+        await (await c.visit()).save({ id: 1, theme: "dark" });
+        const [second, late] = [await a.visit(true), await a.visit(true)];
+        await b.logOut();
+        await second.save(removed);
+        await late.save(removed);
+        expect(await c.user()).toBeUndefined();
+        await expect(late.save({ theme: "light" })).rejects.toMatchObject(GONE);
+        await second.regenerate();
+      }
+    }),
+  );
+});
+
+test.each(["set", "touch"])("%s saves a cookie that loses or gains its expiry", (method) =>
+  withInstances("memory", createExpressSessionStore, async ([a, b], cluster) => {
+    // The store gives a cookie without an expiry the same lifetime.
+    const day = { originalMaxAge: 86_400_000, expires: new Date(cluster.wallMs() + 86_400_000) };
+    await call(a, "set", ID, { user: "ann", cookie: day });
+    for (const cookie of [{ originalMaxAge: null, expires: null }, day]) {
+      await call(a, method, ID, { user: "ann", cookie });
+      expect((await call(b, "get", ID)).cookie.originalMaxAge).toBe(cookie.originalMaxAge);
+    }
+  }),
+);
 
 describe.each([
   { name: "express-session", open: express },

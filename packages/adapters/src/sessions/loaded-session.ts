@@ -14,9 +14,9 @@ export class LoadedSession {
   readonly #id: string;
   readonly #origin: Origin | undefined;
   readonly #cookie: Cookie;
-  /** `undefined` once the request has saved a change: a later save may then restore the loaded data on purpose. */
-  #fields: string | undefined;
-
+  readonly #fields: string;
+  /** Once the request has saved a change, a later save may restore the loaded data on purpose. */
+  #hasChangedFields = false;
   #hasChangedCookie = false;
 
   constructor(id: string, session: SessionJson, origin: Origin | undefined) {
@@ -48,9 +48,13 @@ export class LoadedSession {
 
   /** Records a save, and returns whether the request has changed nothing so far, apart from the cookie. */
   isReadOnly(saved: SessionJson): boolean {
-    if (this.#fields !== undefined && !areSameFields(this.#fields, fieldsOf(saved)))
-      this.#fields = undefined;
-    return this.#fields !== undefined;
+    this.#hasChangedFields ||= !areSameFields(this.#fields, fieldsOf(saved));
+    return !this.#hasChangedFields;
+  }
+
+  /** Whether the request has only deleted data or set it to `null`, as a logout does. */
+  hasOnlyRemoved(saved: SessionJson): boolean {
+    return isPartOf(JSON.parse(fieldsOf(saved)), JSON.parse(this.#fields));
   }
 
   /** Records a save, and returns whether it or an earlier save has changed the cookie. */
@@ -62,4 +66,10 @@ export class LoadedSession {
   toJSON(): undefined {
     return undefined;
   }
+}
+
+function isPartOf(part: unknown, whole: unknown): boolean {
+  if (part === null || part === whole) return true;
+  if (typeof part !== "object" || typeof whole !== "object" || whole === null) return false;
+  return Object.entries(part).every(([key, value]) => isPartOf(value, Reflect.get(whole, key)));
 }

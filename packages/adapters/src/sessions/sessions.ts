@@ -163,7 +163,7 @@ export class Sessions {
     if (!this.#origins.has(session)) this.#origins.set(session, { createdAt: this.#nowMs });
   }
 
-  /** @throws Error with the code `ENOENT` if the save has changes, and a logout has ended the session */
+  /** @throws Error with the code `ENOENT` if the save adds or changes data, and a logout has ended the session */
   set(id: string, session: object): Promise<void> {
     return this.#calls.run(() => this.#set(id, session));
   }
@@ -245,10 +245,12 @@ export class Sessions {
     if (!(await this.#isStored(key, (old) => isCurrent(old) && isAlike(old, next, this.#nowMs)))) {
       await this.#updateOnce(key, next.until, (stored) => {
         if (isCurrent(stored)) return next;
+        // The logout has already removed this data, as when two logouts overlap.
+        if (!isPlain && loaded?.hasOnlyRemoved(next.session)) return undefined;
         throw new SessionGoneError();
       });
     }
-    this.#origins.set(session, { loggedOutAt: logoutOf(replaced) });
+    if (isCurrent(replaced)) this.#origins.set(session, { loggedOutAt: logoutOf(replaced) });
   }
 
   #noteRead<Read extends SessionJson>(

@@ -112,6 +112,8 @@ export function endsAlike(
   nowMs: number,
 ): boolean {
   if (stored?.session === undefined) return false;
+  // A cookie without an expiry ends with the browser, whenever the store would drop its session.
+  if (!stored.session.cookie?.["expires"] !== !next.session?.cookie?.["expires"]) return false;
   return Math.abs(next.until - stored.until) < SLACK * (next.until - nowMs);
 }
 
