@@ -6,7 +6,7 @@ import type { NetworkOptions } from "hearsay/sim";
 import { sized } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
 import { countingInstances } from "./counting-instances.ts";
-import { SharedHits } from "./shared-hits.ts";
+import { handlerOf, SharedHits } from "./shared-hits.ts";
 
 const LIMIT = 100;
 const WINDOW_MS = 60_000;
@@ -236,3 +236,52 @@ test("no hit waits for a degraded instance, and the count stays exact through it
     expect(await add(instances.get(counting[0]!))).toBe(3);
   });
 });
+
+const CLIENTS = Array.from({ length: 60 }, (_, i) => `client ${i}`);
+
+async function hitAll(hits: SharedHits): Promise<number[]> {
+  const answers = await Promise.all(CLIENTS.map((key) => hits.add(key, WINDOW_MS)));
+  return answers.map(({ total }) => total);
+}
+
+test.each([0, 1, 3, 6, 10])("counts survive when all but one close, %i ms apart", (gapMs) =>
+  withInstances(6, { latencyMs: [1, 5] }, async (instances, cluster) => {
+    const [last, ...others] = [...instances.keys()] as [string, string, ...string[]];
+    await hitAll(instances.get(others[0])!);
+    await cluster.sleep(100);
+    const troubles: Error[] = [];
+    for (const node of cluster.nodes) node.on("trouble", ({ error }) => void troubles.push(error));
+    const close = (name: string, i: number) =>
+      cluster.sleep(i * gapMs).then(() => cluster.node(name).close());
+    await Promise.all(others.map(close));
+    expect(await hitAll(instances.get(last)!)).toEqual(CLIENTS.map(() => 2));
+    expect(troubles).toEqual([]);
+  }),
+);
+
+test("instances that close together give all counts to an instance of 0.7", () =>
+  withInstances(4, { latencyMs: [1, 5] }, async (instances, cluster) => {
+    const closing = cluster.nodes;
+    await hitAll(instances.get("web-0")!);
+    const old = await cluster.launch({ name: "old", seeds: ["web-0"] });
+    const received = new Set<string>();
+    // The answers of 0.7 do not say whether the instance is closing.
+    old.handle(handlerOf("api"), ({ time }: { time: unknown }) => ({ time }));
+    old.channel<[key: string][]>("rate limit api", {
+      message: (copies) => copies.forEach(([key]) => received.add(key)),
+    });
+    await cluster.sleep("3s");
+    await Promise.all(closing.map((node) => node.close()));
+    expect(received).toEqual(new Set(CLIENTS));
+  }));
+
+test("a paused instance delays a close by a second more than the channel waits", () =>
+  withInstances(3, { latencyMs: 1 }, async (instances, cluster) => {
+    await hitAll(instances.get("web-0")!);
+    cluster.node("web-0").on("trouble", () => {});
+    cluster.pause("web-1", "20s");
+    const before = cluster.now();
+    await instances.get("web-0")!.close();
+    expect(cluster.now() - before).toBeLessThan(6100);
+    expect(await hitAll(instances.get("web-2")!)).toEqual(CLIENTS.map(() => 2));
+  }));

@@ -39,6 +39,8 @@ interface CountAnswer extends Outcome {
   readonly time: WindowTime;
   /** How far the instance's wall clock has stepped forward. Instances up to 0.5 never send it. */
   readonly stepMs?: number | undefined;
+  /** Only in the answer to a read. Instances up to 0.7 never send it. */
+  readonly isClosing?: boolean | undefined;
 }
 
 /**
@@ -80,7 +82,8 @@ export class SharedHits {
     const unhandle = program.node.handle<SentRequest, CountAnswer>(handlerOf(name), (request) => {
       this.#table.merge(request.key, request.known, this.#clock.heard(request.time));
       const stepMs = this.#clock.stepMs() || undefined;
-      return { ...this.#countHere(request), time: this.#clock.reading, stepMs };
+      const isClosing = request.step.type === "read" ? this.#copies.isClosed : undefined;
+      return { ...this.#countHere(request), time: this.#clock.reading, stepMs, isClosing };
     });
     this.#copies = new WindowCopies(program, adapter, this.#table, this.#clock);
     this.close = endWithNode(
@@ -89,7 +92,7 @@ export class SharedHits {
       async () => {
         this.#copies.stopWaiting();
         await Promise.allSettled(this.#inFlight);
-        await this.#copies.close();
+        await this.#copies.close(async (instance) => (await this.#askState(instance))?.isClosing);
         unhandle();
       },
       // Two instances have each count, and among more instances both may exit together.
@@ -165,8 +168,7 @@ export class SharedHits {
   /** Moves the windows' clock as far as the wall clocks of a majority have stepped. */
   async #followStep(): Promise<void> {
     await this.#copies.ready();
-    const request: CountRequest = { key: "", step: { type: "read" }, run: this.#run };
-    const answers = await Promise.all(this.#copies.others.map((name) => this.#ask(name, request)));
+    const answers = await Promise.all(this.#copies.others.map((name) => this.#askState(name)));
     if (this.#copies.isIncomplete) return;
     const steps = [this.#clock.stepMs(), ...answers.map((answer) => answer?.stepMs ?? 0)];
     this.#clock.follow(steps.toSorted((a, b) => b - a)[this.#copies.majority - 1] ?? 0);
@@ -180,7 +182,12 @@ export class SharedHits {
       this.#report("ERR_TIMEOUT", text);
     }
     const request = { key, step, run: this.#run };
-    for (const instance of this.#copies.answering(key)) {
+    const asked: string[] = [];
+    for (;;) {
+      // Both instances may close during the request, and others count the key then.
+      const instance = this.#copies.answering(key).find((name) => !asked.includes(name));
+      if (instance === undefined) break;
+      asked.push(instance);
       const outcome =
         instance === node.name ? this.#countHere(request) : await this.#ask(instance, request);
       if (outcome === undefined) continue;
@@ -191,6 +198,11 @@ export class SharedHits {
     const text = "the instances that count a client do not answer";
     this.#report("ERR_TIMEOUT", `${text}, so the insuranceLimiter decides`);
     throw new HearsayError("ERR_TIMEOUT", text);
+  }
+
+  /** Reads no client's window, only what each answer says about the instance. */
+  #askState(instance: string): Promise<CountAnswer | undefined> {
+    return this.#ask(instance, { key: "", step: { type: "read" }, run: this.#run });
   }
 
   /** `undefined` if the instance does not answer. */

@@ -2,7 +2,7 @@
  * Keeps the window of each client at the two instances that count it. A channel names the instances, and carries the copies.
  * @module
  */
-import type { AbortOptions, HearsayError, ReliableChannel } from "hearsay";
+import type { AbortOptions, ReliableChannel } from "hearsay";
 import { CONVERGENCE_MS, HOUR_MS, RESPONSE_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
@@ -11,10 +11,13 @@ import { countingInstances } from "./counting-instances.ts";
 import { cleared } from "./hit-window.ts";
 import type { HitWindow } from "./hit-window.ts";
 import type { WindowClock, WindowTime } from "./window-clock.ts";
+import { MAX_CLIENTS } from "./window-table.ts";
 import type { WindowTable } from "./window-table.ts";
 
 type Copy = readonly [key: string, window: HitWindow, time: WindowTime];
 type Notice = readonly Copy[] | "reset all";
+/** Asks whether an instance is closing; `undefined` if it does not answer, or runs 0.7 or older. */
+type AskIfClosing = (instance: string) => Promise<boolean | undefined>;
 
 /**
  * How long a request waits for another instance. A busy instance still answers, and a client does
@@ -33,6 +36,11 @@ export class WindowCopies {
   readonly #channel: ReliableChannel<Notice>;
   readonly #unsent: (error: unknown) => void;
   readonly #unresponsive = new Set<string>();
+  /**
+   * Keys that this instance was sent although it does not count them, as by a closing instance.
+   * The instances that count them may lack them, so the next handover includes them.
+   */
+  readonly #inherited = new Set<string>();
   /** Resolves when the other instances have handed over what this instance counts, or the channel closes. */
   readonly #handedOver: Promise<void>;
   readonly #closing = new AbortController();
@@ -49,17 +57,13 @@ export class WindowCopies {
     this.#table = table;
     this.#clock = clock;
     this.#instances = [program.node.name];
-    const report = unsentReporter(program, name);
-    this.#unsent = (error) => {
-      // The instance has just gone, and the next in line gets the windows.
-      if ((error as HearsayError).code !== "ERR_UNKNOWN_MEMBER") report(error);
-    };
+    this.#unsent = unsentReporter(program, name);
     this.#channel = program.node.channel<Notice>(name, {
       up: () => this.#rebalance(),
       down: () => this.#rebalance(),
       message: (notice) => {
         if (notice === "reset all") return this.#clear();
-        for (const [key, window, time] of notice) table.merge(key, window, clock.heard(time));
+        for (const copy of notice) this.#receive(copy);
       },
     });
     this.#handedOver = this.#awaitHandOver().catch(() => {});
@@ -68,6 +72,11 @@ export class WindowCopies {
   /** Whether there may be other instances that this instance has not met yet. */
   get isIncomplete(): boolean {
     return !this.#knowsAll && !this.#isClosed;
+  }
+
+  /** Whether this instance has begun its last handover, which may miss the copies that follow. */
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Resolves when this instance can count, or has waited too long. The timeouts start with the first call. */
@@ -123,7 +132,7 @@ export class WindowCopies {
     if (this.#unresponsive.has(instance)) return;
     this.#unresponsive.add(instance);
     try {
-      await this.#channel.send(instance, []);
+      await this.#sendTo(instance, []);
       await this.#channel.flush(instance);
     } catch {
       // It is gone, and the channel reports that with `down`.
@@ -136,7 +145,7 @@ export class WindowCopies {
   share(key: string, except: string): void {
     for (const instance of countingInstances(key, this.#instances)) {
       if (instance === except || instance === this.#program.node.name) continue;
-      this.#channel.send(instance, this.#copiesOf([key])).catch(this.#unsent);
+      this.#sendTo(instance, this.#copiesOf([key])).catch(this.#unsent);
     }
   }
 
@@ -153,13 +162,48 @@ export class WindowCopies {
   }
 
   /** Hands the windows to those that count them next. From now on, this instance counts alone. */
-  async close(): Promise<void> {
+  async close(askIfClosing: AskIfClosing): Promise<void> {
     this.#isClosed = true;
     const before = this.#replaceOthers([]);
     // The channel keeps what is published until the node knows its cluster.
-    if (this.#knowsAll) await this.#handOver(before, this.#channel.members());
-    else await this.#send(undefined, this.#table.keys());
+    if (!this.#knowsAll) await this.#send(undefined, this.#table.keys());
+    else if (this.#table.size > 0) await this.#handOverAtClose(before, askIfClosing);
     await this.#channel.close();
+  }
+
+  /**
+   * An instance that is not closing after it has handled its copies includes them in its own
+   * handover. The copies of any other instance also go to the next in line.
+   */
+  async #handOverAtClose(former: readonly string[], askIfClosing: AskIfClosing): Promise<void> {
+    const members = this.#channel.members();
+    const answers = await Promise.all(members.map(askIfClosing));
+    let before = former;
+    let successors = members.filter((_, i) => answers[i] !== true);
+    let staying = members.filter((_, i) => answers[i] === false);
+    const hasTaken = async (instance: string): Promise<boolean> => {
+      let isFlushed = false;
+      await this.#within(async (options) => {
+        await this.#channel.flush(instance, options);
+        isFlushed = true;
+      });
+      return isFlushed && (await askIfClosing(instance)) === false;
+    };
+    while (successors.length > 0) {
+      await this.#handOver(before, successors);
+      const taken = await Promise.all(staying.map(hasTaken));
+      staying = staying.filter((_, i) => taken[i]);
+      if (staying.length === successors.length) return;
+      [before, successors] = [successors, staying];
+    }
+  }
+
+  #receive([key, window, time]: Copy): void {
+    this.#table.merge(key, window, this.#clock.heard(time));
+    // Every instance gets the empty window of a reset.
+    if (window.shares.length === 0 || this.#inherited.size >= MAX_CLIENTS) return;
+    const counts = countingInstances(key, this.#instances).includes(this.#program.node.name);
+    if (this.#isClosed || !counts) this.#inherited.add(key);
   }
 
   async #awaitHandOver(): Promise<void> {
@@ -192,11 +236,13 @@ export class WindowCopies {
     for (const instance of now) if (instance !== name) keysFor.set(instance, []);
     if (keysFor.size === 0) return;
     for (const key of this.#table.keys()) {
-      const old = countingInstances(key, before);
+      const old = this.#inherited.has(key) ? [] : countingInstances(key, before);
       for (const instance of countingInstances(key, now)) {
         if (!old.includes(instance)) keysFor.get(instance)?.push(key);
       }
     }
+    // A closing instance may need another round, with other successors.
+    if (!this.#isClosed) this.#inherited.clear();
     await Promise.all(Array.from(keysFor, ([instance, keys]) => this.#send(instance, keys)));
   }
 
@@ -206,11 +252,16 @@ export class WindowCopies {
       for (let i = 0; i < keys.length; i += COPIES_AT_ONCE) {
         const copies = this.#copiesOf(keys.slice(i, i + COPIES_AT_ONCE));
         if (instance === undefined) await this.#channel.publish(copies);
-        else await this.#channel.send(instance, copies);
+        else await this.#sendTo(instance, copies);
       }
     } catch (error) {
       this.#unsent(error);
     }
+  }
+
+  /** Skips an instance that has closed its channel: the next in line gets the windows on `down`. */
+  async #sendTo(instance: string, copies: readonly Copy[]): Promise<void> {
+    if (this.#channel.members().includes(instance)) await this.#channel.send(instance, copies);
   }
 
   #copiesOf(keys: readonly string[]): Copy[] {
