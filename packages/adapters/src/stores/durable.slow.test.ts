@@ -1,4 +1,5 @@
 /** Keyv and unstorage with the option `durable`. */
+import type { HearsayNode } from "hearsay";
 import { VirtualDatabase } from "hearsay/sim";
 import { Keyv } from "keyv";
 import { createStorage } from "unstorage";
@@ -89,3 +90,38 @@ test.each([createKeyvStore, createDriver])(
     });
   },
 );
+
+/** Returns what a new instance reports beside an instance with an in-memory store. */
+function reportsOf(open: (node: HearsayNode) => unknown, hasDurableValue = false) {
+  return inVirtualTime(async (cluster) => {
+    const database = new VirtualDatabase(cluster);
+    const [old, next] = await cluster.form(["old", "new"], { database });
+    await createKeyvStore(old).set("tea", "12");
+    if (hasDurableValue) await createKeyvStore(old, DURABLE).set("milk", "3");
+    const reports: string[] = [];
+    next.on("trouble", ({ error }) => void reports.push(`${error.code}: ${error.message}`));
+    await open(next);
+    await cluster.sleep("1s");
+    await old.close();
+    await cluster.sleep("2m");
+    return reports;
+  });
+}
+
+test("a store that becomes durable beside its copy in memory reports that once", async () => {
+  const reports = await reportsOf(async (node) => {
+    createKeyvStore(node, DURABLE);
+    await createKeyvStore(node, DURABLE).set("first", "write");
+  });
+  expect(reports).toEqual([expect.stringMatching(/^ERR_OPTION: .*"cache".*open both stores/u)]);
+});
+
+test("a durable store with its own name, with values, or beside its own cache reports nothing", async () => {
+  const openBoth = async (node: HearsayNode): Promise<void> => {
+    await createKeyvStore(node, DURABLE).get("tea");
+    await createKeyvStore(node).ready();
+  };
+  expect(await reportsOf(openBoth)).toEqual([]);
+  expect(await reportsOf((node) => createKeyvStore(node, { ...DURABLE, name: "own" }))).toEqual([]);
+  expect(await reportsOf((node) => createKeyvStore(node, DURABLE), true)).toEqual([]);
+});

@@ -7,6 +7,7 @@ import type { HearsayNode } from "hearsay";
 import { optionError } from "hearsay/kernel";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
+import { watchMemoryTwin } from "./memory-twin.ts";
 import { openRowsOf, SharedStore } from "./shared-store.ts";
 import { notifyWatchers, watchStore } from "./store-watchers.ts";
 import type { StoreWatcher } from "./store-watchers.ts";
@@ -39,6 +40,7 @@ export class OpenStore {
     this.#node = node;
     this.#name = name;
     this.#store = store;
+    this.#unwatchers.add(watchMemoryTwin(program, kind, options));
     this.close = endWithNode(
       program,
       name,

@@ -101,6 +101,10 @@ export class StoreRows {
     return this.#isReady;
   }
 
+  get isEmpty(): boolean {
+    return this.#map.size === 0;
+  }
+
   get(rowKey: string): Row | undefined {
     const bytes = this.#map.get(rowKey);
     return bytes && decodeRow(rowKey, bytes);

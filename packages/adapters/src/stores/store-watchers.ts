@@ -9,7 +9,10 @@ import type { StoreChange } from "./store-rows.ts";
 export type StoreWatcher = (change: StoreChange) => unknown;
 
 /** What a node has by the name of a store. Bundlers such as that of Next.js load this module several times in a process. */
-export function ofNode<T>(node: HearsayNode, what: "rows" | "watchers"): Map<string, T> {
+export function ofNode<T>(
+  node: HearsayNode,
+  what: "rows" | "watchers" | "memory twins",
+): Map<string, T> {
   const global = globalThis as Record<symbol, WeakMap<HearsayNode, Map<string, T>> | undefined>;
   const byNode = (global[Symbol.for(`@hearsay/adapters ${what} 1`)] ??= new WeakMap());
   const byName = byNode.get(node) ?? new Map<string, T>();
