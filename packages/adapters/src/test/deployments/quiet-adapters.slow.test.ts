@@ -100,7 +100,7 @@ const APPLICATIONS: Record<string, Application> = {
       i % 2 === 0
         ? broker.broadcast("news", i).catch(ignore)
         : void broker
-            .call("greeter.hello", {}, { nodeID: node.members()[i % 3]?.name })
+            .call("greeter.hello", {}, { nodeID: node.members()[i % 3]?.name ?? node.name })
             .catch(ignore);
   },
 };
