@@ -14,6 +14,7 @@ import { withNetworkDefaults } from "../../runtime/platform/network-defaults.ts"
 import { closeOnSignals } from "./automatic-shutdown.ts";
 import { reloads } from "./development/reloads.ts";
 import { noteCall, watchForStart } from "./forgotten-start.ts";
+import { warnOfIgnoredVariables } from "./ignored-variables.ts";
 import { ifTaken } from "../../runtime/platform/if-taken.ts";
 import { describeOptions } from "./option-description.ts";
 import { nodePorts } from "./node-ports.ts";
@@ -108,6 +109,8 @@ export function newNode(
   if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
     const node = construct(withNetworkDefaults(named), ports);
     warnOfWeakSecret(named);
+    // The variables of a process with a default node are meant for that node.
+    if (globals[DEFAULT_NODE] === undefined) warnOfIgnoredVariables(named);
     return node;
   }
   const launch = { env: process.env, script: process.argv[1], cwd: process.cwd() };
