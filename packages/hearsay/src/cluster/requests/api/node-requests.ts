@@ -30,7 +30,7 @@ export interface KeyOwners {
   readonly options: { readonly policy: unknown };
   owner(key: string): string;
   owners(key: string, count: number): string[];
-  isMine(key: string): boolean;
+  servesKey(key: string): boolean;
 }
 
 /** Counters of requests since the node started, including the requests of maps and adapters. */
@@ -120,7 +120,8 @@ export class NodeRequests implements Subsystem {
   constructor(dependencies: NodeRequestsDependencies) {
     this.#dependencies = dependencies;
     this.handlers = new Handlers({
-      isMine: (name, key) => dependencies.checksOwner(name) || dependencies.ring(name).isMine(key),
+      isMine: (name, key) =>
+        dependencies.checksOwner(name) || dependencies.ring(name).servesKey(key),
       ...dependencies,
       before: (name, key) => this.#before(name, key),
       changed: (handler, isPresent) => {

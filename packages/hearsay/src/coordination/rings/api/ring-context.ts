@@ -20,9 +20,30 @@ export interface RingContext {
   readonly buffer: EventBuffer;
   readonly joinTime: { readonly isAway: boolean };
   readonly haltMs: number;
+  readonly idleOwners: { noteUse(ring: UsedRing, use: keyof RingUse): void };
   forget(ring: { readonly name: string }): void;
   visibleMembers(): readonly MemberView[];
   reportHalt(message: string, why: string): void;
+}
+
+/** How a ring has been used since it was opened. */
+export interface RingUse {
+  /** The program has called `isMine`. */
+  asksIsMine: boolean;
+  /** The program, or a request, has called `owner` or `owners`. */
+  namesOwners: boolean;
+  /** The handler with the ring's name has received a request for a key. */
+  servesKeys: boolean;
+  /** An idle owner has been reported. */
+  isReported: boolean;
+}
+
+/** What the search for idle owners needs of a `Ring`. */
+export interface UsedRing {
+  readonly name: string;
+  readonly options: { readonly rule: unknown };
+  readonly members: readonly string[];
+  readonly use: RingUse;
 }
 
 /** For the parts of rings that send requests to other members. */

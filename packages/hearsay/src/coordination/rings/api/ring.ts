@@ -39,7 +39,7 @@ import { LeasedViewSource } from "./leased-view-source.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
-import type { RingContext } from "./ring-context.ts";
+import type { RingContext, RingUse } from "./ring-context.ts";
 
 /** The owner of a key before and after a change. */
 export interface KeyMove {
@@ -84,6 +84,13 @@ export class Ring {
   readonly options: ResolvedRingOptions;
   /** Allows locks under the policy `all`, where each side of a partition has its own. For the adapter of node-cron. @internal @deprecated Internal. */
   allowsLocks = false;
+  /** @internal @deprecated Internal. */
+  readonly use: RingUse = {
+    asksIsMine: false,
+    namesOwners: false,
+    servesKeys: false,
+    isReported: false,
+  };
   readonly #rings: RingContext;
   readonly #group: Group | undefined;
   /** With a policy, the owners come from the agreed view. */
@@ -137,6 +144,7 @@ export class Ring {
    *   `ERR_OPTION`, `ERR_STATE`
    */
   owner(key: string): string {
+    this.use.namesOwners = true;
     const owner = this.#ownerOf(key);
     if (typeof owner === "string") return owner;
     const message = `ring ${this.name} has no owner here for ${JSON.stringify(key)}: ${owner.words}`;
@@ -159,6 +167,17 @@ export class Ring {
    * assign owners or is not running.
    */
   isMine(key: string): boolean {
+    if (!this.use.asksIsMine) this.#rings.idleOwners.noteUse(this, "asksIsMine");
+    return this.#isMine(key);
+  }
+
+  /** @internal `isMine` for a request that has arrived. @deprecated Internal. */
+  servesKey(key: string): boolean {
+    if (!this.use.servesKeys) this.#rings.idleOwners.noteUse(this, "servesKeys");
+    return this.#isMine(key);
+  }
+
+  #isMine(key: string): boolean {
     if (this.#isClosed || this.#rings.host.running === undefined) {
       checkKey(key);
       return false;

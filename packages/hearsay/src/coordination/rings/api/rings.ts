@@ -18,6 +18,7 @@ import { RowTicks } from "../../agreement/api/row-ticks.ts";
 import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { OwnHalt } from "./ring-context.ts";
+import { DEFAULT_RING, IdleOwners } from "./idle-owners.ts";
 import { JoinExchanges } from "./join-exchanges.ts";
 import { JoinTime } from "./join-time.ts";
 import { Ring } from "./ring.ts";
@@ -79,6 +80,7 @@ export class Rings implements Subsystem {
   readonly buffer: EventBuffer;
   readonly requests: RingsParts["requests"];
   readonly joinTime: JoinTime;
+  readonly idleOwners: IdleOwners = new IdleOwners(this);
   /** A halt is reported after this time, which is longer than an election takes. */
   readonly haltMs: number;
   /** `undefined` without a database. */
@@ -158,12 +160,13 @@ export class Rings implements Subsystem {
   followed(name: string): Ring {
     const open = this.#open.get(name);
     if (open !== undefined) return open.ring;
-    return (this.#defaultRing ??= new Ring("of all members", resolveRingOptions({}), this));
+    return (this.#defaultRing ??= new Ring(DEFAULT_RING, resolveRingOptions({}), this));
   }
 
   /** A ring was closed. */
   forget({ name }: Pick<Ring, "name">): void {
     this.#open.delete(name);
+    this.idleOwners.forget(name);
     this.#openWatchers.get(name)?.();
   }
 
@@ -197,6 +200,7 @@ export class Rings implements Subsystem {
   }
 
   start(): void {
+    this.idleOwners.start();
     this.#changed();
   }
 
@@ -204,6 +208,7 @@ export class Rings implements Subsystem {
     if (event.type === "degradedChanged") this.#changed();
     if (!MEMBER_CHANGES.has(event.type)) return false;
     this.joinTime.handleEvent(event);
+    this.idleOwners.handleEvent(event);
     this.groups.draining.update((event as MemberEvent).member);
     if (event.type === "join") this.#joinExchanges.memberAdded();
     this.#changed();
@@ -227,6 +232,7 @@ export class Rings implements Subsystem {
 
   close(error: Error): void {
     this.#ended = error;
+    this.idleOwners.close();
     for (const tick of this.rowTicks?.endAll() ?? []) tick.giveUp();
     this.#invalidate();
     for (const { ring } of this.#open.values()) ring.end(error);
