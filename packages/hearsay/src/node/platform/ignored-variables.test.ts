@@ -9,6 +9,9 @@ let warnings: unknown[][];
 
 beforeEach(() => {
   warnings = [];
+  for (const name of Object.keys(process.env)) {
+    if (name.startsWith("HEARSAY_")) vi.stubEnv(name, undefined);
+  }
   vi.spyOn(process, "emitWarning").mockImplementation((...args) => void warnings.push(args));
 });
 
@@ -49,7 +52,7 @@ test("an ignored secret alone is reported here only if the node stays on loopbac
 
 test("a named node beside the default node, which reads the variables, gets no warning", async () => {
   vi.stubEnv("HEARSAY_PRESET", "local");
-  const first = createNode({ discovery: "local" });
+  const first = createNode({ discovery: "local", bind: "127.0.0.1:0" });
   createNode({ name: "second" });
   await first.close();
   expect(warnings).toEqual([]);

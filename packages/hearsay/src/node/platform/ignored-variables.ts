@@ -29,7 +29,7 @@ export function warnOfIgnoredVariables(options: NodeOptions): void {
     return isSet && overriding.every((option) => options[option] === undefined) ? [variable] : [];
   });
   // A node on the network has the warning `HEARSAY_SECRET_UNUSED` for an ignored secret.
-  const isOnNetwork = options.transport === undefined && !isLoopback(options.bind ?? "0.0.0.0");
+  const isOnNetwork = options.transport !== undefined || !isLoopback(options.bind ?? "0.0.0.0");
   const hasOtherWarning = isOnNetwork && ignored.every((one) => one.startsWith("HEARSAY_SECRET"));
   const variables = ignored.join(", ");
   if (variables === "" || hasOtherWarning || warned.has(variables)) return;

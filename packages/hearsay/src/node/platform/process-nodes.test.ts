@@ -90,6 +90,7 @@ test.each([
   ["map", (node: HearsayNode) => node.map("flags")],
   ["ready", (node: HearsayNode) => node.ready().catch(() => {})],
 ])("%s() without start() causes one warning after 5 s", (method, use) => {
+  vi.stubEnv("HEARSAY_DISCOVERY", undefined);
   followFakeTime();
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const node = kept(entry.createNode({ ...LOOPBACK, name: "a" }));
@@ -105,6 +106,7 @@ test.each([
 });
 
 test("a process that would exit earlier is warned at once, unless the node was started or stopped", async () => {
+  vi.stubEnv("HEARSAY_DISCOVERY", undefined);
   const before = process.listeners("beforeExit");
   const [started, stopped] = ["a", "b", "c"].map((name) => {
     const node = kept(entry.createNode({ ...LOOPBACK, name }));

@@ -122,10 +122,8 @@ test("members that cannot tell get no report, and no request fails", async () =>
   const { cluster, reports, launch } = await setUp({ a: polls, old: idle });
   await launch("silent", idle, { requests: false });
   const workOf07 = { jobs: [], locks: [], rings: [], isTruncated: false };
-  cluster
-    .node("old")
-    .openRings.requests()
-    ?.handlers.addBuiltIn("hearsay.work", () => workOf07);
+  // A handler of the program takes precedence over the built-in handler.
+  cluster.node("old").handle("hearsay.work", () => workOf07);
   await cluster.sleep("2m");
   expect(reports).toEqual([]);
   expect(cluster.node("a").stats().requests).toMatchObject({ made: 1, failed: 0 });
