@@ -167,7 +167,7 @@ export class IdleOwners {
     const changedAt = this.#changedAt;
     const names = watches.map(({ ring }) => ring.name);
     const answer = await requests()
-      ?.requestTo(member, WORK_REQUESTS, names, {})
+      ?.survey(member, WORK_REQUESTS, names, {})
       .catch(() => undefined);
     if (changedAt !== this.#changedAt || groups.isLeaving) return;
     const now = clock.now();
