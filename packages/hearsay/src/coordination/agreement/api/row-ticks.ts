@@ -7,7 +7,7 @@
  * @see docs/internals/rings.md#ticks-as-rows
  * @module
  */
-import { MAX_CLAIMS, TICK_MEMORY_FACTOR } from "../protocol/index.ts";
+import { TICK_MEMORY_FACTOR } from "../protocol/index.ts";
 import { isRowRecorded, tickRouteOf } from "../protocol/index.ts";
 import type { TickRoute } from "../protocol/index.ts";
 import { describeThrown, HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
@@ -17,8 +17,10 @@ import type { Group } from "./group.ts";
 import type { Groups } from "./groups.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { claimInRing, isTaken, tickKey } from "./ticks.ts";
-import type { Tick } from "./ticks.ts";
+import { TickTurns } from "./tick-turns.ts";
+import { isTaken, tickKey } from "./tick.ts";
+import type { Tick } from "./tick.ts";
+import { claimInRing } from "./ticks.ts";
 import { detached } from "../../../runtime/host/clock.ts";
 
 /** The timeout of the first attempt. It doubles after each timeout, so that a slow database still answers. */
@@ -45,6 +47,7 @@ export class RowTicks {
   readonly #groups: Groups;
   readonly #database: DatabaseServices;
   readonly #calls = new Map<Call, Promise<unknown>>();
+  readonly #turns = new TickTurns();
   readonly #rng: Rng;
   #isOver = false;
 
@@ -55,11 +58,12 @@ export class RowTicks {
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL`; the signal's reason */
-  async once(group: Group, tick: Tick, { signal }: AbortOptions): Promise<boolean> {
-    if (this.#calls.size >= MAX_CLAIMS) {
-      const message = `${MAX_CLAIMS} calls of once() are already waiting for the database: await some of them`;
-      throw new HearsayError("ERR_QUEUE_FULL", message);
-    }
+  once(group: Group, tick: Tick, options: AbortOptions): Promise<boolean> {
+    const decide = (): Promise<boolean> => this.#call(group, tick, options);
+    return this.#turns.run(group, tick, this.#groups.clock, options, decide);
+  }
+
+  async #call(group: Group, tick: Tick, { signal }: AbortOptions): Promise<boolean> {
     const { clock } = this.#groups;
     const controller = new AbortController();
     const call: Call = { ...tick, group, controller, mayOwn: false, failure: undefined };

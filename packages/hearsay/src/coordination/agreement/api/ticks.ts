@@ -13,9 +13,12 @@ import {
   SECOND_MS,
   waitFor,
 } from "../../../core/kernel/index.ts";
-import type { AbortOptions, Instant, OptionTable, Waiter } from "../../../core/kernel/index.ts";
+import type { AbortOptions, OptionTable, Waiter } from "../../../core/kernel/index.ts";
 import type { Group, ClaimHandle } from "./group.ts";
 import type { Groups } from "./groups.ts";
+import { TickTurns } from "./tick-turns.ts";
+import { isTaken, tickKey } from "./tick.ts";
+import type { Tick } from "./tick.ts";
 import { SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
 import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 
@@ -41,13 +44,6 @@ export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = callOpt
   { group: "options" },
 );
 
-/** A call of `ring.once`. */
-export interface Tick {
-  readonly name: string;
-  readonly ttlMs: number;
-  readonly askedAt: Instant;
-}
-
 interface RingClaimOptions extends AbortOptions {
   readonly headStartMs?: number;
   /** See `ClaimOptions.lookbackMs`. */
@@ -56,20 +52,23 @@ interface RingClaimOptions extends AbortOptions {
   readonly granted?: () => void;
 }
 
-/** The key of a tick in the ring's replicated state. */
-export function tickKey(name: string): string {
-  return `tick:${name}`;
-}
-
-/** Whether the ring lists a tick as taken by another member. */
-export function isTaken(group: Group, { name }: Tick): boolean {
-  const { isCommitted, replicated, run } = group.state ?? {};
-  const grant = replicated?.grants.get(tickKey(name));
-  return isCommitted === true && grant?.isTaken === true && grant.run !== run;
-}
+/** Each ring has its own queue, so that a halted ring delays no other ring. */
+const TURNS = /* @__PURE__ */ new WeakMap<Group, TickTurns>();
 
 /** Resolves with whether the ring grants the tick to this call. @throws HearsayError `ERR_QUEUE_FULL` */
 export function claimInRing(
+  group: Group,
+  tick: Tick,
+  groups: Groups,
+  options: RingClaimOptions,
+): Promise<boolean> {
+  const decide = (): Promise<boolean> => claimNow(group, tick, groups, options);
+  const turns = TURNS.get(group) ?? new TickTurns();
+  TURNS.set(group, turns);
+  return turns.run(group, tick, groups.clock, options, decide);
+}
+
+function claimNow(
   group: Group,
   tick: Tick,
   { clock }: Groups,

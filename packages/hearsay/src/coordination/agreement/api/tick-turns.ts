@@ -1,0 +1,89 @@
+/**
+ * Queues calls of `ring.once`, so that a burst of ticks is delayed instead of refused.
+ * @module
+ */
+import { HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import type { Group } from "./group.ts";
+import { isTaken } from "./tick.ts";
+import type { Tick } from "./tick.ts";
+
+/**
+ * Calls of `ring.once` that a node has in flight in one ring, or in its database. Further calls are
+ * queued. The limit leaves half of `MAX_CLAIMS` to jobs and locks.
+ */
+export const MAX_TICKS_IN_FLIGHT = 2048;
+/**
+ * Calls of `ring.once` that a node queues for one ring, or for its database. More are refused with
+ * `ERR_QUEUE_FULL`.
+ */
+export const MAX_QUEUED_TICKS = 64_000;
+
+export class TickTurns {
+  #inFlight = 0;
+  readonly #queued = new Set<() => boolean>();
+  /** A new iterator for each turn would have to skip all deleted entries again. */
+  #cursor: Iterator<() => boolean, undefined> | undefined;
+
+  /**
+   * Calls `decide` when the tick has its turn. The wait counts toward `ttlMs`, because a later
+   * claim could repeat a tick that has been forgotten.
+   * @throws HearsayError `ERR_QUEUE_FULL`; the signal's reason
+   */
+  async run(
+    group: Group,
+    tick: Tick,
+    clock: Clock,
+    { signal }: AbortOptions,
+    decide: () => Promise<boolean>,
+  ): Promise<boolean> {
+    if (this.#inFlight < MAX_TICKS_IN_FLIGHT) this.#inFlight++;
+    else if (!(await this.#wait(group, tick, clock, { signal }))) return false;
+    try {
+      return await decide();
+    } finally {
+      this.#passOn();
+    }
+  }
+
+  /** Resolves with whether the call has got a turn. */
+  #wait(group: Group, tick: Tick, clock: Clock, { signal }: AbortOptions): Promise<boolean> {
+    if (this.#queued.size >= MAX_QUEUED_TICKS) {
+      const message = `${MAX_QUEUED_TICKS} calls of once() are already queued, so ring ${group.name} refuses another: await some of them`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const onTimeout = (): boolean => {
+      const cause = `the queue of once() was still waiting for ${MAX_TICKS_IN_FLIGHT} earlier calls`;
+      if (!isTaken(group, tick)) group.skipped.add(tick.name, "late", cause);
+      return false;
+    };
+    const deadline = { clock, at: later(tick.askedAt, tick.ttlMs), onTimeout };
+    return waitFor<boolean>(
+      ({ resolve }) => {
+        // An old member may run the tick now, so this node must not run it after that member exits.
+        const review = (): void => void ((group.isClosed || group.isBlocked) && resolve(false));
+        // After a pause of the process, a turn can come before the overdue timer.
+        const takeTurn = (): boolean => {
+          const isInTime = clock.now() < deadline.at;
+          resolve(isInTime || onTimeout());
+          return isInTime;
+        };
+        const unwatch = group.watch(review);
+        this.#queued.add(takeTurn);
+        review();
+        return () => (unwatch(), void this.#queued.delete(takeTurn));
+      },
+      { signal, deadline },
+    );
+  }
+
+  #passOn(): void {
+    while (this.#queued.size > 0) {
+      this.#cursor ??= this.#queued.values();
+      if (this.#cursor.next().value?.() === true) return;
+    }
+    this.#cursor = undefined;
+    this.#inFlight--;
+  }
+}
