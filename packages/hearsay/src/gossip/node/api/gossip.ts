@@ -242,8 +242,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Opens a topic, or returns the open topic with this name. Subscribe before `start()` to receive
-   * the earlier messages that peers still have.
+   * Opens a topic, or returns the open topic with this name. To receive the earlier messages that
+   * peers still have, open the topic before `start()`, and subscribe within 30 seconds.
    * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open
    */
   topic<T = unknown, Input = any>(

@@ -27,6 +27,7 @@ import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import { decodeWith } from "../../../runtime/encoding/topic-encoding.ts";
+import { EarlyMessages, MAX_EARLY_BYTES, MAX_EARLY_MS } from "./early-messages.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { activeTrace, withinTrace } from "../../../runtime/options/tracing.ts";
@@ -135,6 +136,9 @@ const TRACES = /* @__PURE__ */ new WeakMap<object, string>();
 /** The messages that were published before their topic was opened. */
 const HISTORY = /* @__PURE__ */ new WeakSet<object>();
 
+const FELL_BEHIND =
+  "the node fell further behind than the option repair (topics.repair of createNode) allows, or the topic's delivery does not repair losses";
+
 /** The schema of a topic, and the messages that wait for it in each direction. */
 interface TopicSchema<T> {
   readonly encoding: SchemaEncoding<T>;
@@ -169,6 +173,8 @@ export class Topic<T = unknown, Input = any> {
   /** Handlers without `onMissed`. */
   #withoutOnMissed = 0;
   #lost = 0;
+  /** Exists until the first subscriber has the early messages, or the program publishes. */
+  #early: EarlyMessages | undefined;
 
   constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
     this.name = name;
@@ -205,6 +211,9 @@ export class Topic<T = unknown, Input = any> {
    * Resolves when this node has found its cluster and all members know that it has opened the
    * topic. From then on, this node's subscribers receive every message or are told that they missed
    * it. With `delivery: "flood"`, the call also waits for a link in the overlay.
+   *
+   * On a node of `createNode` that is the only member, the call waits until a second member joins,
+   * and warns after 10 seconds. If your program can run alone, pass a `signal`.
    * @throws HearsayError `ERR_STATE` if the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {
@@ -229,7 +238,9 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /**
-   * Calls `handler` for every future message, until you call the returned function.
+   * Calls `handler` for every future message, until you call the returned function. The topic's
+   * first subscriber also gets the history, if it subscribes within 30 seconds of opening the topic
+   * and before this node publishes on it.
    * @throws HearsayError `ERR_OPTION`
    */
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
@@ -242,7 +253,7 @@ export class Topic<T = unknown, Input = any> {
     const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
     let subscribed = true;
     this.#withoutOnMissed += withoutOnMissed;
-    this.#count(1);
+    this.#count(1, onMissed !== undefined);
     return () => {
       if (!subscribed) return;
       subscribed = false;
@@ -325,20 +336,30 @@ export class Topic<T = unknown, Input = any> {
 
   /** @internal Messages of this publisher will not come. Without a count, the loss is only possible. @deprecated Internal. */
   miss(origin: string, count: number | undefined): void {
-    if (this.#schema === undefined) this.#reportMissed(origin, count);
-    else void this.#schema.incoming.add(NO_VALUE, () => this.#reportMissed(origin, count));
+    this.#lost += count ?? 1;
+    const deliver = (): void => this.#missInOrder(origin, count, FELL_BEHIND);
+    if (this.#subscribers === 0) {
+      return this.#early?.hold({ origin, count: count ?? 1, isHistory: false, deliver });
+    }
+    this.#releaseEarly();
+    deliver();
   }
 
-  #reportMissed(origin: string, count: number | undefined): void {
+  #missInOrder(origin: string, count: number | undefined, cause: string): void {
+    const report = (): void => this.#reportMissed(origin, count, cause);
+    if (this.#schema === undefined) report();
+    else void this.#schema.incoming.add(NO_VALUE, report);
+  }
+
+  #reportMissed(origin: string, count: number | undefined, cause: string): void {
     const { name: topic } = this;
     const missed = { type: "missed", count: count ?? 1, topic, origin } as const;
-    this.#lost += missed.count;
     this.#emitter.emit(count === undefined ? { ...missed, uncertain: true } : missed);
     if (this.#withoutOnMissed === 0) return;
     const what =
       count === undefined
         ? `messages on topic ${JSON.stringify(topic)} may be lost for this node: a part of the cluster was cut off while more than repair.maxOrigins publishers came and went`
-        : `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: the node fell further behind than the option repair (topics.repair of createNode) allows, or the topic's delivery does not repair losses`;
+        : `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: ${cause}`;
     const message = `${what}. Pass onMissed to subscribe() to recover from such losses`;
     this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
@@ -347,6 +368,7 @@ export class Topic<T = unknown, Input = any> {
   begin(): void {
     this.#openedAt = this.#owner.clock.now();
     this.#since = this.options.history ? -Infinity : this.#openedAt;
+    if (this.options.history && !this.#isUsed) this.#early ??= new EarlyMessages(this.#owner);
   }
 
   /**
@@ -361,6 +383,7 @@ export class Topic<T = unknown, Input = any> {
   /** @internal Ends every iterator. Later publications are refused with the first reason. @deprecated Internal. */
   end(reason: string): void {
     this.#ended ??= reason;
+    this.#discardEarly();
     this.#emitter.close();
   }
 
@@ -377,9 +400,57 @@ export class Topic<T = unknown, Input = any> {
     trace?: string,
   ): void {
     this.#delivered++;
-    if (this.#subscribers === 0) return;
-    const { length } = payload;
     const isHistory = this.#isBefore(this.#openedAt, ageMs);
+    if (this.#subscribers === 0) return this.#hold(payload, origin, number, hops, isHistory, trace);
+    this.#releaseEarly();
+    if (this.#ended === undefined) this.#decode(payload, origin, number, hops, isHistory, trace);
+  }
+
+  #hold(
+    payload: Uint8Array,
+    origin: string,
+    number: number,
+    hops: number,
+    isHistory: boolean,
+    trace?: string,
+  ): void {
+    if (this.#early === undefined) return;
+    // Held messages reach an iterator at once, so they all count as history for its buffer.
+    const deliver = (copy: Uint8Array): void =>
+      this.#decode(copy, origin, number, hops, true, trace);
+    this.#early.hold({ origin, count: 1, isHistory, deliver }, payload);
+  }
+
+  /** Gives the early messages to the first subscribers, and reports those that were dropped. */
+  #releaseEarly(): void {
+    const early = this.#early;
+    if (early === undefined) return;
+    this.#early = undefined;
+    for (const [{ deliver }, payload] of early.take()) {
+      if (this.#ended === undefined && this.#subscribers > 0) deliver(payload);
+    }
+    for (const [origin, count] of early.dropped) {
+      if (this.#ended !== undefined) return;
+      this.#lost += count;
+      const cause = `they arrived before the topic's first subscriber, and a node holds such messages only up to ${MAX_EARLY_BYTES >> 20} MiB and ${MAX_EARLY_MS / 1000} s. Subscribe sooner`;
+      this.#missInOrder(origin, count, cause);
+    }
+  }
+
+  #discardEarly(): void {
+    this.#early?.take();
+    this.#early = undefined;
+  }
+
+  #decode(
+    payload: Uint8Array,
+    origin: string,
+    number: number,
+    hops: number,
+    isHistory: boolean,
+    trace?: string,
+  ): void {
+    const { length } = payload;
     if (this.#schema !== undefined) {
       return void this.#schema.incoming.add(this.#schema.encoding.read(payload), (outcome) => {
         if (this.#ended !== undefined) return;
@@ -417,8 +488,15 @@ export class Topic<T = unknown, Input = any> {
     this.#owner.undecodable(facts, "a message on a topic does not decode");
   }
 
-  #count(change: number): void {
+  #count(change: number, hasOnMissed = false): void {
     this.#subscribers += change;
+    if (!this.#isUsed && this.#early !== undefined) {
+      // A program may subscribe late on purpose, so only `onMissed` learns of an expired history.
+      const isOwed = change > 0 && (hasOnMissed || this.#early.remainingMs >= 0);
+      // Deferred, because a handler may use the function that `subscribe` has not returned yet.
+      if (isOwed) void Promise.resolve().then(() => this.#releaseEarly());
+      else this.#discardEarly();
+    }
     this.#isUsed = true;
     if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
     // What was published while this node had no subscriber is not for a later subscriber.
@@ -428,6 +506,7 @@ export class Topic<T = unknown, Input = any> {
 
   /** No async function: most publications wait for nothing, and need no promise of their own. */
   #publish(value: unknown): Promise<void> | undefined {
+    if (this.#isUsed) this.#releaseEarly();
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
     const schema = this.#schema;
     const trace = this.#owner.tracing && activeTrace(this.#owner.tracing);

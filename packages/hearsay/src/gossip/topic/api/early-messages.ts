@@ -1,0 +1,87 @@
+/**
+ * Holds the messages that reach a topic before its first subscriber, such as its history.
+ * @module
+ */
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { After } from "../../../runtime/schemas/validation-queue.ts";
+
+/**
+ * How long a topic holds messages for its first subscriber, in ms since the topic was opened. A
+ * later subscriber gets only new messages.
+ */
+export const MAX_EARLY_MS = 30_000;
+/**
+ * Bytes that all topics of a node hold for their first subscribers. Each message counts as 256
+ * bytes plus its payload. Further messages are dropped, and reported to the subscriber as missed.
+ */
+export const MAX_EARLY_BYTES: number = 32 << 20;
+
+const ENTRY_BYTES = 256;
+
+/** The node, which is the same object for all of its topics. */
+interface Owner {
+  readonly clock: { now(): Instant };
+  readonly after: After;
+}
+
+/** The bytes that the topics of each node hold. */
+const USAGE = /* @__PURE__ */ new WeakMap<Owner, number>();
+
+/** A message, or the report of a loss. */
+interface Entry {
+  readonly origin: string;
+  readonly count: number;
+  readonly isHistory: boolean;
+  readonly deliver: (payload: Uint8Array) => void;
+}
+
+export class EarlyMessages {
+  /** The number of dropped messages, by publisher. */
+  readonly dropped: Map<string, number> = new Map();
+  readonly #owner: Owner;
+  readonly #openedAt: Instant;
+  #held: [Entry, Uint8Array][] = [];
+  #bytes = 0;
+  #cancelTimer: (() => void) | undefined;
+
+  constructor(owner: Owner) {
+    this.#owner = owner;
+    this.#openedAt = owner.clock.now();
+  }
+
+  get remainingMs(): number {
+    return this.#openedAt + MAX_EARLY_MS - this.#owner.clock.now();
+  }
+
+  hold(entry: Entry, payload: Uint8Array = new Uint8Array()): void {
+    const { remainingMs } = this;
+    if (remainingMs < 0) return entry.isHistory ? this.#drop(entry) : undefined;
+    const bytes = ENTRY_BYTES + payload.length;
+    if ((USAGE.get(this.#owner) ?? 0) + bytes > MAX_EARLY_BYTES) return this.#drop(entry);
+    this.#charge(bytes);
+    // The payload is a view of a buffer that is larger, or will be reused.
+    this.#held.push([entry, new Uint8Array(payload)]);
+    this.#cancelTimer ??= this.#owner.after(remainingMs + 1, () => {
+      for (const [expired] of this.take()) if (expired.isHistory) this.#drop(expired);
+    });
+  }
+
+  /** Removes and returns the held messages, in the order of their arrival. */
+  take(): [Entry, Uint8Array][] {
+    const held = this.#held;
+    this.#held = [];
+    this.#charge(-this.#bytes);
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    return held;
+  }
+
+  #drop({ origin, count }: Entry): void {
+    this.dropped.set(origin, (this.dropped.get(origin) ?? 0) + count);
+  }
+
+  #charge(bytes: number): void {
+    this.#bytes += bytes;
+    USAGE.set(this.#owner, (USAGE.get(this.#owner) ?? 0) + bytes);
+  }
+}
