@@ -25,9 +25,9 @@ const MODULES = {
 const NONE = [];
 const NODE = ["node"];
 
-/** What a program gets is not `any`. */
+/** What a program gets is not `any`, and the literals in an answer are not widened. */
 const TYPED = `
-import { createNode } from "hearsay";
+import { createNode, defineRequest } from "hearsay";
 const node = createNode({ name: "a", bind: "127.0.0.1:0" });
 node.on("join", ({ member }) => {
   const name: string = member.name;
@@ -35,6 +35,11 @@ node.on("join", ({ member }) => {
   const wrong: number = member.name;
   return [name, wrong];
 });
+const seat = defineRequest<number, { status: "ok" | "full"; rows: string[] }>("seat");
+node.handle(seat, async () => ({ status: "ok", rows: ["A"] }));
+// @ts-expect-error
+node.handle(seat, async () => ({ status: "gone", rows: [] }));
+node.handle("length", (text: string) => text.length);
 `;
 
 /**

@@ -65,7 +65,7 @@ import type { RingView } from "../coordination/rings/api/ring-view.ts";
 import type { Ring } from "../coordination/rings/api/ring.ts";
 import type { Rings } from "../coordination/rings/api/rings.ts";
 import { Presence } from "../cluster/presence/api/presence.ts";
-import type { RequestHandler, RequestOptions } from "../runtime/options/request-options.ts";
+import type { HandlerArgument, RequestOptions } from "../runtime/options/request-options.ts";
 import type { NodeSerf } from "../gossip/serf/api/node-serf.ts";
 import type { HeldLock, LockOptions } from "../coordination/locks/api/locks.ts";
 import type { ClusterWork } from "../coordination/locks/api/cluster-work.ts";
@@ -737,7 +737,7 @@ export class HearsayNode<Metadata = unknown> {
    */
   handle<Value = unknown, Answer = unknown, AnswerInput = any>(
     name: string | RequestDefinition<Value, Answer, any, AnswerInput>,
-    fn: RequestHandler<Value, NoInfer<Written<Answer, AnswerInput>>>,
+    fn: HandlerArgument<Value, Written<Answer, AnswerInput>>,
   ): Unsubscribe {
     this.#onCall?.("handle");
     return this.#life.subsystems.need("requests").handle(...this.#defined.nameAndHandler(name, fn));

@@ -53,6 +53,16 @@ export type RequestHandler<Value = unknown, Answer = unknown> = (
   request: ReceivedRequest,
 ) => Answer | Promise<Answer> | AsyncIterable<Answer>;
 
+/**
+ * A `RequestHandler` as a parameter, from which TypeScript infers only `Value`.
+ *
+ * With `NoInfer` around the whole function, the handler is checked after `Answer` is known, so
+ * `{ status: "ok" }` keeps its literal type. A `const` type parameter would make arrays read-only.
+ * The conditional type is always `unknown`: it only lets an annotated handler declare `Value`.
+ */
+export type HandlerArgument<Value, Answer> = NoInfer<RequestHandler<Value, Answer>> &
+  ([Value] extends [unknown] ? unknown : RequestHandler<Value>);
+
 /** Options of a request, with the defaults filled in. */
 export interface ResolvedRequestOptions {
   readonly timeoutMs: number;
