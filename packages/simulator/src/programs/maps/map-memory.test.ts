@@ -1,5 +1,8 @@
 /** The memory of maps follows their live data, and `capacities` shows all of it, on both kinds of node. */
 import { describe, expect, test } from "vitest";
+import { GossipNode } from "../../../../hearsay/src/gossip/node/api/gossip.ts";
+import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import {} from "../../../../hearsay/src/node/options/resolve-options.ts";
 import type { Capacity } from "../../../../hearsay/src/runtime/subsystem/capacity.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -64,16 +67,47 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
     });
   });
 
-  test("the maps of another node count against the limit, and stop at it", async () => {
+  test("500 small maps fit into a limit of 8 MiB, which still bounds their rows", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
+      const { node, map, troubles } = await start(cluster, "a", { maxBytes: 8 << 20 });
+      for (let i = 0; i < 500; i++) await map(`tenant:${i}`).set("theme", "dark");
+      expect([map("tenant:499").get("theme"), troubles]).toEqual(["dark", []]);
+      expect(capacity(node, "memoryMapBytes").used).toBeLessThan(100_000);
+      const fill = async () => {
+        for (let i = 0; i < 140; i++) await map().set(`k${i}`, "x".repeat(60_000));
+      };
+      await expect(fill()).rejects.toMatchObject({ code: "ERR_QUEUE_FULL" });
+    });
+  });
+
+  test("the maps of another node stop at a quarter of the heap", async () => {
+    const cluster = new VirtualCluster({
+      seed: 1,
+      makeNode(given, ports) {
+        if (given.name !== "b") return undefined;
+        const small = { ...ports, heapBytes: () => 800_000 };
+        if (kind === "createNode") return new HearsayNode(given, small);
+        // The test uses only methods that both kinds of node have.
+        return new GossipNode(
+          { name: "b", seeds: ["a"], maps: { maxBytes: 100_000 } },
+          small,
+        ) as never;
+      },
+    });
+    await cluster.run(async () => {
       const careless = await start(cluster, "a");
-      const { node, map } = await start(cluster, "b", { maxBytes: 100_000 });
-      for (let i = 0; i < 20; i++) await careless.map(`cart:${i}`).set("k", 1);
+      const maps = { holdAll: true, maxBytes: 100_000 };
+      const node = cluster.createNode({ name: "b", seeds: ["a"], maps });
+      node.on("trouble", () => {});
+      await node.start();
+      for (let i = 0; i < 25; i++) await careless.map(`cart:${i}`).set("k", 1);
       await cluster.sleep("10s");
-      expect(capacity(node, "maps")).toMatchObject({ used: 12, limit: 12 });
+      // Eight maps are part of the node, four fit beside the limit, and four count against it.
+      expect(capacity(node, "maps")).toMatchObject({ used: 16, limit: 16 });
       expect(capacity(node, "memoryMapBytes").used).toBeGreaterThan(80_000);
-      expect(() => map("another")).toThrow("raise maps.maxBytes, which has room for only 12 maps");
+      expect(capacity(node, "memoryMapBytes").used).toBeLessThan(100_000);
+      expect(() => node.map("another")).toThrow("which has room for only 16 maps");
     });
   });
 

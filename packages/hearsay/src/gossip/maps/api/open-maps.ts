@@ -49,14 +49,16 @@ import type { MapReports } from "./map-reports.ts";
  */
 export const MAX_MAPS = 1024;
 
-/** The number of maps that a node can hold, which a small `maxBytes` lowers. */
+/** The number of maps that a node can hold, which a small heap lowers. */
 export function mapLimit(limits: ByteLimits): number {
   return Math.min(MAX_MAPS, mapsWithin(limits));
 }
 
 /** Appended to the error of a node that holds `limit` maps. */
 export function mapLimitAdvice(limit: number): string {
-  return limit < MAX_MAPS ? `, or raise maps.maxBytes, which has room for only ${limit} maps` : "";
+  return limit < MAX_MAPS
+    ? `, or enlarge the heap (--max-old-space-size), which has room for only ${limit} maps`
+    : "";
 }
 
 /** A `ReplicatedMap`, `ReplicatedSet` or `ReplicatedCounter`. */
