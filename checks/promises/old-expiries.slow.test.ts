@@ -1,4 +1,4 @@
-/** Keys expire in a cluster that is being upgraded. Both versions drop the tombstones of expired keys early. */
+/** Keys expire in a cluster that is being upgraded. Both versions keep and drop the same tombstones. */
 import { GossipNode } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
@@ -28,7 +28,7 @@ test.for(["createNode", "createGossip"])(
       for (const node of nodes) await node.start();
       const maps = nodes.map((node) => node.map("nonces"));
       const write = async (prefix: string) => {
-        for (let i = 0; i < 600; i++) await maps[i % 2]?.set(`${prefix}${i}`, i, { ttlMs: 10_000 });
+        for (let i = 0; i < 1200; i++) await maps[0]?.set(`${prefix}${i}`, i, { ttlMs: 10_000 });
         await cluster.sleep("1s");
       };
       const idleBytes = async () => {
@@ -39,15 +39,23 @@ test.for(["createNode", "createGossip"])(
       };
       await cluster.sleep("30s");
       const baseline = await idleBytes();
-      await write("mixed");
-      expect(maps.map(({ size }) => size)).toEqual([600, 600, 600]);
+      cluster.partition(["a", "b"], ["old"]);
+      await maps[2]?.set("ban", "for good");
+      await cluster.sleep("5s");
+      await maps[0]?.set("ban", "for ten seconds", { ttlMs: 10_000 });
       await cluster.sleep("2m");
-      expect(maps.map((map) => [map.size, map.view().deleted])).toEqual(maps.map(() => [0, 0]));
+      cluster.repair();
+      await cluster.sleep("1m");
+      expect(maps.map((map) => map.has("ban"))).toEqual([false, false, false]);
+      await write("mixed");
+      expect(maps.map(({ size }) => size)).toEqual([1200, 1200, 1200]);
+      await cluster.sleep("2m");
+      expect(maps.map((map) => [map.size, map.view().deleted])).toEqual(maps.map(() => [0, 1024]));
       expect(await idleBytes()).toBeLessThan(2 * baseline);
       await nodes[2]?.close();
       await write("upgraded");
       await cluster.sleep("2m");
-      expect(maps.slice(0, 2).map((map) => map.view().deleted)).toEqual([0, 0]);
+      expect(maps.slice(0, 2).map((map) => map.view().deleted)).toEqual([1024, 1024]);
     });
   },
 );

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { GossipNode } from "../../../../hearsay/src/gossip/node/api/gossip.ts";
 import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import {} from "../../../../hearsay/src/node/options/resolve-options.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
 import type { Capacity } from "../../../../hearsay/src/runtime/subsystem/capacity.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -24,18 +24,43 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
     return { node, troubles, map: (map = "m") => node.map(map) };
   }
 
-  test("keys that expire leave no memory behind", async () => {
+  test("a map with many expiring keys keeps only 1,024 tombstones", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
       const nodes = [await start(cluster, "a"), await start(cluster, "b")];
+      for (let i = 0; i < 1024; i++) await nodes[0]?.map().set(`${i}`, true, { ttlMs: 10_000 });
+      await cluster.sleep("15s");
+      const used = () => nodes.map(({ node }) => capacity(node, "memoryMapBytes").used);
+      const before = used();
+      expect(Math.max(...before)).toBeLessThan(200_000);
       for (let second = 0; second < 120; second++) {
         for (const [i, { map }] of nodes.entries())
           await map().set(`${second}:${i}`, true, { ttlMs: 10_000 });
         await cluster.sleep("1s");
-        for (const { map } of nodes) expect(map().view().deleted).toBeLessThanOrEqual(2 * 72);
+        for (const { map } of nodes)
+          expect(map().view().deleted).toBeLessThanOrEqual(1024 + 2 * 72);
       }
       await cluster.sleep("85s");
-      expect(nodes.map(({ node }) => capacity(node, "memoryMapBytes").used)).toEqual([0, 0]);
+      expect(used()).toEqual(before);
+    });
+  });
+
+  test("after a partition, an older value does not beat a newer one that has expired", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [a, b] = [(await start(cluster, "a")).map(), (await start(cluster, "b")).map()];
+      await Promise.all([a.ready(), b.ready()]);
+      await cluster.sleep("5s");
+      cluster.partition(["a"], ["b"]);
+      await a.set("ann", "for good");
+      await a.set("healed", true);
+      await cluster.sleep("5s");
+      await b.set("ann", "for ten seconds", { ttlMs: 10_000 });
+      await cluster.sleep("2m");
+      cluster.repair();
+      await cluster.until(() => b.has("healed"));
+      await cluster.sleep("10s");
+      expect([a.get("ann"), b.get("ann")]).toEqual([undefined, undefined]);
     });
   });
 
@@ -87,7 +112,7 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
       makeNode(given, ports) {
         if (given.name !== "b") return undefined;
         const small = { ...ports, heapBytes: () => 800_000 };
-        if (kind === "createNode") return new HearsayNode(given, small);
+        if (kind === "createNode") return new HearsayNode(resolveNodeOptions(given), small);
         // The test uses only methods that both kinds of node have.
         return new GossipNode(
           { name: "b", seeds: ["a"], maps: { maxBytes: 100_000 } },

@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { Row } from "../../crdt/index.ts";
 import { kindOf, MapStore } from "./index.ts";
+import { MapMemory } from "./map-room.ts";
 import { rowsOf, Scene, setOf, STORE_CONFIG } from "./test/scene.ts";
 import type { Node } from "./test/scene.ts";
 
@@ -11,10 +12,17 @@ function set(scene: Scene, node: Node, key: string, ttlMs?: number): Uint8Array 
   return node.store.mutate(setOf(key, { ttlMs }), scene.turnOf(node)) as Uint8Array;
 }
 
+/** A replica that has no room for the tombstones of expired keys. */
+function crowded(scene: Scene, name: string): Node {
+  const node = scene.node(name);
+  vi.spyOn(node.store.room, "canKeepExpiry", "get").mockReturnValue(false);
+  return node;
+}
+
 describe.for(["last-writer-wins", "observed-remove", "set"] as const)("%s", (kind) => {
   function pair(): [Scene, Node, Node] {
     const scene = new Scene(kindOf(kind));
-    return [scene, scene.node("a"), scene.node("b")];
+    return [scene, crowded(scene, "a"), scene.node("b")];
   }
 
   test("all replicas drop a key that was written once, a minute after its expiry", () => {
@@ -113,7 +121,7 @@ test.for(["before", "after"])(
   "a concurrent older value that arrives %s the winner makes all replicas keep its tombstone",
   (order) => {
     const scene = new Scene();
-    const [older, writer, witness] = [scene.node("a"), scene.node("b"), scene.node("c")];
+    const [older, writer, witness] = [scene.node("a"), crowded(scene, "b"), scene.node("c")];
     const writes = [set(scene, older, "k"), set(scene, writer, "k", 1000)];
     for (const write of order === "before" ? writes : writes.toReversed()) {
       witness.store.merge(write, scene.turn);
@@ -125,3 +133,68 @@ test.for(["before", "after"])(
     expect([older.store.size, writer.store.size]).toEqual([0, 0]);
   },
 );
+
+describe("a map with few expiring keys", () => {
+  /** Writes keys that expire, and returns the number of rows that the map has ten minutes later. */
+  function keptOf(scene: Scene, node: Node, prefix: string, count: number): number {
+    for (let i = 0; i < count; i++) set(scene, node, `${prefix}${1000 + i}`, 1000);
+    do scene.pass(600 * SECOND, node);
+    while (node.store.isTending);
+    return rowsOf(node).length;
+  }
+
+  function nodeWith(scene: Scene, limits: object, memory?: MapMemory): Node {
+    const options = { ...STORE_CONFIG, ...limits, replica: "a" };
+    const store = new MapStore("map", kindOf("last-writer-wins"), options, "a", memory);
+    return { ...scene.node("a"), store };
+  }
+
+  test("an older value that no replica has seen loses against an expired key for a day", () => {
+    const scene = new Scene();
+    const [older, writer] = [scene.node("a"), scene.node("b")];
+    set(scene, older, "k");
+    set(scene, writer, "k", 1000);
+    scene.pass(0.95, older, writer);
+    scene.compare(older, writer);
+    expect([older.store.size, writer.store.size]).toEqual([0, 0]);
+  });
+
+  test("1,024 keys keep their tombstones, and make room when they are forgotten", () => {
+    const scene = new Scene();
+    const a = scene.node("a");
+    expect(keptOf(scene, a, "first", 1100)).toBe(1024);
+    const restored = nodeWith(scene, {});
+    restored.store.restore(a.store.save());
+    expect(keptOf(scene, restored, "second", 10)).toBe(1024);
+    scene.pass(1.1, a);
+    expect(keptOf(scene, a, "third", 10)).toBe(10);
+  });
+
+  test.for(["observed-remove", "set"] as const)("%s keeps no such tombstone", (kind) => {
+    const scene = new Scene(kindOf(kind));
+    expect(keptOf(scene, scene.node("a"), "k", 10)).toBe(0);
+  });
+
+  test.for(["maxBytes", "maxMapBytes", "cacheBytes"])(
+    "the tombstones take an eighth of a small %s, and no deletion is forgotten early",
+    (limit) => {
+      const scene = new Scene();
+      const a = nodeWith(scene, { [limit]: 80_000 });
+      if (limit === "cacheBytes") a.store.room.cacheBytes = 80_000;
+      keptOf(scene, a, "k", 300);
+      expect(a.store.room.bytes).toBeGreaterThanOrEqual(10_000);
+      expect(a.store.room.bytes).toBeLessThan(10_200);
+      expect(a.store.forgetting.earlyMs).toBe(0);
+    },
+  );
+
+  test("the maps of a node share that eighth, and a closed map returns its part", () => {
+    const [scene, memory] = [new Scene(), new MapMemory()];
+    const open = (): Node => nodeWith(scene, { maxBytes: 80_000 }, memory);
+    const [first, second] = [open(), open()];
+    keptOf(scene, first, "k", 300);
+    expect(keptOf(scene, second, "k", 10)).toBe(0);
+    first.store.room.close();
+    expect(keptOf(scene, second, "k", 10)).toBe(10);
+  });
+});

@@ -6,6 +6,9 @@
  * Only a row with `isDisposable` is dropped: every older value that it hides has expired too. The mark travels with the row, so
  * all replicas drop the same rows. A replica that knows of a longer-lived value removes the mark, and so does a node of 0.6. The
  * other replicas then fetch the row again, and keep it for `forgetAfterMs` like any other tombstone.
+ *
+ * A writer cannot know of an older value beyond a partition, so in a last-writer-wins map it marks
+ * rows only when the map has no room for their tombstones (`MapRoom.canKeepExpiry`).
  * @see docs/protocols/maps.md#expired-keys
  * @module
  */
