@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
+import { VirtualDatabase } from "../virtual-database.ts";
 
 const count = async (node: HearsayNode, times: number): Promise<void> => {
   const stock = node.map<number>("stock");
@@ -199,3 +200,26 @@ test("with a ring of tagged owners, no addition is lost when a member gets the t
     expect(tickets.size).toBe(200);
   });
 });
+
+test.for([false, true])(
+  "each addition replaces the expiry of its key (durable: %s)",
+  async (durable) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [node] = await cluster.form(
+        ["a"],
+        durable ? { database: new VirtualDatabase(cluster) } : {},
+      );
+      const logins = node.map<number>("logins", { durable });
+      for (const key of ["window", "renewed", "lasting"])
+        await logins.add(key, 1, { ttlMs: 10_000 });
+      await cluster.sleep("5s");
+      await logins.add("renewed", 1, { ttlMs: 10_000 });
+      await logins.add("lasting", 1);
+      await cluster.sleep("7s");
+      expect([...logins.keys()].sort()).toEqual(["lasting", "renewed"]);
+      await cluster.sleep("5s");
+      expect([...logins.keys()]).toEqual(["lasting"]);
+    });
+  },
+);
