@@ -26,7 +26,7 @@ import { noop } from "../../../runtime/noop.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import { describeFailure } from "../../../gossip/bootstrap/api/seeds.ts";
-import type { JoinResult } from "../../../gossip/bootstrap/api/seeds.ts";
+import type { SeedSource } from "../../../gossip/bootstrap/api/seeds.ts";
 import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
 import type { VoterFile } from "./voter-file.ts";
@@ -202,7 +202,7 @@ export class Group {
     const { state } = this;
     const { host, clock } = this.#groups;
     const halt = state && host.running?.agreement.haltOf(state, clock.now());
-    return halt ?? notJoined(host.running?.seeds.failed ?? []);
+    return halt ?? notJoined(host.running?.seeds);
   }
 
   /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */
@@ -464,13 +464,17 @@ export class Group {
   }
 }
 
-/** @param failed the addresses, or the discovery provider, that have not answered */
-function notJoined(failed: JoinResult["failed"]): Halt {
-  const detail = listed(failed.map(describeFailure)) || "wait for ring.ready()";
+function notJoined(seeds: SeedSource | undefined): Halt {
+  const { failed = [], lookupError } = seeds ?? {};
+  const detail =
+    lookupError?.message ?? (listed(failed.map(describeFailure)) || "wait for ring.ready()");
   return {
     why: "notReady",
     words: `this node has not joined its cluster yet: ${detail}`,
-    cure: "Check that discovery and the other instances answer, and remove the addresses of retired instances",
+    cure:
+      lookupError === undefined
+        ? "Check that discovery and the other instances answer, and remove the addresses of retired instances"
+        : "Check that the service behind discovery answers, and if it is a database, that the server and the pool have free connections",
     missing: [],
   };
 }

@@ -30,6 +30,8 @@ export interface JoinResult {
 export interface SeedSource {
   /** The addresses that could not be joined yet, for diagnosis. */
   readonly failed: JoinResult["failed"];
+  /** Why the latest lookup of the discovery provider has failed or timed out. */
+  readonly lookupError?: Error | undefined;
   /** A ring waits for a newer list of the instances. */
   listWanted?(): void;
   /** A ring wants the seeds to know of this node, because they may have restarted. */

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { RingState } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { haltOf, mayAct } from "./halt.ts";
+import { UNKNOWN_LEADER } from "../arbiter/arbiter-calls.ts";
 
 const explain = ({ ring, cluster, now }: LedRing) => haltOf(ring, cluster, "a", now);
 
@@ -51,4 +52,12 @@ test.for<[string, string, Partial<RingState>]>([
   const step = new LedRing().leaderless();
   Object.assign(step.ring, state);
   expect(explain(step)).toMatchObject({ why, words: expect.stringContaining(words) });
+});
+
+test("a halt does not name a leader that this node does not know", () => {
+  const step = new LedRing().leaderless();
+  Object.assign(step.ring, { rule: "arbiter" });
+  step.ring.arbitration.leader = UNKNOWN_LEADER;
+  const words = "this node has no lease: the arbiter has not confirmed one";
+  expect(explain(step)).toMatchObject({ words });
 });

@@ -180,10 +180,13 @@ function arbitratedHalt({ arbitration, run, committed, claimsRows }: Readonly<Ri
   const { leader } = arbitration;
   const store = claimsRows ? "the database" : "the arbiter";
   const isOthers = leader !== undefined && leader.run !== run && leader.seats.length > 0;
-  const words = isOthers
+  // The record of an unknown leader has no name.
+  const isNamed = isOthers && leader.coordinator !== "";
+  const words = isNamed
     ? `this node has no lease: when it last read ${store}, ${leader.coordinator} was the leader`
     : `this node has no lease: ${store} has not confirmed one`;
-  const cure = `Check that ${store} answers, and that all members are in one cluster`;
+  const reach = isNamed ? ", that this node can reach the leader" : "";
+  const cure = `Check that ${store} answers${reach}, and that all members are in one cluster`;
   return { why: committed === undefined ? "notAgreed" : "noLease", words, cure, missing: [] };
 }
 
