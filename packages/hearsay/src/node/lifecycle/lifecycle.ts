@@ -43,6 +43,8 @@ import { Troubles } from "../../runtime/events/troubles.ts";
 import { stopped, Shutdown } from "./shutdown.ts";
 import type { ShutdownNode } from "./shutdown-steps.ts";
 import { Calls } from "../../runtime/calls/calls.ts";
+import { LastingTroubles } from "../../runtime/events/lasting-troubles.ts";
+import type { Lasting } from "../../runtime/events/lasting-troubles.ts";
 
 type State = "new" | "starting" | "running" | "stopped";
 
@@ -60,6 +62,7 @@ export class Lifecycle implements ShutdownNode {
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #troubles: Troubles;
+  readonly #lasting: LastingTroubles;
   readonly #commands = new OpenCommands();
   readonly #joins = new LazySet<Promise<JoinResult>>();
   readonly #released = new AbortController();
@@ -91,6 +94,7 @@ export class Lifecycle implements ShutdownNode {
       this.calls,
     );
     this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
+    this.#lasting = new LastingTroubles(ports.clock, (error) => this.trouble(error));
     this.subsystems = new Subsystems(options, ports, this);
     this.shutdown = new Shutdown(this, ports.clock);
   }
@@ -150,6 +154,7 @@ export class Lifecycle implements ShutdownNode {
 
   finish(): void {
     this.#commands.rejectAll(stopped(this.#stopReason));
+    this.#lasting.end();
     this.emitter.close();
     this.calls.flush();
     this.#handles?.end();
@@ -224,8 +229,11 @@ export class Lifecycle implements ShutdownNode {
     return this.subsystems.readiness.firstJoin();
   }
 
-  trouble(error: Error): void {
-    this.calls.detached(() => this.#troubles.report(error));
+  trouble(error: Error, lasting?: Lasting): void {
+    this.calls.detached(() => {
+      if (lasting === undefined) this.#troubles.report(error);
+      else this.#lasting.add(error as HearsayError, lasting);
+    });
   }
 
   warn(error: HearsayError): void {

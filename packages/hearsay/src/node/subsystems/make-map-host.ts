@@ -10,6 +10,7 @@ import type { Ports } from "../../runtime/host/clock.ts";
 import { Snapshots } from "../../cluster/maps/api/snapshots.ts";
 import type { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
+import type { ReportTrouble } from "../../runtime/events/lasting-troubles.ts";
 
 const TENANT = "antiEntropy";
 
@@ -38,7 +39,7 @@ export function makeMapHost(
     },
     isJoining: () => host.firstJoin() !== undefined,
   };
-  const trouble = (error: Error): void => host.trouble(error);
+  const trouble: ReportTrouble = (error, lasting) => host.trouble(error, lasting);
   const voteFiles = {
     isKept: (map: string): boolean =>
       host.running?.agreement.ring(MAP_RING_PREFIX + map)?.disk.keepsState === true,

@@ -7,6 +7,7 @@ import type { NodeWire } from "../driver/node-wire.ts";
 import type { Calls } from "../calls/calls.ts";
 import type { MachineDriver } from "../driver/driver.ts";
 import type { NodeMachine } from "../../core/composition/index.ts";
+import type { Lasting } from "../events/lasting-troubles.ts";
 
 /** What every node has while it runs. Each feature adds the protocols that it uses. */
 export interface RunningMachine {
@@ -36,6 +37,7 @@ export interface SubsystemHost<Running extends RunningMachine = RunningMachine, 
   /** Resolves when the first attempt to join has ended; `undefined` if it is not under way. */
   firstJoin(): Promise<void> | undefined;
   trouble(error: Error): void;
+  trouble(error: HearsayError, lasting: Lasting | undefined): void;
   /** A trouble that also becomes a process warning if the program has no listener. */
   warn(error: HearsayError): void;
   /** A function of the application's has thrown; `what` names it. */

@@ -89,6 +89,7 @@ describe("a store of the user's", () => {
       await cluster.sleep("40s");
       const drawn = await Promise.allSettled([a, x].map(draw));
       expect(drawn.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
+      await cluster.sleep("1s");
       expect(troubles.join()).toContain("another process has replaced it");
     }));
 

@@ -20,8 +20,9 @@ test("a full disk is one trouble, however many maps it hits", async () => {
   const troubles = troublesOf(a);
   cluster.disk(a).isFull = true;
   for (const name of ["flags", "routes"]) await cluster.run(() => a.map(name).set("k", 1));
-  await cluster.sleep("1s");
-  expect(troubles).toEqual([expect.stringMatching(/^ERR_SNAPSHOT: .* cannot be written.*ENOSPC/u)]);
+  await cluster.sleep("2s");
+  const report = /^ERR_SNAPSHOT: .* cannot be written.*ENOSPC.*2 maps: flags, routes$/u;
+  expect(troubles).toEqual([expect.stringMatching(report)]);
   expect((await cluster.run(() => a.examine())).snapshots).toHaveLength(2);
 });
 

@@ -7,6 +7,7 @@ import { SteppedClock } from "../../../node/test/stepped-clock.ts";
 import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
 import { Snapshots } from "./snapshots.ts";
 import { holdNextCall, methodSpies, outcomeReader, takeArguments } from "./test/port-doubles.ts";
+import { lastingReports } from "../../../node/test/lasting-reports.ts";
 
 const EIO = new Error("EIO");
 const SHORTAGE = { option: "maps.maxBytes", limit: 1, used: 0 };
@@ -20,14 +21,14 @@ function fileOf(keys: string, name = "map"): Uint8Array {
   return Uint8Array.from(Array.from(pieces, (piece) => [...piece]).flat());
 }
 
-function setUp() {
+function setUp(isTimed = false) {
   const clock = new SteppedClock();
   const disk = methodSpies("maps", "read", "readPrevious", "write", "delete", "setAside", "close");
   const { trouble, ...voteFiles } = methodSpies("trouble", "isKept", "discard");
   const storage = new ReplicaStorage(disk, clock);
   const snapshots = new Snapshots({
     storage,
-    trouble,
+    trouble: lastingReports(trouble, isTimed ? clock : undefined),
     voteFiles,
     wallMs: clock.now,
     crc32: undefined,
@@ -51,12 +52,15 @@ test.for([
   ["write", false, true],
   ["read", "unreadable", "none"],
 ] as const)("a failing %s is reported once for each outage", async ([act, failure, success]) => {
-  const { disk, snapshots, reports, [act]: call } = setUp();
+  const { clock, disk, snapshots, reports, [act]: call } = setUp(true);
   for (const failures of [2, 4]) {
     disk[act].mockRejectedValueOnce(EIO).mockRejectedValueOnce(EIO);
     expect([await call(), await call()]).toEqual([failure, failure]);
     expect(snapshots.troubles).toEqual([{ map: "map", act, reason: "EIO" }]);
-    expect([await call(), reports().length]).toEqual([success, 1]);
+    await clock.advance(1000);
+    expect(await call()).toEqual(success);
+    await clock.advance(60_000);
+    expect(reports()).toHaveLength(1);
     expect(snapshots.stats).toMatchObject({ failures, failing: 0 });
   }
 });

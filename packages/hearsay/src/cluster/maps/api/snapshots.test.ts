@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { SnapshotStore, Instant } from "../../../core/kernel/index.ts";
 import { ReplicaStorage } from "./replica-storage.ts";
 import { Snapshots } from "./snapshots.ts";
+import { lastingReports } from "../../../node/test/lasting-reports.ts";
 
 function snapshotsOf(maps: SnapshotStore["maps"]) {
   const troubles: string[] = [];
@@ -14,7 +15,7 @@ function snapshotsOf(maps: SnapshotStore["maps"]) {
         return () => void timers.delete(callback);
       },
     }),
-    trouble: ({ message }) => troubles.push(message),
+    trouble: lastingReports(({ message }) => troubles.push(message)),
     wallMs: () => 0,
     crc32: undefined,
     nextTurn: queueMicrotask,

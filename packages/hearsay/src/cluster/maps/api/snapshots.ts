@@ -3,8 +3,8 @@
  *
  *     open ───▶ read ──▶ whole ──▶ the map
  *                │  └──▶ damaged ──▶ what is whole of it, and the one before it; set aside, and reported
- *                └──▶ unreadable, too slow or too large ──▶ left alone, reported once, tried again: nothing replaces it until then
- *     change ─▶ write ─▶ failed ──▶ reported once, tried again
+ *                └──▶ unreadable, too slow or too large ──▶ left alone, reported, tried again: nothing replaces it until then
+ *     change ─▶ write ─▶ failed ──▶ reported, tried again
  *     close ──▶ delete
  *
  * No failure here makes a map fail: the other nodes hold it, too.
@@ -23,10 +23,12 @@ import type { ReplicaStorage } from "./replica-storage.ts";
 import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
 import type { DecodedSnapshot } from "./snapshot-decoder.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
+import { causeOf } from "../../../runtime/events/lasting-troubles.ts";
+import type { Lasting, ReportTrouble } from "../../../runtime/events/lasting-troubles.ts";
 
 export interface SnapshotsDependencies {
   readonly storage: ReplicaStorage;
-  readonly trouble: (error: HearsayError) => void;
+  readonly trouble: ReportTrouble;
   readonly wallMs: () => number;
   readonly crc32: Crc32 | undefined;
   /** The vote files of maps with a policy, which are on the same disk. @default there are none */
@@ -55,7 +57,7 @@ export const NO_SNAPSHOTS: SnapshotStats = { written: 0, failures: 0, damaged: 0
 
 export class Snapshots implements MapSnapshots {
   readonly #dependencies: SnapshotsDependencies;
-  /** By map. Each was reported. */
+  /** By map. */
   readonly #troubles = new Map<string, ReportedSnapshot>();
   readonly #decoder: SnapshotDecoder;
   readonly #writer: SnapshotWriter;
@@ -157,9 +159,8 @@ export class Snapshots implements MapSnapshots {
     void this.#storage.inOrder(store.name, () => this.#delete(store.name).then(done));
   }
 
-  /** The listing is retried often, and a store's errors may differ each time. */
   #listingFailed(error: unknown): void {
-    if (!this.#storage.isStopped && !this.#troubles.has(ALL)) this.#failed(ALL, "read", error);
+    if (!this.#storage.isStopped) this.#failed(ALL, "read", error);
   }
 
   /** Never rejects. */
@@ -235,12 +236,14 @@ export class Snapshots implements MapSnapshots {
   #failed(map: string, act: "read" | "write", error: unknown): void {
     this.#failures++;
     const reason = error instanceof Error ? error.message : String(error);
-    const known = this.#troubles.get(map);
-    if (known?.act === act && known.reason === reason) return;
-    const isReported = [...this.#troubles.values()].some((one) => one.reason === reason);
-    this.#troubles.set(map, { map, act, reason });
-    if (isReported) return;
-    this.#report(failureMessage(map, act), error);
+    const trouble = { map, act, reason };
+    this.#troubles.set(map, trouble);
+    this.#report(failureMessage(map, act), error, {
+      kind: "maps",
+      name: map,
+      cause: `${map === ALL ? "list" : act} ${causeOf(error, map)}`,
+      persists: () => this.#troubles.get(map) === trouble,
+    });
   }
 
   async #setAside(map: string, what: string, error?: unknown): Promise<void> {
@@ -255,9 +258,10 @@ export class Snapshots implements MapSnapshots {
     this.#report(`the snapshot of map ${map} ${what}${kept}`, error);
   }
 
-  #report(message: string, cause?: unknown): void {
+  #report(message: string, cause?: unknown, lasting?: Lasting): void {
     const why = cause instanceof Error ? `: ${cause.message}` : "";
-    this.#dependencies.trouble(new HearsayError("ERR_SNAPSHOT", `${message}${why}`, { cause }));
+    const error = new HearsayError("ERR_SNAPSHOT", `${message}${why}`, { cause });
+    this.#dependencies.trouble(error, lasting);
   }
 }
 

@@ -2,16 +2,12 @@
  * Makes the calls of an arbiter that the machine asks for. Each call has a timeout.
  * @module
  */
-import {
-  describeThrown,
-  HearsayError,
-  later,
-  REPORT_INTERVAL_MS,
-  within,
-} from "../../../core/kernel/index.ts";
+import { describeThrown, HearsayError, later, within } from "../../../core/kernel/index.ts";
 import type { Arbiter, ArbiterRecord } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { detached } from "../../../runtime/host/clock.ts";
+import { causeOf } from "../../../runtime/events/lasting-troubles.ts";
+import type { ReportTrouble } from "../../../runtime/events/lasting-troubles.ts";
 
 interface ArbiterCall {
   readonly version: string | undefined;
@@ -22,6 +18,11 @@ interface ArbiterCall {
 interface ArbiterOutcome {
   readonly record: ArbiterRecord | undefined;
   readonly hasFailed: boolean;
+}
+
+interface RingStatus {
+  readonly needsLeader: boolean;
+  readonly isHalted: boolean;
 }
 
 /** The arbiter that the users of a ring have chosen. */
@@ -37,10 +38,11 @@ export class ArbiterClient {
   readonly #ring: string;
   readonly #clock: Clock;
   readonly #leaseMs: number;
-  readonly #trouble: (error: Error) => void;
-  readonly #needsLeader: () => boolean;
+  readonly #trouble: ReportTrouble;
+  readonly #group: () => RingStatus | undefined;
   #failedAt = -Infinity;
-  #reportedAt = -Infinity;
+  /** Whether the latest call has failed or was slow. */
+  #isTroubled = false;
   /** The arbiter whose latest answer had the record. */
   #recordKeeper: Arbiter | undefined;
   /** Aborts the call that is in flight. */
@@ -51,15 +53,15 @@ export class ArbiterClient {
     choice: ArbiterChoice,
     clock: Clock,
     leaseMs: number,
-    trouble: (error: Error) => void,
-    needsLeader: () => boolean,
+    trouble: ReportTrouble,
+    group: () => RingStatus | undefined,
   ) {
     this.#ring = ring;
     this.choice = choice;
     this.#clock = clock;
     this.#leaseMs = leaseMs;
     this.#trouble = trouble;
-    this.#needsLeader = needsLeader;
+    this.#group = group;
   }
 
   /** Does not call back after `end`. */
@@ -78,10 +80,11 @@ export class ArbiterClient {
     const settle = (record: ArbiterRecord | undefined, failure?: { error: unknown }): void => {
       if (this.#controller !== controller) return;
       this.#controller = undefined;
+      this.#isTroubled = false;
       const tookMs = Math.round(clock.now() - calledAt);
       const slowMs = this.#leaseMs / 5;
       if (failure !== undefined) this.#reportFailure(failure.error);
-      else if (tookMs > slowMs && this.#needsLeader()) {
+      else if (tookMs > slowMs && this.#needsLeader) {
         const message = `the ${this.#noun} of ring ${this.#ring} took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases expire and jobs move`;
         this.#report("ERR_ARBITER", message);
       }
@@ -99,7 +102,12 @@ export class ArbiterClient {
 
   end(): void {
     this.#controller?.abort(new HearsayError("ERR_STATE", "the node was stopped"));
+    this.#isTroubled = false;
     this.#controller = undefined;
+  }
+
+  get #needsLeader(): boolean {
+    return this.#group()?.needsLeader !== false;
   }
 
   /** A user who has passed `database` has never heard of an arbiter. */
@@ -132,7 +140,7 @@ export class ArbiterClient {
     if (now - this.#failedAt < 2 * this.#leaseMs) this.choice.onDatabaseFailing?.(message);
     this.#failedAt = now;
     const failed = `of ring ${this.#ring} has failed: ${message}`;
-    if (this.#needsLeader()) {
+    if (this.#needsLeader) {
       this.#report(
         "ERR_ARBITER",
         `the ${this.#noun} ${failed}. No lease is renewed until the ${this.#noun} works again`,
@@ -148,10 +156,18 @@ export class ArbiterClient {
   }
 
   #report(code: "ERR_ARBITER" | "ERR_DATABASE", message: string, cause?: unknown): void {
-    const now = this.#clock.now();
-    if (now - this.#reportedAt < REPORT_INTERVAL_MS) return;
-    this.#reportedAt = now;
-    this.#trouble(new HearsayError(code, message, { cause }));
+    const at = this.#clock.now();
+    this.#isTroubled = true;
+    this.#trouble(new HearsayError(code, message, { cause }), {
+      kind: "rings",
+      name: this.#ring,
+      cause: `${this.#noun} ${cause === undefined ? "slow" : causeOf(cause, this.#ring)}`,
+      // One success proves no recovery, because reads may succeed between failed writes. A
+      // follower that has found its leader makes no further call.
+      persists: () =>
+        (this.#isTroubled && this.#group()?.isHalted === true) ||
+        this.#clock.now() - at < 2 * this.#leaseMs,
+    });
   }
 }
 

@@ -3,6 +3,7 @@ import type { Arbiter } from "../../../core/kernel/index.ts";
 import { emptyReplicatedState } from "../protocol/replicated-state.ts";
 import { agreed, MAJORITY, ScriptedRingNode, voter } from "../../test/scripted-node.ts";
 import { votesIn, VoteStore } from "../../test/vote-store.ts";
+import { lastingReports } from "../../../node/test/lasting-reports.ts";
 
 const MINUTE = 60_000;
 
@@ -322,7 +323,9 @@ describe("an arbiter", () => {
       const { node, read } = setUp();
       await node.emit("arbiterCall");
       read.mockResolvedValue(answer as never);
-      for (const ms of [0, MINUTE - 1, 1])
+      const { host, clock } = node.groups;
+      Object.assign(host, { trouble: lastingReports((error) => node.troubles.push(error), clock) });
+      for (const ms of [0, MINUTE, 1000])
         await node.clock.advance(ms).then(() => node.emit("arbiterCall"));
       expect(node.commands.at(-1)).toMatchObject({ record: undefined, hasFailed: true });
       expect(node.troubles.map(({ code }) => code)).toEqual(["ERR_ARBITER", "ERR_ARBITER"]);

@@ -23,6 +23,7 @@ import { VoterFiles } from "./voter-file.ts";
 import type { VoterFile } from "./voter-file.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CoordinationHost } from "./coordination-host.ts";
+import type { ReportTrouble } from "../../../runtime/events/lasting-troubles.ts";
 
 /** Kept until the machine has left the ring. */
 interface Entry {
@@ -89,7 +90,7 @@ export class Groups implements Subsystem {
     this.host = host;
     this.clock = clock;
     this.readiness = readiness;
-    this.#files = new VoterFiles(storage, (error) => host.trouble(error));
+    this.#files = new VoterFiles(storage, (error, lasting) => host.trouble(error, lasting));
     const isInUse = (ring: string): boolean =>
       this.#entries.has(ring) || this.announcedRule(ring) !== undefined;
     this.#obsolete = storage && new ObsoleteVotes(this.#files, clock, isInUse);
@@ -149,16 +150,15 @@ export class Groups implements Subsystem {
     const { rule } = options;
     this.#sweep();
     const before = this.#entries.get(name);
-    const trouble = (error: Error): void => host.trouble(error);
+    const trouble: ReportTrouble = (error, lasting) => host.trouble(error, lasting);
     const hasVotes = rule !== "all" && rule !== "arbiter" && options.locks !== "standby";
     const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
     const choice = this.#arbiterChoice(options);
-    const needsLeader = (): boolean => this.#entries.get(name)?.group.needsLeader !== false;
+    const current = (): Group | undefined => this.#entries.get(name)?.group;
     this.reopened(name, options);
     const arbiter =
       choice &&
-      (before?.arbiter ??
-        new ArbiterClient(name, choice, clock, this.#leaseMs, trouble, needsLeader));
+      (before?.arbiter ?? new ArbiterClient(name, choice, clock, this.#leaseMs, trouble, current));
     const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
     if (this.#isOver) group.close();

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
 import { VoterFile } from "./voter-file.ts";
+import { lastingReports } from "../../../node/test/lasting-reports.ts";
 
 class Disk {
   readonly clock = new SteppedClock();
@@ -22,9 +23,8 @@ class Disk {
 
   /** Opens the file as a new process does. */
   open(): VoterFile {
-    return new VoterFile("r", new ReplicaStorage(this as never, this.clock), ({ message }) =>
-      this.troubles.push(message),
-    );
+    const report = lastingReports(({ message }) => this.troubles.push(message), this.clock);
+    return new VoterFile("r", new ReplicaStorage(this as never, this.clock), report);
   }
 
   vote(file: VoterFile, state: number): Promise<void> {
@@ -61,8 +61,10 @@ test.for(["before", "after"] as const)(
       ["saved 1", "failed 2", "failed 4", "saved 4"],
       1,
     ]);
+    await disk.clock.advance(60_000);
     disk.fails = when;
     await disk.vote(file, 5);
+    await disk.clock.advance(1000);
     expect(disk.troubles).toHaveLength(2);
   },
 );

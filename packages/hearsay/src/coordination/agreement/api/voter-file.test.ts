@@ -4,6 +4,7 @@ import type { Instant, SnapshotStore } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
 import { VoterFile, VoterFiles } from "./voter-file.ts";
+import { lastingReports } from "../../../node/test/lasting-reports.ts";
 
 test("an unreadable file is reported once, and read again every second until it works", async () => {
   let stored: Uint8Array | undefined;
@@ -25,7 +26,7 @@ test("an unreadable file is reported once, and read again every second until it 
         { read, write } as unknown as SnapshotStore,
         { now: () => now, wake } as Clock,
       ),
-      ({ message }) => troubles.push(message),
+      lastingReports(({ message }) => troubles.push(message)),
     );
   const state = Uint8Array.of(1, 2, 3);
   await new Promise<void>((saved, failed) => open().write(state, { saved, failed, found: failed }));
@@ -52,7 +53,7 @@ async function readAllWith(fault: () => Promise<never>) {
       { read, maps: async () => ["~ring~a", "~ring~b", "map"] } as unknown as SnapshotStore,
       { now: () => 0, wake } as Clock,
     ),
-    ({ message }) => troubles.push(message),
+    lastingReports(({ message }) => troubles.push(message)),
   );
   const onKnown = vi.fn<() => void>();
   files.readAll(() => {}, onKnown);

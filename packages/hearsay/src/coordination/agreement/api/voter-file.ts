@@ -12,6 +12,8 @@ import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
 import { storedRingName } from "../protocol/index.ts";
 import { noop } from "../../../runtime/noop.ts";
+import { causeOf } from "../../../runtime/events/lasting-troubles.ts";
+import type { Lasting, ReportTrouble } from "../../../runtime/events/lasting-troubles.ts";
 
 /** `failed` follows each attempt that fails. Then one of the other two ends the write. */
 export interface WriteOutcomes {
@@ -29,11 +31,10 @@ const BLOCKS = "Until it is read, no node can start a new map with a policy";
 /** Decides whether the votes of a node go into its snapshot store. */
 export class VoterFiles {
   readonly #storage: ReplicaStorage | undefined;
-  readonly #trouble: (error: Error) => void;
-  #hasFailed = false;
+  readonly #trouble: ReportTrouble;
   #hasReported = false;
 
-  constructor(storage: ReplicaStorage | undefined, trouble: (error: Error) => void) {
+  constructor(storage: ReplicaStorage | undefined, trouble: ReportTrouble) {
     this.#storage = storage;
     this.#trouble = trouble;
   }
@@ -51,10 +52,12 @@ export class VoterFiles {
     const storage = this.#storage;
     if (storage === undefined) return;
     const read = async (name: string): Promise<void> => {
+      let isRead = false;
       const bytes = await storage.retry(
         () => storage.read(name, () => readLatest(storage.store, name)),
-        (error) => this.#reportFailure(error),
+        (error) => this.#reportFailure(name, error, () => !isRead),
       );
+      isRead = true;
       if (bytes === undefined) return;
       const state = intactStateOf(bytes);
       const ring = state && storedRingName(state);
@@ -93,14 +96,18 @@ export class VoterFiles {
     return undefined;
   }
 
-  #reportFailure(cause: unknown): void {
+  #reportFailure(name: string, cause: unknown, persists: () => boolean): void {
     const message = `a vote file cannot be read (${describeThrown(cause).message}). Check the disk. The node retries every second. ${BLOCKS}`;
-    if (!this.#hasFailed) this.#report(message, cause);
-    this.#hasFailed = true;
+    this.#report(message, cause, {
+      kind: "vote files",
+      name,
+      cause: causeOf(cause, name),
+      persists,
+    });
   }
 
-  #report(message: string, cause?: unknown): void {
-    this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
+  #report(message: string, cause?: unknown, lasting?: Lasting): void {
+    this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }), lasting);
   }
 }
 
@@ -109,18 +116,19 @@ export class VoterFile {
   readonly #name: string;
   readonly #store: SnapshotStore;
   readonly #storage: ReplicaStorage;
-  readonly #trouble: (error: Error) => void;
+  readonly #trouble: ReportTrouble;
   /** The state that this process has last read or written; `undefined` until the file could be read. */
   #known: { readonly state: Uint8Array | undefined } | undefined;
   /** The state of the latest write, which may have reached the file although it has failed. */
   #attempted: Uint8Array | undefined;
   #writes = 0;
-  #isFailing = false;
+  /** The cause of the latest failure, until an access succeeds. */
+  #failure: string | undefined;
   #isTaken = false;
   #isOver = false;
   #cancel: () => void = noop;
 
-  constructor(ring: string, storage: ReplicaStorage, trouble: (error: Error) => void) {
+  constructor(ring: string, storage: ReplicaStorage, trouble: ReportTrouble) {
     this.#ring = ring;
     // A ring's name can be too long for a file's. The state has it whole, and is not used for another ring.
     const name = encodeUtf8(ring);
@@ -135,7 +143,9 @@ export class VoterFile {
   read(): Promise<Uint8Array | undefined> {
     return this.#enqueue(async () => {
       try {
-        this.#known ??= { state: await this.#load() };
+        if (this.#known !== undefined) return this.#known.state;
+        this.#known = { state: await this.#load() };
+        this.#failure = undefined;
       } catch (error) {
         this.#isTaken = isTaken(error);
         this.#failed("read", error);
@@ -249,7 +259,7 @@ export class VoterFile {
       return "failed";
     }
     this.#known = { state };
-    this.#isFailing = false;
+    this.#failure = undefined;
     return "saved";
   }
 
@@ -264,16 +274,20 @@ export class VoterFile {
   }
 
   #failed(act: "read" | "written", cause: unknown): void {
-    if (this.#isFailing) return;
-    this.#isFailing = true;
+    const failure = (this.#failure = `${act} ${causeOf(cause, this.#name)}`);
     const why = describeThrown(cause).message;
     const then = "This node does not vote until the disk works again, and retries every second";
-    this.#report(`cannot be ${act} (${why}). ${then}`, cause);
+    this.#report(`cannot be ${act} (${why}). ${then}`, cause, {
+      kind: "rings",
+      name: this.#ring,
+      cause: failure,
+      persists: () => !this.#isOver && this.#failure === failure,
+    });
   }
 
-  #report(what: string, cause?: unknown): void {
+  #report(what: string, cause?: unknown, lasting?: Lasting): void {
     const message = `the file with this node's votes in ring ${this.#ring} ${what}`;
-    if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
+    if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }), lasting);
   }
 }
 

@@ -12,7 +12,7 @@ test("the first lock waits for an unreachable instance, and a trouble names its 
     cluster.partition(["ann", "bob"], ["cem"]);
     let hasRun = false;
     const locked = a.lock("invoices", () => (hasRun = true), { policy: "majority" });
-    await cluster.sleep("11s");
+    await cluster.sleep("12s");
     expect(hasRun).toBe(false);
     expect(troubles).toEqual([
       expect.stringMatching(`^ERR_HALTED: ring hearsay.locks .* lists ${c.address},`),

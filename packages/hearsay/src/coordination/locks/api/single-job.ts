@@ -301,8 +301,9 @@ export class SingleJob {
   }
 
   #reportIdle(): void {
-    const { words, cure } = this.#whyIdle;
+    const halt = this.#whyIdle;
+    const { words, cure } = halt;
     const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as seen from this node: ${words}. ${cure}`;
-    this.#ports.rings.reportHalt(message, "noRunner");
+    this.#ports.rings.reportHalt(message, "noRunner", this.#idle.lasting("jobs", this.name, halt));
   }
 }

@@ -1,11 +1,15 @@
 /**
- * Reports a halt that lasts, and then each minute, with its current reason.
+ * Calls back when a halt lasts, and then each minute, so that reminders have its current reason.
  * @module
  */
 import { later, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/noop.ts";
+import type { Lasting } from "../../../runtime/events/lasting-troubles.ts";
+import type { Halt } from "../../agreement/protocol/index.ts";
+
+type HaltCause = Pick<Halt, "cure" | "missing"> & { readonly why: string };
 
 export class HaltWatch {
   readonly #clock: Pick<Clock, "now" | "wake">;
@@ -35,6 +39,12 @@ export class HaltWatch {
     return this.#isReported;
   }
 
+  /** Lets the present halt be reported together with others that have the same cause. */
+  lasting(kind: Lasting["kind"], name: string, halt: HaltCause): Lasting {
+    const since = this.#since;
+    return { kind, name, cause: causeOfHalt(halt), persists: () => this.#since === since };
+  }
+
   set(isHalted: boolean): void {
     if (isHalted === (this.#since !== undefined)) return;
     this.#cancel();
@@ -50,4 +60,9 @@ export class HaltWatch {
       this.#report(this.forMs);
     });
   }
+}
+
+/** Leaves out the words, which name the leader of each ring. */
+export function causeOfHalt({ why, cure, missing }: HaltCause): string {
+  return JSON.stringify([why, cure, missing.toSorted()]);
 }

@@ -10,6 +10,7 @@ import type { RowTicks } from "../../agreement/api/row-ticks.ts";
 import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
 import type { ReportedHalt } from "../../../cluster/diagnosis/api/index.ts";
 import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
+import type { Lasting } from "../../../runtime/events/lasting-troubles.ts";
 
 export interface RingContext {
   readonly self: string;
@@ -23,7 +24,7 @@ export interface RingContext {
   readonly idleOwners: { noteUse(ring: UsedRing, use: keyof RingUse): void };
   forget(ring: { readonly name: string }): void;
   visibleMembers(): readonly MemberView[];
-  reportHalt(message: string, why: string): void;
+  reportHalt(message: string, why: string, lasting: Lasting): void;
 }
 
 /** How a ring has been used since it was opened. */

@@ -358,7 +358,8 @@ export class Ring {
     const halt = this.#halt;
     if (halt === undefined) return;
     const since = `has been unavailable on this node for ${Math.round(forMs / 1000)} s`;
-    this.#rings.reportHalt(`ring ${this.name} ${since}: ${halt.words}. ${halt.cure}`, halt.why);
+    const message = `ring ${this.name} ${since}: ${halt.words}. ${halt.cure}`;
+    this.#rings.reportHalt(message, halt.why, this.#watch.lasting("rings", this.name, halt));
   }
 
   /** Warns if a partition could leave a quorum on both sides: a split brain. */

@@ -33,6 +33,7 @@ import type { RingPolicy } from "../../../runtime/options/policy-option.ts";
 import type { RingView } from "./ring-view.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
+import type { Lasting } from "../../../runtime/events/lasting-troubles.ts";
 
 export interface RingsParts {
   readonly self: string;
@@ -182,9 +183,9 @@ export class Rings implements Subsystem {
   }
 
   /** Reports the halt of a ring or a job. From now on, the node answers `node.halts` of others. */
-  reportHalt(message: string, why: string): void {
+  reportHalt(message: string, why: string, lasting: Lasting): void {
     this.#halted();
-    this.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+    this.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }), lasting);
   }
 
   views(): RingView[] {

@@ -103,9 +103,11 @@ export class MapGroup {
     // That ring reports a halt of its own.
     const ring = this.#rings.find(UPDATE_REQUESTS);
     if (this.#followsRing && ring?.group.isHalted !== false) return;
-    const { why, words, cure } = this.group.halt;
+    const { halt } = this.group;
+    const { why, words, cure } = halt;
     const since = `have been unavailable on this node for ${Math.round(forMs / 1000)} s`;
     const message = `updates of map ${this.#name} ${since}: ${words}. ${cure}`;
-    this.#rings.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+    const error = new HearsayError("ERR_HALTED", message, { received: why });
+    this.#rings.host.trouble(error, this.#watch.lasting("maps", this.#name, halt));
   }
 }

@@ -23,6 +23,7 @@ import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
+import { causeOfHalt } from "../../rings/api/halt-watch.ts";
 
 /** One map that is open, or whose replica drains. */
 interface Entry {
@@ -115,8 +116,14 @@ export class MapUpdates {
     }
     const cancel = this.#host.after(haltMs, () => {
       const { why, words, cure } = group.halt;
-      const message = `map ${JSON.stringify(shownName(store))} is ready, but may lack its latest updates until a quorum confirms them: ${words}. ${cure}`;
-      host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+      const name = JSON.stringify(shownName(store));
+      const message = `map ${name} is ready, but may lack its latest updates until a quorum confirms them: ${words}. ${cure}`;
+      host.trouble(new HearsayError("ERR_HALTED", message, { received: why }), {
+        kind: "maps",
+        name,
+        cause: `ready ${causeOfHalt(group.halt)}`,
+        persists: () => group.isHalted,
+      });
       this.#endWait(entry)?.();
     });
     const unwatch = group.watch(() => {

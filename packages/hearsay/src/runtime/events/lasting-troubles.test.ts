@@ -1,0 +1,78 @@
+import { expect, test } from "vitest";
+import { HearsayError } from "../../core/kernel/index.ts";
+import { SteppedClock } from "../../node/test/stepped-clock.ts";
+import { causeOf, LastingTroubles } from "./lasting-troubles.ts";
+
+function setUp() {
+  const clock = new SteppedClock();
+  const reports: HearsayError[] = [];
+  const recovered = new Set<string>();
+  const troubles = new LastingTroubles(clock, (error) => reports.push(error));
+  const fail = (names: Iterable<string>, cause = "EIO"): void => {
+    for (const name of names) {
+      const error = new HearsayError("ERR_SNAPSHOT", cause, { cause, received: "why" });
+      troubles.add(error, { kind: "maps", name, cause, persists: () => !recovered.has(name) });
+    }
+  };
+  const after = async (ms: number): Promise<string[]> => {
+    await clock.advance(ms);
+    return reports.splice(0).map(({ message }) => message);
+  };
+  return { clock, reports, recovered, troubles, fail, after };
+}
+
+test("one report names the first five and their number, and keeps the fields", async () => {
+  const { clock, reports, fail } = setUp();
+  fail("abcdefgg");
+  await clock.advance(1000);
+  const message = "EIO. This affects 7 maps: a, b, c, d, e and 2 more";
+  expect(reports).toMatchObject([{ code: "ERR_SNAPSHOT", cause: "EIO", received: "why", message }]);
+});
+
+test("a reminder comes after a minute, and names only what persists", async () => {
+  const { recovered, fail, after } = setUp();
+  fail("a");
+  expect(await after(1000)).toEqual(["EIO"]);
+  fail("abc");
+  recovered.add("a");
+  expect(await after(59_999)).toEqual([]);
+  expect(await after(1)).toEqual(["EIO. This affects 2 maps: b, c"]);
+  fail("a");
+  expect(await after(60_000)).toEqual([]);
+  fail("a");
+  expect(await after(1000), "a new outage, however short").toEqual(["EIO"]);
+});
+
+test("an earlier report does not hide or delay a different cause", async () => {
+  const { fail, after } = setUp();
+  fail("a");
+  await after(2000);
+  fail("a", "ENOSPC");
+  expect(await after(1000)).toEqual(["ENOSPC"]);
+});
+
+test("causes beyond the limit share one report", async () => {
+  const { fail, after } = setUp();
+  for (let i = 0; i < 100; i++) fail([`${i}`], `cause ${i}`);
+  const reports = await after(1000);
+  expect([reports.length, reports.at(-1)]).toEqual([65, expect.stringContaining("36 maps")]);
+});
+
+test("a shutdown reports what is still being gathered, and no reminder", async () => {
+  const { troubles, fail, after } = setUp();
+  fail("a");
+  await after(1000);
+  fail("a");
+  fail("a", "ENOSPC");
+  troubles.end();
+  expect([await after(0), await after(120_000)]).toEqual([["ENOSPC"], []]);
+});
+
+test.for([
+  ["EROFS: read-only, open 'data/a b.1.tmp'", "EROFS: read-only, open 'data/c d.22.tmp'", true],
+  ["cannot put a (request 7f3e)", "cannot put b (request 90ab-c1)", true],
+  ["EROFS: read-only, open 'data/a'", "ENOSPC: no space, open 'data/b'", false],
+  ["status 403", "status 500", false],
+] as const)("%s and %s have one cause: %s", ([first, second, isSame]) => {
+  expect(causeOf(new Error(first), "a") === causeOf(new Error(second), "b")).toBe(isSame);
+});
