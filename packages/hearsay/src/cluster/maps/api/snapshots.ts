@@ -238,6 +238,8 @@ export class Snapshots implements MapSnapshots {
     const reason = error instanceof Error ? error.message : String(error);
     const trouble = { map, act, reason };
     this.#troubles.set(map, trouble);
+    // The report of the listing stands for all maps.
+    if (map !== ALL && this.#troubles.get(ALL)?.reason === reason) return;
     this.#report(failureMessage(map, act), error, {
       kind: "maps",
       name: map,
