@@ -203,12 +203,12 @@ describe("reports", () => {
       { ...halt, missing: [1] },
     ];
     let asked = "";
-    const requestTo = async (name: string) => {
+    const survey = async (name: string) => {
       asked += name;
       return name === "b" ? [halt, ...invalid] : Promise.reject(new Error("no handler"));
     };
     const host = { need: () => ({ membership: { aliveNames: () => [..."abcd"] } }) };
-    const halts = new Halts({ self: "a", host, requests: () => ({ requestTo }) } as never, () => [
+    const halts = new Halts({ self: "a", host, requests: () => ({ survey }) } as never, () => [
       halt as never,
     ]);
     for (const expected of ["b", "bc", "bd", "b"]) {
