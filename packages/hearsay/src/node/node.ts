@@ -920,6 +920,9 @@ export class HearsayNode<Metadata = unknown> {
    * Opens a replicated map. The map is empty until this node has synchronized with another replica
    * or loaded a snapshot, so await its `ready()` before you read.
    *
+   * Open the map at startup. A map in memory ends with the last instance that has it open, so a
+   * deployment loses a map that no new instance has opened yet.
+   *
    * Values are stored as JSON by default, so a `Date` reads back as a string, even on this node and
    * regardless of `V`. A schema can revive it:
    * @example node.map(defineMap("logins", z.object({ at: z.coerce.date() })));

@@ -55,7 +55,11 @@ export interface WriteResult {
 
 /** Options of `map.set` and `set.add`. */
 export interface SetOptions extends WriteOptions {
-  /** Milliseconds after which the value expires on all nodes. @default no expiry */
+  /**
+   * Milliseconds after which the value expires on all nodes. `get` and `has` can show an expired
+   * value for up to a second.
+   * @default no expiry
+   */
   readonly ttlMs?: number | undefined;
 }
 
@@ -73,7 +77,11 @@ export interface UpdateOptions {
    * @default none
    */
   readonly signal?: AbortSignalLike | undefined;
-  /** Milliseconds after which the new value expires on all nodes. @default no expiry */
+  /**
+   * Milliseconds after which the new value expires on all nodes. Without this option, the key loses
+   * any earlier expiry.
+   * @default no expiry
+   */
   readonly ttlMs?: number;
   /**
    * Makes `update` try its function on the local value first, which saves a round trip if that

@@ -162,7 +162,8 @@ function listHalt(obstacle: ListObstacle): Halt {
   }
   if (obstacle.type === "unanswered") {
     const words = `discovery lists ${listed(obstacle.addresses)}, where no member of this cluster answers`;
-    const cure = "Restore the connection to these instances, or remove them from the platform";
+    const cure =
+      "Restore the connection to these instances, or remove them from the platform. If a deployment has replaced them, open the ring at startup, so that it passes to the new instances";
     return { ...halt, words, cure };
   }
   const words =
