@@ -30,6 +30,14 @@ test("a node with a wrong secret leads with the secret, and not with its halted 
   expect((await findingsAt(wrong)).map(({ code }) => code)).toEqual(["key-differs", "ring-halted"]);
 });
 
+test("a node that discovery lists leads with its wrong secret too", async () => {
+  const { cluster, findingsAt } = await running();
+  const discovery = { name: "a list", listsAll: true, find: () => ["a", "b", "c", "d"] };
+  const wrong = await cluster.launch({ name: "d", secret: WRONG, discovery }, program);
+  await cluster.sleep("70s");
+  expect((await findingsAt(wrong)).map(({ code }) => code)).toEqual(["key-differs", "ring-halted"]);
+});
+
 test("voters that return with a wrong secret come before the halt, and the dead are not blamed", async () => {
   const { cluster, a, launchWrong, findingsAt } = await running();
   await Promise.all([cluster.kill("b"), cluster.kill("c")]);

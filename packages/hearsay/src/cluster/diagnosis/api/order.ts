@@ -51,7 +51,12 @@ function absentMembers(findings: readonly Finding[], reports: readonly NodeRepor
     code === "join-failed" && isNote !== true ? about : [],
   );
   const halts = reports.flatMap((report) => report.halts ?? []);
-  const unjoined = halts.flatMap(({ member, why }) => (why === "notReady" ? member : []));
+  const unjoined = [
+    ...halts.flatMap(({ member, why }) => (why === "notReady" ? member : [])),
+    ...reports.flatMap(({ name, members, halts: own = [] }) =>
+      members.length === 1 && own.length > 0 ? name : [],
+    ),
+  ];
   const missing = new Set(halts.flatMap((halt) => halt.missing));
   const addresses = reports
     .flatMap(({ members }) => members.filter(({ name }) => missing.has(name)))
