@@ -212,7 +212,7 @@ export class SharedHits {
     try {
       const timed = { ...request, known: this.#table.get(request.key), time: this.#clock.reading };
       const options = { timeoutMs: REQUEST_TIMEOUT_MS };
-      const outcome = await node.requestTo<CountAnswer>(instance, handler, timed, options);
+      const outcome = await node.attemptRequest<CountAnswer>(instance, handler, timed, options);
       this.#table.merge(request.key, outcome.window, this.#clock.heard(outcome.time));
       return outcome;
     } catch {

@@ -1083,6 +1083,18 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.maps?.views() ?? [];
   }
 
+  /** @internal Like `requestTo`, for an adapter that turns to another member after a failure, which then does not count as a failed request. @deprecated Internal. */
+  attemptRequest<Answer>(
+    member: string,
+    name: string,
+    value: unknown,
+    options: RequestOptions,
+  ): Promise<Answer> {
+    const requests = this.#life.subsystems.need("requests");
+    const call = (): Promise<unknown> => requests.survey(member, name, value, options);
+    return this.#life.calls.run(call, options) as Promise<Answer>;
+  }
+
   /** @internal The first agent has no seeds, but is the seed of the others. Call this before `start`. @deprecated Internal. */
   assumeOwnSeed(): void {
     this.#life.isOwnSeed = true;

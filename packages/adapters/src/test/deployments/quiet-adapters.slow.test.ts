@@ -124,6 +124,8 @@ async function deploy(name: string, seed: number, application: Application): Pro
     node.onClose("server", async () => {
       clearInterval(traffic);
       await Promise.all(pending);
+      const { failed = 0 } = node.stats().requests ?? {};
+      if (failed > 0) report(new Error(`the dashboard shows ${failed} failed requests`));
     });
     await cluster.sleep(100);
   };

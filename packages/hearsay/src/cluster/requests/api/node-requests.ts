@@ -165,8 +165,8 @@ export class NodeRequests implements Subsystem {
   }
 
   /**
-   * Like `requestTo`, for the questions of scrapes and of the doctor. A member without a handler or
-   * an answer is a result of such a question, and does not count as a failed request.
+   * Like `requestTo`, for the questions of scrapes, the doctor and adapters. A member without a
+   * handler or an answer is a result of such a question, and does not count as a failed request.
    */
   survey(to: string, name: string, value: unknown, options: RequestOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
