@@ -64,6 +64,27 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
     });
   });
 
+  test("busy maps leave a quiet map its share of the tombstones of expired keys", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const limit = { maxBytes: 200_000 };
+      const [a, b] = [await start(cluster, "a", limit), await start(cluster, "b", limit)];
+      await Promise.all([a.map().ready(), b.map().ready(), b.map("busy").ready()]);
+      for (let i = 0; i < 400; i++) await b.map("busy").set(`key ${i}`, i, { ttlMs: 1000 });
+      await cluster.sleep("5s");
+      cluster.partition(["a"], ["b"]);
+      await a.map().set("ann", "for good");
+      await a.map().set("healed", true);
+      await cluster.sleep("5s");
+      await b.map().set("ann", "for ten seconds", { ttlMs: 10_000 });
+      await cluster.sleep("2m");
+      cluster.repair();
+      await cluster.until(() => b.map().has("healed"));
+      await cluster.sleep("10s");
+      expect([a.map().get("ann"), b.map().get("ann")]).toEqual([undefined, undefined]);
+    });
+  });
+
   test("capacities show tombstones, which refuse no write", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {

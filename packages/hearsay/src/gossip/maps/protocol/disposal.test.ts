@@ -192,9 +192,10 @@ describe("a map with few expiring keys", () => {
     const [scene, memory] = [new Scene(), new MapMemory()];
     const open = (): Node => nodeWith(scene, { maxBytes: 80_000 }, memory);
     const [first, second] = [open(), open()];
-    keptOf(scene, first, "k", 300);
-    expect(keptOf(scene, second, "k", 10)).toBe(0);
+    const all = keptOf(scene, first, "k", 300);
+    // Half of an equal share remains for the second map.
+    expect(keptOf(scene, second, "k", 300) / all).toBeCloseTo(1 / 4, 1);
     first.store.room.close();
-    expect(keptOf(scene, second, "k", 10)).toBe(10);
+    expect(keptOf(scene, second, "j", 300) / all).toBeCloseTo(1, 1);
   });
 });
