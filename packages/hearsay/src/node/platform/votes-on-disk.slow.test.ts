@@ -22,7 +22,9 @@ test("a second node in one directory does not vote, and continues when the first
   expect(await first.numbers.add("invoice", 1, patient)).toBe(1);
   const second = await start("second", [first.node.address]);
   expect(await second.numbers.add("invoice", 1, patient)).toBe(2);
-  expect(troubles.join()).toMatch(/second: the file with this node's votes.*another process/u);
+  await expect
+    .poll(() => troubles.join())
+    .toMatch(/second: the file with this node's votes.*another process/u);
   await first.node.close();
   expect(await second.numbers.add("invoice", 1, patient)).toBe(3);
 }, 120_000);

@@ -99,7 +99,7 @@ test("a survivor that reaches no seed names the missing voter, and continues aft
 
 test("an only voter that reaches no seed does not act, because its seeds may run another ring", () =>
   returnsAlone("a", async (node, troubles) => {
-    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_HALTED.*without seeds/u));
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_HALTED.*refused.*retired/u));
     await expect(add(node)).rejects.toMatchObject({ mayHaveRun: false });
   }));
 

@@ -23,7 +23,6 @@ import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
-import { causeOfHalt } from "../../rings/api/halt-watch.ts";
 
 /** One map that is open, or whose replica drains. */
 interface Entry {
@@ -118,12 +117,8 @@ export class MapUpdates {
       const { why, words, cure } = group.halt;
       const name = JSON.stringify(shownName(store));
       const message = `map ${name} is ready, but may lack its latest updates until a quorum confirms them: ${words}. ${cure}`;
-      host.trouble(new HearsayError("ERR_HALTED", message, { received: why }), {
-        kind: "maps",
-        name,
-        cause: `ready ${causeOfHalt(group.halt)}`,
-        persists: () => group.isHalted,
-      });
+      // Not merged with other maps, because the report must precede this map's `ready()`.
+      host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
       this.#endWait(entry)?.();
     });
     const unwatch = group.watch(() => {

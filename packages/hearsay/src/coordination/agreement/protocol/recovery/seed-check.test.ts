@@ -5,7 +5,7 @@ import type { QuorumRule } from "../quorums.ts";
 import { placeholderOf } from "../replicated-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { callsSeeds, isTooEarly, seedObstacle } from "./seed-check.ts";
+import { callsSeeds, isTooEarly, missingCallers, seedObstacle } from "./seed-check.ts";
 
 /** The members a, b, c, ... have the addresses 1, 2, 3, ... */
 function withSeeds(step: LedRing, ...addresses: string[]): LedRing {
@@ -120,6 +120,15 @@ test.for<RingCase>([
   step.cluster.seeds.onDialEnded("4" as Address, false);
   arrange(step);
   expect(blockers(step)).toEqual(["4", "9"]);
+});
+
+test("an older member that has refused a connection is not awaited as a caller", () => {
+  const step = withSeeds(new LedRing().withoutState(), "1");
+  step.cluster.seeds.onMemberInWait("b", 3000);
+  step.cluster.seeds.onMemberInWait("c", 4000);
+  expect(missingCallers(step, step.election({ a: {} }))).toEqual(["c"]);
+  step.cluster.refused("c");
+  expect(missingCallers(step, step.election({ a: {} }))).toEqual([]);
 });
 
 test("addresses of the other IP family count only if no seed has this node's family", () => {
