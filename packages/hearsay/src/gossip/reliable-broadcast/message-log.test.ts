@@ -149,6 +149,10 @@ describe("beyond maxOrigins, a node", () => {
   test("remembers its last 4,096 tallies of forgotten messages, and the empty tally", () => {
     const { log } = new ScriptedNode().machine;
     for (const horizon of upTo(4098)) log.adopt(horizon, { count: 1, hash: 1 });
+    expect(
+      log.hadOld({ count: 0, hash: 9999 }),
+      "only the empty tally is part of every tally",
+    ).toBe(false);
     expect([0, 1, 2].map((count) => log.hadOld({ count, hash: count }))).toEqual([
       true,
       false,

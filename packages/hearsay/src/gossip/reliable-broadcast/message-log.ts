@@ -171,7 +171,8 @@ export class MessageLog {
    * them.
    */
   hadOld({ count, hash }: Tally): boolean {
-    return count === 0 || this.earlierHashes.includes(hash);
+    // `recall` subtracts messages that a node may never have had, so a count of 0 need not be empty.
+    return (count === 0 && hash === 0) || this.earlierHashes.includes(hash);
   }
 
   /** Call this if the current tally may not include the earlier ones. */
