@@ -108,8 +108,12 @@ test("a fellow starter that joins the ring behind a partition is no voter's call
   expect([verdict, tally["unreached"]]).toEqual(["right", 1]);
 });
 
-test("instances whose close timed out continue their ring from their disks, and report no meeting", async () => {
-  const setup = startSetupOf(200_097, [3, 7]);
+test.for([
+  { seed: 200_097, how: "their close has timed out" },
+  { seed: 300_127, how: "they were killed while they closed" },
+  { seed: 300_708, how: "another ring of theirs starts twice" },
+])("restarted instances continue a ring from their disks if $how", async ({ seed }) => {
+  const setup = startSetupOf(seed, [3, 7]);
   const report = await runTrial(new AgreementTrial(setup, {}), startPlanOf(setup));
   expect(report).not.toHaveProperty("error");
 });

@@ -54,6 +54,8 @@ interface Newcomer {
   readonly silent: Set<string>;
   /** Since when each instance that has the newcomer's address could reach it. */
   readonly reachableSince: Map<Counted, number>;
+  /** The rings that it has continued from its disk. */
+  readonly resumed: Set<string>;
   wasDisturbed: boolean;
   /** When it first saw an instance of a ring, or had been within reach of one for long enough. */
   foundMs: number;
@@ -75,7 +77,7 @@ export class SecondRings<Instance extends Counted> {
   /** The names of the rings whose state a memory has. */
   readonly #states = new Map<Memory, Set<string>>();
   readonly #released = new Map<Memory, string>();
-  /** The rings that an instance has closed during a fault, so that its disk may still have their votes. */
+  /** The rings whose votes may still be on a disk, because a fault or a kill has disturbed the close. */
   readonly #unconfirmed = new Map<Memory, readonly string[]>();
   #unitedAt = Infinity;
 
@@ -90,8 +92,11 @@ export class SecondRings<Instance extends Counted> {
   /** An instance that closes gives up its votes, also those on its disk, except in the given ring. */
   closing({ memory }: Instance, keptRing: string): void {
     this.#released.set(memory, keptRing);
-    const rings = this.#world.isDisturbed() ? this.#states.get(memory) : undefined;
-    if (rings !== undefined) this.#unconfirmed.set(memory, [...rings]);
+    if (this.#world.isDisturbed()) this.#keepVotes(memory);
+  }
+
+  crashed({ memory }: Instance): void {
+    if (this.#released.has(memory)) this.#keepVotes(memory);
   }
 
   /** Not for the first instances, which all meet before any fault. */
@@ -107,6 +112,7 @@ export class SecondRings<Instance extends Counted> {
       startMs: this.#world.now(),
       silent: new Set(this.#world.addressesOf(name).filter((address) => address !== name)),
       reachableSince: new Map(),
+      resumed: new Set(),
       wasDisturbed: false,
       foundMs: Infinity,
     });
@@ -123,7 +129,8 @@ export class SecondRings<Instance extends Counted> {
       const { memory } = instance;
       const rings = this.#world.ringsOf(instance);
       if (rings.length === 0) continue;
-      if (this.#newcomers.has(instance)) this.#onServed(instance, running);
+      const isNew = (ring: string): boolean => !this.#hasResumed(instance, ring);
+      if (this.#newcomers.has(instance) && rings.some(isNew)) this.#onServed(instance, running);
       this.#states.set(memory, new Set([...(this.#states.get(memory) ?? []), ...rings]));
     }
     for (const instance of this.#newcomers.keys()) this.#joinFinder(instance, running);
@@ -149,6 +156,18 @@ export class SecondRings<Instance extends Counted> {
     return this.all.filter(({ founders, others }) =>
       [founders, others].every((side) => side.some((one) => running.has(one))),
     );
+  }
+
+  #keepVotes(memory: Memory): void {
+    this.#unconfirmed.set(memory, [...(this.#states.get(memory) ?? [])]);
+  }
+
+  /** Whether a newcomer's ring continues from its disk: only that can serve before the wait has ended. */
+  #hasResumed(instance: Instance, ring: string): boolean {
+    const { startMs, resumed } = this.#newcomers.get(instance) as Newcomer;
+    const isEarly = this.#world.now() - startMs < NEW_RING_MS && !this.#isSeedless(instance);
+    if (isEarly && this.#unconfirmed.get(instance.memory)?.includes(ring)) resumed.add(ring);
+    return resumed.has(ring);
   }
 
   #noteFaults(instance: Instance, newcomer: Newcomer, running: readonly Instance[]): void {

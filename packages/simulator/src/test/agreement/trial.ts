@@ -89,6 +89,7 @@ export class AgreementTrial implements Trial, Workplace {
         }
       },
       exited: (process, isCrash) => {
+        if (isCrash) this.#secondRings?.crashed(process);
         for (const { census } of this.#watched.values()) census.exited(process, isCrash);
       },
       roleChanged: (process) => {
