@@ -26,7 +26,7 @@ import {
   viewsOf,
 } from "../replicated-state.ts";
 import type { ReplicatedChange, StateEpoch, ViewMember } from "../replicated-state.ts";
-import { isLeased } from "../quorums.ts";
+import { hasQuorums, isLeased } from "../quorums.ts";
 import { becomeLeader } from "./roles.ts";
 import { wantsVoters } from "../consensus/standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
@@ -299,7 +299,7 @@ export function notePriorCommit(lead: LeaderState): void {
 /** The voters that announcements name, so that a ring with quorums is not bootstrapped twice. */
 export function witnessesOf({ ring }: RingStep): Witnesses {
   const { rule, replicated } = ring;
-  if (rule === "all" || rule === "arbiter" || replicated === undefined) return NO_WITNESSES;
+  if (!hasQuorums(rule) || replicated === undefined) return NO_WITNESSES;
   // Without the placeholders, so that standby voters take their places.
   const voters = replicated.members
     .filter((one) => one.isVoter && !isPlaceholder(one))
