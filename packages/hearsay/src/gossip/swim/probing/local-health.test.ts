@@ -29,7 +29,7 @@ function distrustOf(selfDistrust = true) {
     extendDeadlines: (lateMs: number, now: Instant) =>
       lines.push(`extendDeadlines ${lateMs} at ${now}`),
   };
-  const distrust = new SelfDistrust({ selfDistrust, lateWakeUpMs: 250 }, health, [part]);
+  const distrust = new SelfDistrust({ selfDistrust, lateWakeUpMs: 250 }, health, part);
   return {
     health,
     input: (deadline: number, now: number) => {

@@ -50,7 +50,7 @@ export class LocalHealth {
 
 export type SelfDistrustConfig = Pick<MembershipConfig, "selfDistrust" | "lateWakeUpMs">;
 
-/** A part with timeouts for other members. */
+/** The parts with timeouts for other members. */
 export interface HasDeadlines {
   /** Gives all pending probes and suspicions the `lateMs` by which this node was late. */
   extendDeadlines(lateMs: number, now: Instant): void;
@@ -60,7 +60,7 @@ export class SelfDistrust {
   /** Lateness above this counts as a pause. */
   readonly #allowedMs: number;
   readonly #health: LocalHealth;
-  readonly #parts: readonly HasDeadlines[];
+  readonly #parts: HasDeadlines;
   /** The last deadline, and when it became due. */
   private deadline: Instant = NEVER;
   private dueAt: Instant = NEVER;
@@ -68,7 +68,7 @@ export class SelfDistrust {
   lateMs = 0;
   private lastInputAt = -Infinity as Instant;
 
-  constructor(config: SelfDistrustConfig, health: LocalHealth, parts: readonly HasDeadlines[]) {
+  constructor(config: SelfDistrustConfig, health: LocalHealth, parts: HasDeadlines) {
     this.#allowedMs = config.selfDistrust ? config.lateWakeUpMs : Infinity;
     this.#health = health;
     this.#parts = parts;
@@ -88,7 +88,7 @@ export class SelfDistrust {
     if (!(lateMs > this.#allowedMs)) return false;
     this.dueAt = now;
     this.#health.change(1);
-    for (const part of this.#parts) part.extendDeadlines(lateMs, now);
+    this.#parts.extendDeadlines(lateMs, now);
     effects.drop("lateWakeUp");
     return true;
   }
