@@ -327,11 +327,10 @@ export class Claims implements SuspicionEffects {
     if (!this.takeovers.verify(takeover, this.#call.now)) this.drop("takeoverWaits");
   }
 
-  /** Returns whether the ack answers a ping that verifies a member's change of address. */
-  handleAck(seq: ProbeSeq): boolean {
+  /** A ping that verifies a member's change of address was answered. */
+  handleAck(seq: ProbeSeq): void {
     const takeover = this.takeovers.takeAnswered(seq);
     if (takeover !== undefined) this.#handleVerified(takeover, true);
-    return takeover !== undefined;
   }
 
   handleTakeoverTimeout(): void {
@@ -933,7 +932,7 @@ export class Claims implements SuspicionEffects {
    * Resends the suspicion to the suspect, followed by a ping whose ack can carry the refutation.
    */
   lastCall({ name, incarnation, peer }: Member): void {
-    const ping = this.#pinger.pingOf(name, this.#pinger.nextSeq());
+    const ping = this.#pinger.pingOf(name, this.#pinger.numbers.next());
     this.#call.effects.send(peer, this.#local.suspicionOf(name, incarnation), ping);
   }
 

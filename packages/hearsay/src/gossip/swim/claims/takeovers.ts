@@ -60,7 +60,7 @@ interface Verification extends Takeover {
   waitMs: number;
 }
 
-type TakeoversPinger = Pick<Pinger, "nextSeq" | "pingAt" | "pingByStream" | "endTcpPing">;
+type TakeoversPinger = Pick<Pinger, "numbers" | "pingAt" | "pingByStream" | "endTcpPing">;
 
 export class Takeovers {
   readonly #config: TakeoversConfig;
@@ -89,7 +89,7 @@ export class Takeovers {
     const { claim, claimed, asked } = takeover;
     if (this.seqByName.has(claim.node)) return true;
     if (!this.begun.passes(`${claim.node} ${claimed}`, now)) return false;
-    const seq = this.#pinger.nextSeq();
+    const seq = this.#pinger.numbers.next("takeovers");
     const waitMs = this.#config.probeTimeoutMs;
     const verification = { ...takeover, seq, startedAt: now, pingsLeft: PINGS, waitMs };
     this.bySeq.set(seq, verification);
@@ -157,6 +157,7 @@ export class Takeovers {
     this.bySeq.delete(verification.seq);
     this.seqByName.delete(verification.claim.node);
     this.deadlines.delete(verification.seq);
+    this.#pinger.numbers.release(verification.seq);
     this.#pinger.endTcpPing(verification.seq);
     return verification;
   }

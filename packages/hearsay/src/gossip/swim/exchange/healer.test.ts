@@ -4,13 +4,13 @@ import type { Address, ExchangeId, Instant, ProbeSeq } from "../../../core/kerne
 import { LostMembers } from "../members/lost-members.ts";
 import { Hands } from "../test/hands.ts";
 import { memberNamed } from "../test/members.ts";
+import { PingNumbers } from "../probing/ping-numbers.ts";
 import { Healer } from "./healer.ts";
 
 /** A healer with some alive members, rounds of 10 s, and two asked in each. */
 function healerOf(alive: number, hasSeeds = false) {
   const lost = new LostMembers({ maxLost: 100, reconnectTimeoutMs: 3_600_000 });
   const lines: string[] = [];
-  let seq = 0;
   let exchange = 0;
   const config = {
     reconnectIntervalMs: 10_000,
@@ -23,7 +23,7 @@ function healerOf(alive: number, hasSeeds = false) {
     hasSeeds,
     alive: () => alive,
     isAliveAt: (address) => address.startsWith("alive"),
-    nextSeq: () => ++seq as ProbeSeq,
+    numbers: new PingNumbers(),
   });
   const rng = new Sfc32(1);
   const effects = {
@@ -100,7 +100,7 @@ test("an ack that comes later than a probe interval opens nothing", () => {
   scene.lose("b");
   scene.next();
   scene.now = (scene.now + 1001) as Instant;
-  expect(scene.ack(1)).toEqual([]);
+  expect(scene.ack(1)).toEqual(["drop lateAck"]);
 });
 
 test.each([

@@ -24,6 +24,7 @@ import type { Address, ExchangeId, Instant, ProbeSeq, Rng } from "../../../core/
 import type { MembershipConfig } from "../config.ts";
 import type { SeedsWantedEvent } from "../events.ts";
 import type { LostMembers } from "../members/lost-members.ts";
+import type { PingNumbers } from "../probing/ping-numbers.ts";
 
 export type HealerConfig = Pick<
   MembershipConfig,
@@ -54,8 +55,7 @@ export interface HealerNeeds {
   /** Alive members without this node. */
   alive(): number;
   isAliveAt(address: Address): boolean;
-  /** A sequence number that no other probe of this node uses. */
-  nextSeq(): ProbeSeq;
+  readonly numbers: PingNumbers;
 }
 
 export interface HealerEffects {
@@ -126,13 +126,12 @@ export class Healer {
     this.next = earlier(this.next, candidate < soonest ? soonest : candidate);
   }
 
-  /** Returns whether the ack answers one of the healer's pings. */
-  handleAck(seq: ProbeSeq, now: Instant, effects: HealerEffects): boolean {
+  handleAck(seq: ProbeSeq, now: Instant, effects: HealerEffects): void {
     const address = this.pinged.get(seq);
-    if (address === undefined || now > this.answersUntil) return false;
+    if (address === undefined) return;
     this.pinged.delete(seq);
-    this.#exchange(address, effects);
-    return true;
+    if (now > this.answersUntil) effects.drop("lateAck");
+    else this.#exchange(address, effects);
   }
 
   /** The current addresses of the seeds. */
@@ -182,10 +181,11 @@ export class Healer {
     }
     if (now < this.next) return;
     this.lastAt = now;
+    for (const seq of this.pinged.keys()) this.#needs.numbers.release(seq);
     this.pinged.clear();
     this.answersUntil = later(now, this.#config.probeIntervalMs);
     for (const { name, address } of this.#needs.lost.take(this.#config.reconnectNodes, now)) {
-      const seq = this.#needs.nextSeq();
+      const seq = this.#needs.numbers.next("healer");
       this.pinged.set(seq, address);
       effects.pingAt(address, name, seq);
     }

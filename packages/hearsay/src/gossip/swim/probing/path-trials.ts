@@ -26,7 +26,7 @@ import type { CurrentCall } from "../current-call.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import { MAX_ACK_PAYLOAD_BYTES, PING } from "../wire.ts";
-import { UNUSED_SEQ } from "./pinger.ts";
+import { UNUSED_SEQ } from "./ping-numbers.ts";
 import type { Pinger } from "./pinger.ts";
 import type { TcpPingResult } from "./tcp-pinger.ts";
 
@@ -144,8 +144,9 @@ export class PathTrials {
       );
     }
     const isDatagramTried = !this.#pinger.areStreamsOnly(member);
+    const { numbers } = this.#pinger;
     const seqs = Array.from({ length: isDatagramTried ? PINGS : 0 }, () => {
-      return [this.#pinger.nextSeq(), this.#pinger.nextSeq()] as const;
+      return [numbers.next("pathTrials"), numbers.next("pathTrials")] as const;
     });
     const trial: Trial = {
       id,
@@ -156,7 +157,7 @@ export class PathTrials {
       isDatagramTried,
       small: new Set(seqs.map(([small]) => small)),
       large: new Set(seqs.map(([, large]) => large)),
-      streamSeq: this.#pinger.nextSeq(),
+      streamSeq: numbers.next(),
       stream: "notTried",
       rttMs: undefined,
       heard: false,
@@ -172,17 +173,14 @@ export class PathTrials {
     this.#pinger.tcpPing(member, trial.streamSeq);
   }
 
-  /** Returns whether the ack answers a ping of this part. */
-  handleAck(seq: ProbeSeq, now: Instant): boolean {
+  handleAck(seq: ProbeSeq, now: Instant): void {
     for (const trial of this.trials.values()) {
       const isSmall = trial.small.delete(seq);
       if (!isSmall && !trial.large.delete(seq)) continue;
       trial.heard = true;
       if (isSmall) trial.rttMs ??= now - trial.startedAt;
-      this.#settle(trial);
-      return true;
+      return this.#settle(trial);
     }
-    return false;
   }
 
   /** Returns whether the TCP ping belongs to a trial. */
@@ -258,7 +256,7 @@ export class PathTrials {
     if (trial.stream === "answered") {
       // Asks the member for a datagram. The request goes on a link, so only hearsay nodes get it.
       if (pinger.udpWatch.isBlocked(member))
-        pinger.pingRequest(member, this.#self, pinger.nextSeq(), false);
+        pinger.pingRequest(member, this.#self, pinger.numbers.next(), false);
       const timeoutMs = Math.max(TIMEOUT_MULT * probeTimeoutMs, MIN_LISTEN_MS);
       this.deadlines.set(trial.id, later(now, timeoutMs));
     } else {
@@ -282,6 +280,7 @@ export class PathTrials {
     const wasTaken = trial.stream === "notTried" && this.#pinger.tcpPinger.isOpen(trial.streamSeq);
     if (trial.stream === "notTried") this.#pinger.endTcpPing(trial.streamSeq);
     const { id, name, address, small, large, rttMs, heard } = trial;
+    for (const seq of [...small, ...large]) this.#pinger.numbers.release(seq);
     const sent = trial.isDatagramTried ? PINGS : 0;
     this.#call.effects.notify<PathTried>({
       type: "pathTried",

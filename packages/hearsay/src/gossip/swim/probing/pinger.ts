@@ -22,7 +22,7 @@ import {
   NO_CHANNELS,
   STREAMS_ONLY,
 } from "../../../core/kernel/index.ts";
-import type { Address, PeerId, Peers, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
+import type { Address, PeerId, Peers, ProbeSeq } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { CurrentCall } from "../current-call.ts";
 import type { LocalMember } from "../members/local-member.ts";
@@ -31,22 +31,12 @@ import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import { MAX_OWN_ACK_PAYLOAD_BYTES } from "../wire.ts";
 import type { Ack, IndirectPing, Nack, Ping } from "../wire.ts";
+import { PingNumbers, UNUSED_SEQ } from "./ping-numbers.ts";
 import type { ProberEffects } from "./prober.ts";
 import { Relay } from "./relay.ts";
 import type { RelayEffects } from "./relay.ts";
 import { TcpPinger } from "./tcp-pinger.ts";
 import { UdpWatch } from "./udp-watch.ts";
-
-/** The first probe number is below this. Numbers below 128 take one byte in msgpack. */
-const FIRST_SEQS = 32;
-
-/**
- * Probe numbers wrap here. Larger ones take two more bytes, and so many probes never run at once.
- */
-const LAST_SEQ = 0xffff;
-
-/** The sequence number of pings and acks that nothing waits for. Probes never use this number. */
-export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
 
 type ClaimedSource = Pick<Ping, "sourceAddr" | "sourcePort">;
 
@@ -57,13 +47,13 @@ interface PingerInit {
 }
 
 export class Pinger implements ProberEffects, RelayEffects {
+  readonly numbers: PingNumbers = new PingNumbers();
   readonly relay: Relay;
   readonly tcpPinger: TcpPinger = new TcpPinger();
   readonly udpWatch: UdpWatch = new UdpWatch();
   readonly unreachable: ProberEffects["unreachable"];
   /** What the application has put on the acks to members. */
   ackPayload: Uint8Array | undefined;
-  private seq = 0;
   readonly #config: MembershipConfig;
   readonly #peers: Peers;
   readonly #defaultPayload: PingerInit["ackPayload"];
@@ -89,19 +79,8 @@ export class Pinger implements ProberEffects, RelayEffects {
     this.#local = local;
     const { node, addr, port } = local.member.aliveClaim;
     this.#source = { sourceAddr: addr, sourcePort: port, sourceNode: node };
-    this.relay = new Relay(config, this);
+    this.relay = new Relay(config, this.numbers);
     this.unreachable = unreachable;
-  }
-
-  start(rng: Rng): void {
-    // Random, so that a late ack to an earlier run is unlikely to match a probe of this one.
-    this.seq = rng.below(FIRST_SEQS);
-  }
-
-  /** Numbers of all pings come from one sequence, so that an ack matches only one of them. */
-  nextSeq(): ProbeSeq {
-    this.seq = (this.seq + 1) & LAST_SEQ;
-    return this.seq as ProbeSeq;
   }
 
   // Routes.
@@ -140,8 +119,9 @@ export class Pinger implements ProberEffects, RelayEffects {
 
   /** Tests whether datagrams reach the member again. */
   #tryDatagram(target: Member): void {
-    const seq = this.nextSeq();
-    this.udpWatch.handleTrial(target, seq);
+    const seq = this.numbers.next("udpWatch");
+    const replaced = this.udpWatch.handleTrial(target, seq);
+    if (replaced !== undefined) this.numbers.release(replaced);
     this.pingByDatagram(target.address, target.name, seq);
   }
 

@@ -53,16 +53,15 @@ export class Pings {
     if (this.waiting.size >= MAX_PINGS) {
       throw new HearsayError("ERR_QUEUE_FULL", `ping: ${MAX_PINGS} calls are already in flight`);
     }
-    const seq = this.#pinger.nextSeq();
+    const seq = this.#pinger.numbers.next("pings");
     this.waiting.set(seq, { id, name: target.name, startedAt: now });
     this.deadlines.set(seq, later(now, this.#config.probeTimeoutMs));
     this.#pinger.ping(target, seq);
   }
 
-  /** Returns whether the ack answers a ping of this part. */
-  handleAck(seq: ProbeSeq, payload: Uint8Array | undefined, now: Instant): boolean {
+  handleAck(seq: ProbeSeq, payload: Uint8Array | undefined, now: Instant): void {
     const ping = this.waiting.get(seq);
-    if (ping === undefined) return false;
+    if (ping === undefined) return;
     this.waiting.delete(seq);
     this.deadlines.delete(seq);
     this.#call.effects.notify<MembershipOutcome>({
@@ -71,7 +70,6 @@ export class Pings {
       rttMs: now - ping.startedAt,
       payload,
     });
-    return true;
   }
 
   handleTimeout(now: Instant): void {
@@ -80,6 +78,7 @@ export class Pings {
       if (seq === undefined) return;
       const { id, name } = this.waiting.get(seq) as WaitingPing;
       this.waiting.delete(seq);
+      this.#pinger.numbers.release(seq);
       const message = `ping: no answer from ${name} within ${this.#config.probeTimeoutMs} ms`;
       this.#call.effects.notify<MembershipOutcome>({
         type: "commandFailed",

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import type { Address, Instant, ProbeSeq } from "../../../core/kernel/index.ts";
+import { fixedRng } from "../test/fixed-rng.ts";
+import { PingNumbers } from "./ping-numbers.ts";
 import { Relay } from "./relay.ts";
 import type { RelayEffects } from "./relay.ts";
 
@@ -15,11 +17,9 @@ function relayOf(maxRelays = 10, probeIntervalMs = 1000) {
     relayNack: (to, number) => lines.push(`nack to ${to} #${number}`),
     drop: (reason) => lines.push(`drop ${reason}`),
   };
-  let next = 40;
-  const relay = new Relay(
-    { probeIntervalMs, probeTimeoutMs: 500, maxRelays },
-    { nextSeq: () => seq(++next) },
-  );
+  const numbers = new PingNumbers();
+  numbers.start({ ...fixedRng, below: () => 40 });
+  const relay = new Relay({ probeIntervalMs, probeTimeoutMs: 500, maxRelays }, numbers);
   const run = (act: () => void) => {
     lines = [];
     act();
@@ -27,6 +27,7 @@ function relayOf(maxRelays = 10, probeIntervalMs = 1000) {
   };
   return {
     relay,
+    numbers,
     ask: (ms: number, number: number, wantsNack = true) =>
       run(() => {
         const request = {
@@ -60,11 +61,11 @@ test("silence is told at 80 % of the timeout, and a late ack still passed on", (
 });
 
 test("after the timeout the errand is over", () => {
-  const { ask, ack, timeout, relay } = relayOf();
+  const { ask, ack, timeout, relay, numbers } = relayOf();
   ask(0, 7);
   timeout(400);
   expect(timeout(500)).toEqual(["sleep until Infinity"]);
-  expect(relay.size).toBe(0);
+  expect([relay.size, numbers.size]).toEqual([0, 0]);
   expect(ack(41)).toEqual(["sleep until Infinity"]);
 });
 

@@ -15,6 +15,7 @@
 import { Deadlines, later, LazyMap } from "../../../core/kernel/index.ts";
 import type { Address, Instant, ProbeSeq } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
+import type { PingNumbers } from "./ping-numbers.ts";
 
 export type RelayConfig = Pick<
   MembershipConfig,
@@ -37,11 +38,6 @@ export interface RelayRequest {
   readonly wantsNack: boolean;
 }
 
-export interface RelayNeeds {
-  /** A sequence number that no other probe of this node uses. */
-  nextSeq(): ProbeSeq;
-}
-
 export interface RelayEffects {
   /** `isForItself`: the sender is the target, and wants to know whether a datagram reaches it. */
   relayPing(target: Address, targetName: string, seq: ProbeSeq, isForItself: boolean): void;
@@ -58,14 +54,14 @@ interface IndirectProbe {
 
 export class Relay {
   readonly #config: RelayConfig;
-  readonly #needs: RelayNeeds;
+  readonly #numbers: PingNumbers;
   /** By the number of this node's ping. */
   private readonly probes = new LazyMap<ProbeSeq, IndirectProbe>();
   private readonly deadlines = new Deadlines<ProbeSeq>();
 
-  constructor(config: RelayConfig, needs: RelayNeeds) {
+  constructor(config: RelayConfig, numbers: PingNumbers) {
     this.#config = config;
-    this.#needs = needs;
+    this.#numbers = numbers;
   }
 
   /** When `handleTimeout` must next be called. */
@@ -80,7 +76,7 @@ export class Relay {
 
   handleRequest(request: RelayRequest, now: Instant, effects: RelayEffects): void {
     if (this.probes.size >= this.#config.maxRelays) return effects.drop("tooManyRelays");
-    const seq = this.#needs.nextSeq();
+    const seq = this.#numbers.next("relay");
     const { probeTimeoutMs } = this.#config;
     const firstMs = request.wantsNack ? this.#nackMs : probeTimeoutMs;
     const endsAt = later(now, probeTimeoutMs);
@@ -90,14 +86,11 @@ export class Relay {
     effects.relayPing(request.target, request.targetName, seq, isForItself);
   }
 
-  /** Returns whether the ack answers a ping of this part. */
-  handleAck(seq: ProbeSeq, effects: RelayEffects): boolean {
+  handleAck(seq: ProbeSeq, effects: RelayEffects): void {
     const probe = this.probes.get(seq);
-    if (probe === undefined) return false;
-    this.probes.delete(seq);
-    this.deadlines.delete(seq);
+    if (probe === undefined) return;
+    this.#end(seq);
     effects.relayAck(probe.request.replyTo, probe.request.seq);
-    return true;
   }
 
   handleTimeout(now: Instant, effects: RelayEffects): void {
@@ -110,7 +103,7 @@ export class Relay {
         effects.relayNack(probe.request.replyTo, probe.request.seq);
       }
       if (probe.endsAt > now) this.deadlines.set(seq, probe.endsAt);
-      else this.probes.delete(seq);
+      else this.#end(seq);
     }
   }
 
@@ -120,6 +113,12 @@ export class Relay {
       probe.endsAt = later(probe.endsAt, lateMs);
       this.deadlines.set(seq, later(this.deadlines.get(seq), lateMs));
     }
+  }
+
+  #end(seq: ProbeSeq): void {
+    this.probes.delete(seq);
+    this.deadlines.delete(seq);
+    this.#numbers.release(seq);
   }
 
   get #nackMs(): number {

@@ -21,8 +21,8 @@ function watching() {
     return taken();
   };
   const acked = (seq: number, at: number): string[] => {
-    const isOurs = watch.handleAck(seq as ProbeSeq, at as Instant, effects);
-    return isOurs ? taken() : ["of another"];
+    watch.handleAck(seq as ProbeSeq, at as Instant, effects);
+    return taken();
   };
   return { watch, rescue, acked };
 }
@@ -48,10 +48,10 @@ describe("datagrams that get lost", () => {
     rescue(b, 0);
     expect(watch.isBlocked(b)).toBe(true);
     watch.handleTrial(b, SEQ);
-    expect(acked(SEQ + 1, 500)).toEqual(["of another"]);
+    expect(acked(SEQ + 1, 500)).toEqual([]);
     expect(acked(SEQ, 1000)).toEqual(["packetsPass 1", "udpRestored b at 1000"]);
     expect(watch.isBlocked(b)).toBe(false);
-    expect(acked(SEQ, 1000)).toEqual(["of another"]);
+    expect(acked(SEQ, 1000)).toEqual([]);
   });
 
   test("what was not told of is not told to have ended", () => {

@@ -85,23 +85,23 @@ export class UdpWatch {
     effects.notify({ type: "udpBlocked", member: viewOf(member), at: now });
   }
 
-  /** Records a test ping that is sent as a datagram to a blocked member. */
-  handleTrial({ peer }: Member, seq: ProbeSeq): void {
+  /** Records a test datagram to a blocked member. Returns the ping that it replaces. */
+  handleTrial({ peer }: Member, seq: ProbeSeq): ProbeSeq | undefined {
+    const replaced = this.trial?.seq;
     this.trial = { seq, peer };
+    return replaced;
   }
 
-  /** Returns whether the ack answers a ping of this part. */
-  handleAck(seq: ProbeSeq, now: Instant, effects: UdpWatchEffects): boolean {
-    if (this.trial?.seq !== seq) return false;
+  handleAck(seq: ProbeSeq, now: Instant, effects: UdpWatchEffects): void {
+    if (this.trial?.seq !== seq) return;
     const { peer } = this.trial;
     this.trial = undefined;
     const blocked = this.blocked?.get(peer);
-    if (blocked === undefined) return true;
+    if (blocked === undefined) return;
     this.blocked?.delete(peer);
     effects.signal({ type: "packetsPass", peer });
     const { member, isReported } = blocked;
     if (isReported) effects.notify({ type: "udpRestored", member: viewOf(member), at: now });
-    return true;
   }
 
   /** The member is gone or has moved, so its path is unknown again. */
