@@ -176,7 +176,7 @@ test("no claim lowers an incarnation, wakes the dead without a higher one, or tu
     fc.property(steps, (sequence) => {
       const scene = new ClaimsScene("bcd", RECLAIM_MS);
       for (const step of sequence) {
-        const before = new Map(scene.table.sorted().map((member) => [member.name, { ...member }]));
+        const before = new Map(scene.table.all().map((member) => [member.name, { ...member }]));
         apply(scene, step);
         expect(scene.local.member.state).toBe("alive");
         for (const member of scene.table.all()) {

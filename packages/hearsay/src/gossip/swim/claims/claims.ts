@@ -31,7 +31,6 @@ import {
   HearsayError,
   later,
   LazyMap,
-  NO_CHANNELS,
   retransmitLimit,
   Throttle,
   shortenedValue,
@@ -40,7 +39,6 @@ import type {
   Address,
   Incarnation,
   Instant,
-  NodeSignal,
   PeerId,
   Peers,
   ProbeSeq,
@@ -63,10 +61,12 @@ import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import type { LocalHealth } from "../probing/local-health.ts";
 import type { OldPeers } from "../members/old-peers.ts";
+import { VisibleMembers } from "../members/visible-members.ts";
+import type { DownReason } from "../members/visible-members.ts";
 import type { Pinger } from "../probing/pinger.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { ClaimSource, Informant, Reason } from "../reasons.ts";
-import { channelsIn, clusterIn, isOldVersion } from "../tags.ts";
+import { channelsIn, clusterIn } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
 import { Suspicions } from "./suspicion.ts";
@@ -116,6 +116,7 @@ export class Claims implements SuspicionEffects {
   readonly gone: GoneMembers;
   readonly lost: LostMembers;
   readonly history: History;
+  readonly visible: VisibleMembers;
   /** Whether the current input has sent a claim about this node directly to every member. */
   hasSentOwnClaim = false;
   /** Until when the verdicts of each returned member count only as suspicions, roughly the earliest first. */
@@ -135,7 +136,7 @@ export class Claims implements SuspicionEffects {
   readonly #pinger: Pinger;
   readonly #declarations: Declarations | undefined;
   readonly #symptoms: Symptoms | undefined;
-  readonly #old: OldPeers | undefined;
+  readonly #old: OldPeers;
   #lastInformant: Informant | undefined;
   #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
 
@@ -147,9 +148,9 @@ export class Claims implements SuspicionEffects {
     local: LocalMember,
     health: Pick<LocalHealth, "change">,
     pinger: Pinger,
+    old: OldPeers,
     declarations?: Declarations,
     symptoms?: Symptoms,
-    old?: OldPeers,
   ) {
     this.#old = old;
     this.#config = config;
@@ -168,6 +169,7 @@ export class Claims implements SuspicionEffects {
     this.gone = new GoneMembers(config);
     this.lost = new LostMembers(config);
     this.history = new History(config);
+    this.visible = new VisibleMembers(call, peers, table, this.gone, old);
     this.notices = new Throttle(config.probeIntervalMs, MAX_NOTICES);
     this.introductions = new Throttle(config.probeIntervalMs, MAX_INTRODUCTIONS);
     this.reportedConflicts = new Throttle(config.conflictIntervalMs, MAX_CONFLICTS);
@@ -584,7 +586,7 @@ export class Claims implements SuspicionEffects {
       if (this.gone.add(member, now)) this.drop("goneGivenUp");
       if (this.forgotten.remember(name, incarnation, now)) this.drop("forgottenGivenUp");
       this.#declarations?.handleForgotten(name);
-      this.#old?.handleForgotten(name);
+      this.#old.handleForgotten(name);
       this.#peerDown(peer, "forgotten");
       this.#peers.release(peer);
     }
@@ -608,7 +610,7 @@ export class Claims implements SuspicionEffects {
     this.#local.setMeta(meta);
     this.#declarations?.handleMember(self);
     // A node that hides its channels from old peers still needs to know them itself.
-    if (this.#old === undefined || channelsIn(meta) !== NO_CHANNELS) this.#learnFeatures(self);
+    if (!this.#old.hidesChannels) this.#learnFeatures(self);
     this.#spread(self.aliveClaim);
     if (isUpdate) this.#emit("update", self, { type: "tagsSet" });
     return true;
@@ -619,7 +621,7 @@ export class Claims implements SuspicionEffects {
     for (const member of this.#table.all()) {
       if (member === this.#local.member) continue;
       this.#learnFeatures(member);
-      if (!isGone(member)) this.#signal("channelsLearnt", member);
+      if (!isGone(member)) this.visible.signal("channelsLearnt", member);
     }
   }
 
@@ -652,13 +654,13 @@ export class Claims implements SuspicionEffects {
     const reason = this.#aliveReason(source);
     const member = this.#table.add(claim, address, reason, this.#call.now, this.#call.rng);
     this.#declarations?.handleMember(member);
-    this.#old?.handleMember(member);
+    this.#old.handleMember(member);
     this.#symptoms?.start(this.#call.now);
     this.#learnFeatures(member);
     if (this.lost.remove(member.name)) this.#markReturned(member.name);
     this.gone.remove(member.name);
     this.#spread(member.aliveClaim);
-    this.#signal("peerUp", member);
+    this.visible.signal("peerUp", member);
     this.#emit("join", member, reason);
   }
 
@@ -691,18 +693,18 @@ export class Claims implements SuspicionEffects {
     const hasMoved = cause.type === "moved";
     const reason = previous === "suspect" && !hasMoved ? refuted : cause;
     if (previous !== "alive") this.#table.setState(member, "alive", reason, this.#call.now);
-    this.#old?.handleMember(member);
+    this.#old.handleMember(member);
     this.#learnFeatures(member);
     this.#declarations?.handleMember(member);
     if (this.lost.remove(member.name) || previous === "suspect") this.#markReturned(member.name);
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
     if (previous === "dead" || previous === "left") {
-      this.#signal("peerUp", member);
+      this.visible.signal("peerUp", member);
       return this.#emit("join", member, reason);
     }
-    if (hasMoved) this.#signal("peerUp", member);
-    else if (hasNewCapabilities) this.#signal("channelsLearnt", member);
+    if (hasMoved) this.visible.signal("peerUp", member);
+    else if (hasNewCapabilities) this.visible.signal("channelsLearnt", member);
     if (previous === "suspect") this.#emit("alive", member, reason);
     if (hasMoved && previous === "alive") this.#emit("update", member, reason);
     else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
@@ -710,8 +712,7 @@ export class Claims implements SuspicionEffects {
 
   /** A restart has turned a member into an old peer, or the reverse, so the previous process has exited. */
   #endOtherVersion(member: Member, claim: Alive): void {
-    if (this.#old === undefined || isGone(member)) return;
-    if (this.#old.has(member.name) === isOldVersion(claim.meta)) return;
+    if (isGone(member) || this.#old.has(member.name) === this.#old.isRefused(claim.meta)) return;
     const reason = { type: "exited" } as const;
     this.#markGone(member, "dead", member, reason);
     this.#peerDown(member.peer, "failed");
@@ -724,7 +725,7 @@ export class Claims implements SuspicionEffects {
     this.#table.setState(member, "suspect", reason, this.#call.now);
     this.suspicions.start(member, claim.from, this.#table.liveCount, this.#call.now);
     this.#spread(claim);
-    this.#signal("peerSuspected", member);
+    this.visible.signal("peerSuspected", member);
     this.#emit("suspect", member, reason);
   }
 
@@ -777,34 +778,23 @@ export class Claims implements SuspicionEffects {
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
     this.#declarations?.handleMember(member);
-    this.#old?.handleMember(member);
+    this.#old.handleMember(member);
     this.suspicions.handleFewer(this.#table.liveCount, this.#call.now);
   }
 
   /** Copies the member's channels and checksum support into the peer table. */
-  #learnFeatures({ name, peer, meta, versions }: Member): void {
-    const isRefused = this.#old?.isStartHalted === true || this.#isOld(name);
-    this.#peers.setChannels(peer, isRefused ? NO_CHANNELS : channelsIn(meta));
-    this.#peers.setChecksums(peer, knowsChecksums(versions));
+  #learnFeatures(member: Member): void {
+    this.#peers.setChannels(member.peer, this.#old.channelsOf(member));
+    this.#peers.setChecksums(member.peer, knowsChecksums(member.versions));
   }
 
-  #isOld(name: string): boolean {
-    return this.#old?.has(name) === true;
-  }
-
-  #signal(type: "peerUp" | "peerSuspected" | "channelsLearnt", { name, peer }: Member): void {
-    if (!this.#isOld(name)) this.#call.effects.signal({ type, peer });
-  }
-
-  #peerDown(peer: PeerId, reason: Extract<NodeSignal, { type: "peerDown" }>["reason"]): void {
+  #peerDown(peer: PeerId, reason: DownReason): void {
     this.#pinger.udpWatch.handleDown(peer);
-    if (this.#old?.has(this.#peers.nameOf(peer)) === true && reason !== "moved") return;
-    this.#call.effects.signal({ type: "peerDown", peer, reason });
+    this.visible.signalDown(peer, reason);
   }
 
   #emit(type: MemberEvent["type"], member: Member, reason: Reason): void {
-    const fields = this.#record(type, member, reason);
-    if (!this.#isOld(member.name)) this.#call.effects.notify({ type, ...fields });
+    this.visible.notify({ type, ...this.#record(type, member, reason) });
   }
 
   /** Adds a change to the history, and returns the fields of its event. */

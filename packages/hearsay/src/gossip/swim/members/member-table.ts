@@ -143,11 +143,6 @@ export class MemberTable implements Audience, PeerSampler {
     return this.rows;
   }
 
-  /** All members, sorted by name in UTF-16 code unit order, which is the same on every platform. */
-  sorted(): Member[] {
-    return this.rows.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  }
-
   /** Adds this node. */
   addSelf(aliveClaim: Alive, address: Address, reason: Reason, now: Instant): Member {
     const peer = this.#peers.intern(aliveClaim.node, address);

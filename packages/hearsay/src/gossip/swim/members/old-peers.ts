@@ -2,7 +2,8 @@
  * Tracks the peers that run hearsay before 0.5, which a node of `createNode` refuses.
  *
  * An old peer keeps a row in the member table, because every node must halt its exclusive work for
- * as long as that peer lives. Other protocols and the application do not see the row.
+ * as long as that peer lives. Other protocols and the application do not see the row
+ * (visible-members.ts).
  * @see docs/protocols/swim.md#old-peers
  * @module
  */
@@ -15,7 +16,7 @@ import {
   NO_CHANNELS,
   NO_PEER,
 } from "../../../core/kernel/index.ts";
-import type { InternalSignal, Peers, Tenant } from "../../../core/kernel/index.ts";
+import type { ChannelSet, InternalSignal, Peers, Tenant } from "../../../core/kernel/index.ts";
 import { ADDRESSED } from "../addressee.ts";
 import type { CurrentCall } from "../current-call.ts";
 import type { ExchangeFailure } from "../exchange/state-check.ts";
@@ -48,11 +49,14 @@ export class OldPeers {
   private readonly names = new LazySet<string>();
   /** Whether this node has been in a cluster with other hearsay nodes, and without old peers. */
   private hasHadCluster = false;
+  /** Whether this node refuses old peers. Otherwise it treats them like any other member. */
+  readonly #refuses: boolean;
   readonly #call: CurrentCall;
   readonly #table: MemberTable;
   readonly #self: LocalMember;
 
-  constructor(call: CurrentCall, table: MemberTable, self: LocalMember) {
+  constructor(refuses: boolean, call: CurrentCall, table: MemberTable, self: LocalMember) {
+    this.#refuses = refuses;
     this.#table = table;
     this.#self = self;
     this.#call = call;
@@ -62,8 +66,23 @@ export class OldPeers {
     return this.names.has(name);
   }
 
+  isRefused(meta: Uint8Array | undefined): boolean {
+    return this.#refuses && isOldVersion(meta);
+  }
+
+  /** The channels on which the other protocols may send to the member. */
+  channelsOf({ name, meta }: Member): ChannelSet {
+    return this.isStartHalted || this.has(name) ? NO_CHANNELS : channelsIn(meta);
+  }
+
+  /** Returns whether the start is halted. */
+  haltStart(): boolean {
+    return (this.isStartHalted = this.#refuses);
+  }
+
   /** Called when another member's row has been added, renewed, or marked as gone. */
   handleMember({ name, meta, state, peer }: Member): void {
+    if (!this.#refuses) return;
     const isOld = isOldVersion(meta);
     if (isOld) this.names.add(name);
     else this.names.delete(name);
@@ -104,6 +123,7 @@ export class OldPeers {
     isJoin: boolean,
     merge: (rows: Rows) => void,
   ): ExchangeFailure | undefined {
+    if (!this.#refuses) return undefined;
     const ownName = this.#self.member.name;
     // A halted node proves no cluster, and after its leave it would list exited old peers as alive.
     if (this.isStartHalted && (isJoin || this.#self.isLeaving)) {
@@ -125,7 +145,8 @@ export class OldPeers {
   }
 
   /** Only `membership` may talk to old peers, or to any peer once the start is halted. */
-  admission(membership: Tenant, peers: Peers): Admission {
+  admission(membership: Tenant, peers: Peers): Admission | undefined {
+    if (!this.#refuses) return undefined;
     const admits = (name: string): boolean => !this.isStartHalted && !this.has(name);
     return {
       // A node of 0.3 sends its writes at once, before membership can know its version.

@@ -21,6 +21,7 @@ import type { MembershipHooks } from "../hooks.ts";
 import { LocalMember } from "../members/local-member.ts";
 import { aliveClaimAt } from "../members/member.ts";
 import { MemberTable } from "../members/member-table.ts";
+import { OldPeers } from "../members/old-peers.ts";
 import { Pinger } from "../probing/pinger.ts";
 import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive, Dead, MembershipMessage, Suspect } from "../wire.ts";
@@ -83,7 +84,17 @@ export class ClaimsScene {
     this.local = new LocalMember(table.addSelf(aliveClaim, address, { type: "started" }, this.now));
     const health = { change: () => this.#lines.push("refuted") };
     const pinger = new Pinger(config, { peers }, call, table, this.local, () => {});
-    this.claims = new Claims(config, { peers, admit }, call, table, this.local, health, pinger);
+    const old = new OldPeers(false, call, table, this.local);
+    this.claims = new Claims(
+      config,
+      { peers, admit },
+      call,
+      table,
+      this.local,
+      health,
+      pinger,
+      old,
+    );
     ({ suspicions: this.suspicions, forgotten: this.forgotten, lost: this.lost } = this.claims);
     for (const name of others) this.alive(name, 1);
   }
@@ -159,9 +170,10 @@ export class ClaimsScene {
 
   /** `b suspect@2`, ordered by name. */
   view(): string[] {
-    return this.table.sorted().map(({ name, state, incarnation }) => {
-      return `${name} ${state}@${incarnation}`;
-    });
+    return this.table
+      .all()
+      .map(({ name, state, incarnation }) => `${name} ${state}@${incarnation}`)
+      .sort();
   }
 
   hear(claim: Alive | Suspect | Dead): void {
