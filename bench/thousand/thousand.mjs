@@ -23,6 +23,8 @@ const WAVES = 5;
 const POLL_MS = 250;
 /** The links of the start close within 90 s. */
 const REST_MS = 90_000;
+/** What has not happened after this time counts as a failure. */
+const PATIENCE_MS = 180_000;
 const PARTITION_MS = 60_000;
 const LOW_LIMITS = {
   membership: { maxLost: 4 },
@@ -57,7 +59,7 @@ class Fleet {
   async expect(what, holds) {
     const began = this.cluster.now();
     while (!holds()) {
-      if (this.cluster.now() - began > patienceMs) return void this.fail(what);
+      if (this.cluster.now() - began > PATIENCE_MS) return void this.fail(what);
       await this.cluster.sleep(POLL_MS);
       if (this.runners() > 1) this.fail("two instances run the job");
     }
@@ -285,8 +287,6 @@ const args = process.argv.slice(2);
 const size = Number(option(args, "nodes", 1100));
 /** The interval of membership's state exchange, which repairs what gossip has missed. */
 const exchangeSeconds = 30 * Math.max(1, Math.ceil(Math.log2(size) - 5) + 1);
-/** What has not happened after this time counts as a failure. */
-const patienceMs = 1000 * Math.max(180, exchangeSeconds + 60);
 const seed = Number(option(args, "seed", 1));
 const phases = option(args, "phases", "idle,join,crash,deployment,partition,loss")
   .split(",")

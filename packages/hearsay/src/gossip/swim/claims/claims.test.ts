@@ -648,3 +648,15 @@ describe("a verdict from the other side of a partition", () => {
     expect(scene.table.get("c")?.state).toBe("left");
   });
 });
+
+test.each([
+  ["dead", 8, true],
+  ["dead", 7, false],
+  ["suspect", 8, false],
+] as const)("when %s members return, and they are %i, healing is %s", (state, count, isHealing) => {
+  const scene = new ClaimsScene("bcdefghijk");
+  const names = "defghijk".slice(0, count);
+  for (const name of names) scene[state](name, 1, "b");
+  for (const name of names) scene.alive(name, 2);
+  expect(scene.claims.isHealing).toBe(isHealing);
+});

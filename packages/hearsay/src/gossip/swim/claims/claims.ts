@@ -92,6 +92,12 @@ const MAX_NOTICES = 16;
  */
 const MAX_INTRODUCTIONS = 32;
 
+/**
+ * A partition is healing when this many members have returned, and a sixteenth of all members. The
+ * share keeps the cost of the resulting state exchanges the same for each return at any size.
+ */
+const MANY_RETURNED = { members: 8, oneIn: 16 } as const;
+
 /** A second node that uses a member's name. */
 export interface Conflict {
   readonly name: string;
@@ -119,6 +125,8 @@ export class Claims implements SuspicionEffects {
   readonly visible: VisibleMembers;
   /** Whether the current input has sent a claim about this node directly to every member. */
   hasSentOwnClaim = false;
+  /** Whether the current input has brought back a lost member, as one of many. */
+  isHealing = false;
   /** Until when the verdicts of each returned member count only as suspicions, roughly the earliest first. */
   private readonly returned = new LazyMap<string, Instant>();
   private readonly notices: Throttle;
@@ -498,7 +506,7 @@ export class Claims implements SuspicionEffects {
   }
 
   /** A suspect or lost member is alive. Its old claims can circulate for as long as a suspicion lasts. */
-  #markReturned(name: string): void {
+  #markReturned(name: string, wasLost: boolean): void {
     const { now } = this.#call;
     const { suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
     const minMs = suspicionTimeout(suspicionMult, this.#table.liveCount, probeIntervalMs);
@@ -508,6 +516,8 @@ export class Claims implements SuspicionEffects {
       this.returned.delete(other);
     }
     this.returned.set(name, later(now, suspicionMaxTimeoutMult * minMs));
+    const many = Math.max(MANY_RETURNED.members, this.#table.liveCount / MANY_RETURNED.oneIn);
+    if (wasLost && this.returned.size >= many) this.isHealing = true;
   }
 
   /**
@@ -657,7 +667,7 @@ export class Claims implements SuspicionEffects {
     this.#old.handleMember(member);
     this.#symptoms?.start(this.#call.now);
     this.#learnFeatures(member);
-    if (this.lost.remove(member.name)) this.#markReturned(member.name);
+    if (this.lost.remove(member.name)) this.#markReturned(member.name, true);
     this.gone.remove(member.name);
     this.#spread(member.aliveClaim);
     this.visible.signal("peerUp", member);
@@ -696,7 +706,8 @@ export class Claims implements SuspicionEffects {
     this.#old.handleMember(member);
     this.#learnFeatures(member);
     this.#declarations?.handleMember(member);
-    if (this.lost.remove(member.name) || previous === "suspect") this.#markReturned(member.name);
+    const wasLost = this.lost.remove(member.name);
+    if (wasLost || previous === "suspect") this.#markReturned(member.name, wasLost);
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
     if (previous === "dead" || previous === "left") {

@@ -142,6 +142,24 @@ describe("the last calls", () => {
     return calls;
   };
 
+  test("follow an early call after each minimum timeout, while confirmations are missing", () => {
+    const { suspicions, timeout } = suspicionsOf({ lastCall: true });
+    suspicions.start(memberNamed("b"), "a", 10, at(0));
+    for (const ms of [4000, 8000, 12_000, 16_000]) {
+      expect(timeout(ms)).toEqual(["call b", `sleep until ${ms + 4000}`]);
+    }
+    expect(timeout(20_000)).toEqual(["call b", "sleep until 23000"]);
+    expect(called(timeout, 23_000, 24_000)).toBe(10);
+    expect(timeout(24_000)[0]).toBe("b is dead: a at 0, 24000 ms");
+  });
+
+  test("keep half of their limit when many early calls are due", () => {
+    const { suspicions, timeout } = suspicionsOf({ lastCall: true });
+    for (let i = 0; i < MAX_LAST_CALLS; i++) suspicions.start(memberNamed("b"), "a", 10, at(0));
+    const calls = Array.from({ length: MAX_LAST_CALLS / 2 }, () => "call b");
+    expect(timeout(4000)).toEqual([...calls, "sleep until 8000"]);
+  });
+
   test("go out ten times in the last interval", () => {
     const { suspicions, timeout } = suspicionsOf(withCalls);
     suspicions.start(memberNamed("b"), "a", 3, at(0));
@@ -200,8 +218,9 @@ describe("the last calls", () => {
     const { suspicions, confirm, timeout } = suspicionsOf(withCalls);
     const b = memberNamed("b");
     suspicions.start(b, "a", 10, at(0));
-    expect(suspicions.deadline).toBe(23_000);
-    expect(confirm(b, "c", 100)).toBe("tell, sleep until 10381");
+    timeout(4000);
+    expect(timeout(8000)).toEqual(["call b", "sleep until 12000"]);
+    expect(confirm(b, "c", 8100)).toBe("tell, sleep until 10381");
     expect(timeout(10_381)).toEqual(["call b", "sleep until 10481"]);
     expect(confirm(b, "d", 10_400)).toBe("tell, sleep until 10400");
     expect(called(timeout, 10_400, 11_300)).toBe(9);

@@ -16,10 +16,13 @@
  * Just before the timeout, the suspect gets the suspicion directly several times ("last calls").
  * The gossip or the refutation may have been lost. When hundreds are suspected at once, as in a
  * partition, each gets fewer last calls, and its suspicion lasts until it has had the final one.
+ *
+ * A suspicion that lacks confirmations has usually been refuted, and gossip has missed this node.
+ * The suspect therefore also gets an "early call" after each minimum timeout.
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
-import { Deadlines, earlier, later, LazyMap } from "../../../core/kernel/index.ts";
+import { Deadlines, earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import { shrunkTimeout, suspicionTimeout } from "../formulas.ts";
@@ -61,10 +64,11 @@ interface RunningSuspicion extends Suspicion {
   /** The suspicion does not expire before this time. */
   heldUntil: Instant;
   callsLeft: number;
+  earlyCallAt: Instant;
 }
 
 export interface SuspicionEffects {
-  /** The member will soon be declared dead: time for the next last call. */
+  /** Repeats the suspicion to the suspect, for an early call or a last call. */
   lastCall(member: Member): void;
   expired(member: Member, suspicion: Suspicion): void;
   /** Counts a skipped last call. */
@@ -120,6 +124,7 @@ export class Suspicions {
       excusedMs: 0,
       heldUntil: now,
       callsLeft: suspicion ? this.#initialCalls : 0,
+      earlyCallAt: this.#config.lastCall ? later(now, minMs) : NEVER,
     });
     this.#schedule(member, now);
   }
@@ -174,7 +179,11 @@ export class Suspicions {
       const member = this.deadlines.takeDue(now);
       if (member === undefined) return;
       const suspicion = this.running.get(member) as RunningSuspicion;
-      if (suspicion.callsLeft > 0) {
+      if (now < this.#nextStepAt(suspicion)) {
+        suspicion.earlyCallAt = later(now, suspicion.minTimeoutMs);
+        this.#schedule(member, now);
+        if (this.#countCall(MAX_EARLY_CALLS, now)) effects.lastCall(member);
+      } else if (suspicion.callsLeft > 0) {
         const roomFor = Math.max(Math.ceil((endOf(suspicion) - now) / this.#callMs) - 1, 0);
         suspicion.callsLeft = Math.min(suspicion.callsLeft - 1, roomFor);
         const mayCall = this.#mayCall(suspicion, now);
@@ -202,11 +211,16 @@ export class Suspicions {
   #mayCall({ callsLeft }: RunningSuspicion, now: Instant): boolean {
     const each = Math.max(1, Math.floor(MAX_LAST_CALLS / this.running.size));
     if (each < LAST_CALLS && (callsLeft * each) % LAST_CALLS >= each) return false;
+    return this.#countCall(MAX_LAST_CALLS, now);
+  }
+
+  /** Counts a call, unless the current probe interval has had `limit` calls of either kind. */
+  #countCall(limit: number, now: Instant): boolean {
     if (now - this.callsSince >= this.#config.probeIntervalMs) {
       this.callsSince = now;
       this.callsMade = 0;
     }
-    if (this.callsMade >= MAX_LAST_CALLS) return false;
+    if (this.callsMade >= limit) return false;
     this.callsMade++;
     return true;
   }
@@ -227,13 +241,19 @@ export class Suspicions {
   }
 
   /**
-   * Sets the deadline of the next last call, or of the expiry. It is never in the past, because
+   * Sets the deadline of the next call, or of the expiry. It is never in the past, because
    * that would look as if this node were late.
    */
   #schedule(member: Member, now: Instant): void {
     const suspicion = this.running.get(member) as RunningSuspicion;
-    const next = later(endOf(suspicion), -suspicion.callsLeft * this.#callMs);
-    this.deadlines.set(member, laterOf(now, next));
+    const stepAt = this.#nextStepAt(suspicion);
+    const earlyAt = suspicion.callsLeft === LAST_CALLS ? suspicion.earlyCallAt : NEVER;
+    this.deadlines.set(member, laterOf(now, earlier(earlyAt, stepAt)));
+  }
+
+  /** The time of the next last call, or of the expiry. */
+  #nextStepAt(suspicion: RunningSuspicion): Instant {
+    return later(endOf(suspicion), -suspicion.callsLeft * this.#callMs);
   }
 
   get #initialCalls(): number {
@@ -264,6 +284,8 @@ const LAST_CALLS = 10;
  * limit is enough for about 50 suspects, and prevents a storm of packets during a partition.
  */
 export const MAX_LAST_CALLS = 512;
+/** Early calls leave half of the limit to last calls, which prevent false deaths. */
+const MAX_EARLY_CALLS = MAX_LAST_CALLS / 2;
 
 function endOf({ startedAt, timeoutMs, excusedMs, heldUntil }: RunningSuspicion): Instant {
   return laterOf(heldUntil, later(startedAt, timeoutMs + excusedMs));

@@ -349,6 +349,24 @@ describe("the schedule", () => {
     expect(answer(4, 5, 1120)).toBe(1000);
   });
 
+  test("follows up while members return, with a delay that stops growing", () => {
+    const scene = pushPullOf({ target: "c:1", config: { pushPullIntervalMs: 60_000 } });
+    const { pushPull, tell, timeout } = scene;
+    pushPull.start(at(0), { ...fixedRng, below: (most) => most - 1 });
+    let now = 0;
+    const delays = [1, 2, 3, 4, 5].map((id) => {
+      pushPull.catchUp(at(now));
+      const delay = pushPull.deadline - now;
+      expect(timeout((now += delay))).toEqual([`dial c:1 as ${id}`]);
+      tell({ type: "failed", exchange: exchange(id), reason: "refused" }, now);
+      return delay;
+    });
+    expect(delays).toEqual([160, 320, 640, 640, 640]);
+    pushPull.stop();
+    pushPull.catchUp(at(now));
+    expect(pushPull.deadline).toBe(Infinity);
+  });
+
   test("alone it asks nobody, and stopped it asks no more", () => {
     const alone = pushPullOf({ liveCount: 1 });
     alone.pushPull.start(at(0), fixedRng);

@@ -63,6 +63,8 @@ export type PushPullConfig = Pick<
 const STREAMS_ONLY_SPEEDUP = 10;
 /** Rounds of gossip between a join and its follow-up exchange. An earlier one would repeat the gossip. */
 const FOLLOW_UP_GOSSIPS = 8;
+/** While members keep returning, the delay of follow-up exchanges grows by at most this factor. */
+const MAX_CATCH_UP_BACKOFF = 4;
 
 // As many as one write has. A longer list is merged in steps, since each new member costs events
 // and lines of log.
@@ -146,7 +148,7 @@ export class PushPull {
   private readonly sessions = new LazyMap<ExchangeId, Session>();
   private readonly deadlines = new Deadlines<ExchangeId>();
   private next: Instant = NEVER;
-  /** Delay of the next follow-up exchange after a join; 0 if none is planned. */
+  /** Delay of the next follow-up exchange; 0 if none is planned. */
   private followUpMs = 0;
   /** Live members after that exchange. */
   private lastLiveCount = 0;
@@ -200,6 +202,17 @@ export class PushPull {
     if (now < this.hastenAt) return;
     this.hastenAt = later(now, this.#config.probeIntervalMs);
     this.open(address, false, now, effects);
+  }
+
+  /**
+   * Many lost members are returning. Gossip needs seconds for so many updates and misses a few, so
+   * this node follows up as after a join.
+   */
+  catchUp(now: Instant): void {
+    if (this.next === NEVER) return;
+    const firstMs = FOLLOW_UP_GOSSIPS * this.#config.gossipIntervalMs;
+    this.followUpMs = Math.min(Math.max(this.followUpMs, firstMs), MAX_CATCH_UP_BACKOFF * firstMs);
+    this.next = earlier(this.next, later(now, this.followUpMs));
   }
 
   handleTimeout(now: Instant, rng: Rng, effects: StreamEffects): void {
