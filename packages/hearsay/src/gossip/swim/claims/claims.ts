@@ -56,7 +56,7 @@ import { GoneMembers } from "../members/gone-members.ts";
 import { History } from "../members/history.ts";
 import type { LocalMember } from "../members/local-member.ts";
 import { LostMembers } from "../members/lost-members.ts";
-import { isSilentChange, NO_META, viewOf } from "../members/member.ts";
+import { isGone, isSilentChange, NO_META, viewOf } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import type { LocalHealth } from "../probing/local-health.ts";
@@ -940,8 +940,4 @@ export class Claims implements SuspicionEffects {
   drop(reason: string): void {
     this.#call.effects.drop(reason);
   }
-}
-
-function isGone({ state }: Member): boolean {
-  return state === "dead" || state === "left";
 }

@@ -7,10 +7,15 @@ import { Gossiper } from "./gossiper.ts";
 
 const at = (ms: number) => ms as Instant;
 
-function gossiperOf(names: readonly string[]) {
+function gossiperOf(names: readonly string[], suspects = "") {
+  const memberOf = (name: string) =>
+    Object.assign(memberNamed(name), suspects.includes(name) && { state: "suspect" });
   const gossiper = new Gossiper(
     { gossipIntervalMs: 200, gossipNodes: 2 },
-    { gossipTargets: (count) => names.slice(0, count).map((name) => memberNamed(name)) },
+    {
+      gossipTargets: (count) => names.slice(0, count).map(memberOf),
+      randomAlive: () => names.map(memberOf).findLast(({ state }) => state === "alive"),
+    },
   );
   gossiper.start(at(0), fixedRng);
   const tick = (ms: number) => {
@@ -28,6 +33,13 @@ test("each interval some members receive updates", () => {
   expect(tick(0)).toEqual(["gossip b", "gossip c", "sleep until 200"]);
   expect(tick(199)).toEqual(["sleep until 200"]);
   expect(tick(200)).toEqual(["gossip b", "gossip c", "sleep until 400"]);
+});
+
+test("a tick without an alive target adds an alive member, if there is one", () => {
+  const targetsWith = (suspects: string) => gossiperOf(["b", "c", "d"], suspects).tick(0);
+  expect(targetsWith("b")).toEqual(["gossip b", "gossip c", "sleep until 200"]);
+  expect(targetsWith("bc")).toEqual(["gossip b", "gossip c", "gossip d", "sleep until 200"]);
+  expect(targetsWith("bcd")).toEqual(["gossip b", "gossip c", "sleep until 200"]);
 });
 
 test("missed ticks are not made up for", () => {

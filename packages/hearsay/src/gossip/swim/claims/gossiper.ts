@@ -8,7 +8,8 @@
  * It resumes in its old phase.
  *
  * Suspect and recently dead members are targets, too. They get the claims against them, so that a
- * member that is still running can refute.
+ * member that is still running can refute. If no target of a tick is alive, an alive member is
+ * added, because the survivors of a mass loss would otherwise rarely reach each other.
  * @see docs/protocols/swim.md, dissemination
  * @module
  */
@@ -22,6 +23,7 @@ export type GossiperConfig = Pick<MembershipConfig, "gossipIntervalMs" | "gossip
 export interface GossiperNeeds {
   /** Up to `count` distinct members that may receive gossip. */
   gossipTargets(count: number, now: Instant, rng: Rng): readonly Member[];
+  randomAlive(rng: Rng): Member | undefined;
 }
 
 export interface GossiperEffects {
@@ -63,5 +65,8 @@ export class Gossiper {
     this.next = later(now, this.#config.gossipIntervalMs);
     const targets = this.#needs.gossipTargets(this.#config.gossipNodes, now, rng);
     for (const target of targets) effects.gossip(target);
+    if (targets.length === 0 || targets.some(({ state }) => state === "alive")) return;
+    const alive = this.#needs.randomAlive(rng);
+    if (alive !== undefined) effects.gossip(alive);
   }
 }

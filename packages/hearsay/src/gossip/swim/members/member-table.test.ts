@@ -69,13 +69,13 @@ describe("choosing", () => {
     expect(names(table.relays(m1, 9, rng))).toEqual(["m5"]);
     expect(names(table.gossipTargets(9, at(30_100), rng))).toEqual(["m1", "m2", "m3", "m5"]);
     expect(names(table.gossipTargets(9, at(30_101), rng))).toEqual(["m1", "m2", "m5"]);
-    expect(["m1", "m5"]).toContain(table.exchangeTarget(rng)?.name);
+    expect(["m1", "m5"]).toContain(table.randomAlive(rng)?.name);
   });
 
   test("nobody else is there: nothing is chosen", () => {
     const { table, rng } = tableOf(0);
     expect(table.sample(3, -1 as PeerId, rng)).toEqual([]);
-    expect(table.exchangeTarget(rng)).toBeUndefined();
+    expect(table.randomAlive(rng)).toBeUndefined();
     expect(table.nextTarget(at(0), rng)).toBeUndefined();
   });
 });

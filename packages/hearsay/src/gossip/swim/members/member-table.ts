@@ -246,8 +246,7 @@ export class MemberTable implements Audience, PeerSampler {
     });
   }
 
-  /** One alive member to exchange the whole state with. */
-  exchangeTarget(rng: Rng): Member | undefined {
+  randomAlive(rng: Rng): Member | undefined {
     return this.byState.choose("alive", 1, rng, () => true)[0];
   }
 

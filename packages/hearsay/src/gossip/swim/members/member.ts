@@ -261,3 +261,7 @@ function numberOf(addr: Uint8Array): number {
   for (let i = 0; i < IPV4_BYTES; i++) ip |= (addr[i] as number) << (8 * i);
   return ip;
 }
+
+export function isGone({ state }: Member): boolean {
+  return state === "dead" || state === "left";
+}

@@ -16,7 +16,14 @@ const LAST_SEQ = 0xffff;
 export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
 
 /** The prober is no owner: it has one ping at a time, so an idle node needs no table. */
-export type PingOwner = "relay" | "takeovers" | "healer" | "pings" | "udpWatch" | "pathTrials";
+export type PingOwner =
+  | "relay"
+  | "sweep"
+  | "takeovers"
+  | "healer"
+  | "pings"
+  | "udpWatch"
+  | "pathTrials";
 
 export class PingNumbers {
   private last = 0;

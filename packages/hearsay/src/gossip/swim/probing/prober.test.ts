@@ -59,7 +59,9 @@ function proberOf(names: string, options: Partial<ProberConfig> = {}, lotMs = 0)
     probeEvents: false,
     ...options,
   };
+  const sweeps: number[] = [];
   const prober = new Prober(config, {
+    startSweep: (now) => sweeps.push(now),
     health,
     nextTarget: () => members[next++ % members.length],
     relays: (target, count) => members.filter((m) => m !== target).slice(0, count),
@@ -75,6 +77,7 @@ function proberOf(names: string, options: Partial<ProberConfig> = {}, lotMs = 0)
     prober,
     members,
     health,
+    sweeps,
     at: (ms: number) => lines((t) => prober.handleTimeout(ms as Instant, fixedRng, t)),
     ack: (number: number, ms = 0, payload?: Uint8Array) =>
       lines((t) => prober.handleAck(number as ProbeSeq, payload, ms as Instant, t)),
@@ -348,4 +351,24 @@ describe("when we were late ourselves", () => {
     ack(1);
     expect(late(5000, 6000)).toEqual(["sleep until 1000"]);
   });
+});
+
+test.each([
+  ["silent silent silent silent silent silent", {}, 2],
+  ["silent silent ack silent silent", {}, 0],
+  ["silent silent nack silent silent", {}, 0],
+  ["nack nack nack", { indirectChecks: 3 }, 1],
+  ["silent silent late silent silent", {}, 0],
+  ["silent silent silent", { nacks: false }, 0],
+])("the rounds %s with %o start %i sweeps", (rounds, options, count) => {
+  const { prober, at, ack, nack, late, sweeps } = proberOf("b c d e", options);
+  for (const [i, round] of rounds.split(" ").entries()) {
+    at(prober.deadline);
+    at(prober.deadline);
+    if (round === "ack") ack(i + 1);
+    if (round === "nack") nack(i + 1, "10.0.0.3:1");
+    if (round === "late") late(300, prober.deadline);
+    if (!prober.isIdle) at(prober.deadline);
+  }
+  expect(sweeps).toHaveLength(count);
 });

@@ -53,6 +53,8 @@ export interface ProberNeeds {
   relays(target: Member, count: number, rng: Rng): readonly Member[];
   /** A sequence number that no other probe of this node uses. */
   nextSeq(): ProbeSeq;
+  /** Most members may be gone, because most relays of several failed rounds were silent. */
+  startSweep(now: Instant): void;
 }
 
 /** The effects of a prober. */
@@ -89,6 +91,9 @@ export interface ProbeRound {
   readonly excusedMs: number;
 }
 
+/** With a tenth of the members lost, one round in 360 is silent, and almost never three in a row. */
+const SILENT_ROUNDS = 3;
+
 type Phase = "idle" | "direct" | "indirect";
 
 export class Prober {
@@ -110,6 +115,8 @@ export class Prober {
   /** The sources of nacks, so that a duplicated packet counts once. */
   private nackedBy: readonly Address[] = NO_ADDRESSES;
   private tcp: TcpPingResult = "notTried";
+  /** The latest rounds in a row in which the target and most relays were silent. */
+  private silentRounds = 0;
   /** Whether no member was probed yet. */
   private isUntried = true;
   /** The random start time, while the first round runs ahead of it. Otherwise `NEVER`. */
@@ -273,6 +280,9 @@ export class Prober {
     // target.
     const missing = this.nacksExpected - this.nackedBy.length;
     this.#needs.health.change(this.nacksExpected > 0 ? missing : 1);
+    const isSilent = missing > round.nacksReceived && round.excusedMs === 0;
+    this.silentRounds = isSilent ? this.silentRounds + 1 : 0;
+    if (isSilent && this.silentRounds % SILENT_ROUNDS === 0) this.#needs.startSweep(now);
     if (round.nacksReceived === 0) {
       const asked = missing === this.relays.length ? this.relays.map(({ name }) => name) : [];
       this.#needs.symptoms?.handleSilence(target.name, asked, this.startedAt, now);
@@ -284,6 +294,7 @@ export class Prober {
 
   #succeed(now: Instant): void {
     this.#needs.health.change(-1);
+    this.silentRounds = 0;
     this.#finish(now);
   }
 

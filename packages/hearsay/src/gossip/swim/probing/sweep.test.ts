@@ -1,0 +1,148 @@
+import { describe, expect, test } from "vitest";
+import { NEVER, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import type { Incarnation, Instant, ProbeSeq } from "../../../core/kernel/index.ts";
+import { fixedRng } from "../test/fixed-rng.ts";
+import { memberNamed } from "../test/members.ts";
+import { LocalHealth } from "./local-health.ts";
+import { PingNumbers } from "./ping-numbers.ts";
+import { Sweep } from "./sweep.ts";
+import type { SweepEffects } from "./sweep.ts";
+
+const at = (ms: number) => ms as Instant;
+
+/** A node whose members are named by the letters, and whose last message arrived at time 0. */
+function sweepOf(names: Iterable<string>, nacks = true) {
+  const members = new Map(Array.from(names, (name) => [name, memberNamed(name)]));
+  const numbers = new PingNumbers();
+  const needs = { health: new LocalHealth(8), numbers, targets: () => [...members.values()] };
+  const sweep = new Sweep({ probeIntervalMs: 1000, nacks }, needs, at(0));
+  const lastPings = new Map<string, ProbeSeq>();
+  const ack = (name: string) => {
+    const seq = lastPings.get(name)!;
+    if (numbers.release(seq) === "sweep") sweep.handleAck(seq);
+  };
+  /** Runs the next timer. The members in `answering` then answer their latest ping. */
+  const next = (answering = "") => {
+    const lines: string[] = [];
+    const effects: SweepEffects = {
+      ping: ({ name }, seq) => (lastPings.set(name, seq), lines.push(name)),
+      pingRequest: (relay, { name }) => lines.push(`${name} via ${relay.name}`),
+      unreachable: ({ name }, { incarnation }) => lines.push(`suspect ${name}@${incarnation}`),
+    };
+    sweep.handleTimeout(sweep.deadline, effects);
+    for (const name of answering) ack(name);
+    return lines.join(", ");
+  };
+  /** Runs five passes with these answers, and returns the conclusion. */
+  const run = (start: number, ...answers: string[]) => {
+    sweep.start(at(start));
+    for (let pass = 0; pass < 5; pass++) next(answers[pass]);
+    return next();
+  };
+  return { sweep, members, numbers, next, run };
+}
+
+test("silent members get five pings, the last two also through a relay, and are suspected", () => {
+  const { sweep, next, numbers } = sweepOf("bcd");
+  sweep.start(at(0));
+  expect([next("b"), next("b"), next("b"), next("b"), next("b"), next()]).toEqual([
+    "b, c, d",
+    "b, c, d",
+    "b, c, d",
+    "b, c, c via b, d, d via b",
+    "b, c, c via b, d, d via b",
+    "suspect c@5, suspect d@5",
+  ]);
+  expect([sweep.deadline, numbers.size]).toEqual([NEVER, 0]);
+});
+
+test("a member that has answered gets no further ping, unless it is the control", () => {
+  const { sweep, next } = sweepOf("bcd");
+  sweep.start(at(0));
+  next("bc");
+  expect(next()).toBe("b, d");
+});
+
+test("an answer in the last pass prevents the suspicion", () => {
+  expect(sweepOf("bcd").run(0, "b", "b", "b", "b", "bc")).toBe("suspect d@5");
+});
+
+test("the control may miss one ping, but not two", () => {
+  expect(sweepOf("bc").run(0, "b", "b", "", "b", "b")).toBe("suspect c@5");
+  expect(sweepOf("bc").run(0, "b", "b", "", "", "b")).toBe("");
+});
+
+test("a node without any answer suspects the members only after an outage's time", () => {
+  expect(sweepOf("bc").run(OUTAGE_MS - 5001)).toBe("");
+  expect(sweepOf("bc").run(OUTAGE_MS - 5000)).toBe("suspect b@5, suspect c@5");
+  const { sweep, run } = sweepOf("bc");
+  sweep.handleHeard(at(1));
+  expect(run(OUTAGE_MS - 5000)).toBe("");
+});
+
+test("a late wake-up ends the sweep, and the pause does not count as an outage", () => {
+  const { sweep, next, run, numbers } = sweepOf("bc");
+  sweep.start(at(0));
+  next("b");
+  next();
+  sweep.extendDeadlines(OUTAGE_MS, at(OUTAGE_MS));
+  expect([sweep.deadline, numbers.size]).toEqual([NEVER, 0]);
+  expect(run(OUTAGE_MS)).toBe("");
+});
+
+test("a suspicion names the incarnation at the start, so a refutation meanwhile wins", () => {
+  const { sweep, next, members } = sweepOf("bc");
+  sweep.start(at(0));
+  members.get("c")!.setIncarnation(6 as Incarnation);
+  for (let pass = 0; pass < 5; pass++) next("b");
+  expect(next()).toBe("suspect c@5");
+});
+
+test("members that have died meanwhile are neither pinged nor asked to relay", () => {
+  const { sweep, next, members } = sweepOf("bcd");
+  sweep.start(at(0));
+  next("b");
+  for (const name of "bc") members.get(name)!.state = "dead";
+  expect([next(), next(), next()]).toEqual(["d", "d", "d"]);
+});
+
+test("a pass sends 50 pings in each tenth of an interval", () => {
+  const { sweep, next } = sweepOf(Array.from({ length: 120 }, (_, i) => `m${i}`));
+  sweep.start(at(0));
+  const batches = [1, 2, 3].map(() => [next().split(", ").length, sweep.deadline]);
+  expect(batches).toEqual([
+    [50, 100],
+    [50, 200],
+    [20, 1200],
+  ]);
+});
+
+describe("when other members raise the suspicions", () => {
+  const starts = (suspects: number, alive: number, lot = 0, { sweep } = sweepOf("bc")) => {
+    sweep.reconsider(suspects, alive, at(0), { ...fixedRng, below: () => lot });
+    return sweep.deadline !== NEVER;
+  };
+
+  test("a node confirms them if they are many, and concern most members", () => {
+    expect([starts(8, 7), starts(7, 1), starts(8, 8), starts(8, 0)]).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
+    expect(starts(8, 7, 0, sweepOf("bc", false))).toBe(false);
+  });
+
+  test("about eight members do so, and each draws only once", () => {
+    expect(starts(200, 100, 7)).toBe(true);
+    const scene = sweepOf("bc");
+    expect([starts(200, 100, 8, scene), starts(201, 99, 0, scene)]).toEqual([false, false]);
+    expect([starts(0, 300, 0, scene), starts(200, 100, 0, scene)]).toEqual([false, true]);
+  });
+
+  test("a node does not confirm the result of its own sweep", () => {
+    const scene = sweepOf("bc");
+    scene.run(0, "b", "b", "b", "b", "b");
+    expect(starts(8, 1, 0, scene)).toBe(false);
+  });
+});

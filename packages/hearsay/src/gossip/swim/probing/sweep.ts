@@ -1,0 +1,188 @@
+/**
+ * A sweep pings all members at once, to detect a mass loss. One probe in each interval would take
+ * minutes, especially because the dead relays make a survivor distrust itself and probe slowly.
+ *
+ *     three silent rounds ───────┬─▶ three direct passes ─▶ two through relays, too ─▶ suspicions
+ *     most members are suspect ──┘
+ *
+ * Each pass pings the members that have not answered yet. Their silence may be this node's own
+ * fault, so the sweep keeps Lifeguard's caution:
+ *
+ * - The first member that answers is the _control_, and gets a ping in every pass. The sweep
+ *   suspects no member unless the control keeps answering.
+ * - A node that no member answers may be isolated. It suspects the members only after `OUTAGE_MS`.
+ * - A node that wakes up late ends its sweep without a result.
+ * @see docs/protocols/lifeguard.md#sweeps
+ * @module
+ */
+import { later, LazyMap, NEVER, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import type { Incarnation, Instant, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
+import { isGone } from "../members/member.ts";
+import type { Member } from "../members/member.ts";
+import type { LocalHealth } from "./local-health.ts";
+import type { PingNumbers } from "./ping-numbers.ts";
+import type { ProberConfig, ProberEffects } from "./prober.ts";
+
+const DIRECT_PASSES = 3;
+const PASSES = 5;
+/** The control gets up to four pings, and may miss one. */
+const CONTROL_ACKS = 3;
+/** A pass sends this many pings in a tenth of a probe interval, so that the acks fit the socket. */
+const BATCH_PINGS = 50;
+/** Ordinary probes confirm fewer suspicions than this within seconds. */
+const MANY_SUSPECTS = 8;
+/** The expected number of members that sweep to confirm. Two confirmations are usually enough. */
+const CONFIRMING_MEMBERS = 8;
+
+export type SweepConfig = Pick<ProberConfig, "probeIntervalMs" | "nacks">;
+
+export interface SweepNeeds {
+  readonly health: LocalHealth;
+  readonly numbers: PingNumbers;
+  /** The other members that are alive or suspect. */
+  targets(): readonly Member[];
+}
+
+export type SweepEffects = Pick<ProberEffects, "ping" | "pingRequest" | "unreachable">;
+
+interface Target {
+  readonly member: Member;
+  readonly incarnation: Incarnation;
+  readonly relays: Member[];
+}
+
+interface RunningSweep {
+  readonly startedAt: Instant;
+  pass: number;
+  /** The unanswered pings that the current pass has yet to send. */
+  unsent: ProbeSeq[];
+  /** The members that have answered a direct pass. The first of them is the control. */
+  readonly answered: Member[];
+  controlSeq: ProbeSeq | undefined;
+  controlAcks: number;
+}
+
+export class Sweep {
+  /** When `handleTimeout` must next be called. */
+  deadline: Instant = NEVER;
+  readonly #config: SweepConfig;
+  readonly #needs: SweepNeeds;
+  /** When this node last received a message, or woke up late. */
+  private heardAt: Instant;
+  /** Whether this node has reacted to the current majority of suspects. */
+  private hasConfirmed = false;
+  private running: RunningSweep | undefined;
+  /** A target keeps its number in all passes, so that a slow ack counts. */
+  private readonly unanswered = new LazyMap<ProbeSeq, Target>();
+
+  constructor(config: SweepConfig, needs: SweepNeeds, now: Instant) {
+    this.#config = config;
+    this.#needs = needs;
+    this.heardAt = now;
+  }
+
+  handleHeard(now: Instant): void {
+    this.heardAt = now;
+  }
+
+  /**
+   * Called after every change of the member list. When another member's sweep has made most members
+   * suspect, a few members sweep too, because unconfirmed suspicions last six times as long.
+   */
+  reconsider(suspects: number, alive: number, now: Instant, rng: Rng): void {
+    const isOutnumbered = suspects >= MANY_SUSPECTS && suspects > alive;
+    const isNew = isOutnumbered && !this.hasConfirmed && alive > 0 && this.#config.nacks;
+    if (isNew && rng.below(alive) < CONFIRMING_MEMBERS) this.start(now);
+    this.hasConfirmed = isOutnumbered;
+  }
+
+  start(now: Instant): void {
+    if (this.running !== undefined) return;
+    const { numbers } = this.#needs;
+    for (const member of this.#needs.targets()) {
+      const target = { member, incarnation: member.incarnation, relays: [] };
+      this.unanswered.set(numbers.next("sweep"), target);
+    }
+    const control = { controlSeq: undefined, controlAcks: 0 };
+    this.running = { startedAt: now, pass: 0, unsent: [], answered: [], ...control };
+    this.deadline = now;
+  }
+
+  handleAck(seq: ProbeSeq): void {
+    const sweep = this.running as RunningSweep;
+    const target = this.unanswered.get(seq);
+    if (seq === sweep.controlSeq) sweep.controlAcks++;
+    if (target !== undefined && sweep.pass <= DIRECT_PASSES) sweep.answered.push(target.member);
+    this.unanswered.delete(seq);
+  }
+
+  handleTimeout(now: Instant, effects: SweepEffects): void {
+    if (now < this.deadline) return;
+    const sweep = this.running as RunningSweep;
+    if (sweep.unsent.length === 0) {
+      if (sweep.pass === PASSES) return this.#conclude(sweep, now, effects);
+      this.#beginPass(sweep, effects);
+    }
+    for (const seq of sweep.unsent.splice(0, BATCH_PINGS)) this.#ping(sweep, seq, effects);
+    const { probeIntervalMs } = this.#config;
+    const isLastBatch = sweep.unsent.length === 0;
+    this.deadline = later(now, isLastBatch ? probeIntervalMs : Math.ceil(probeIntervalMs / 10));
+  }
+
+  /** This node was late, so it may have missed acks. */
+  extendDeadlines(_lateMs: number, now: Instant): void {
+    this.heardAt = now;
+    this.stop();
+  }
+
+  /** Ends a running sweep without a result. */
+  stop(): void {
+    const { numbers } = this.#needs;
+    for (const seq of this.unanswered.keys()) numbers.release(seq);
+    if (this.running?.controlSeq !== undefined) numbers.release(this.running.controlSeq);
+    this.unanswered.clear();
+    this.running = undefined;
+    this.deadline = NEVER;
+  }
+
+  #beginPass(sweep: RunningSweep, effects: SweepEffects): void {
+    const { numbers } = this.#needs;
+    sweep.pass++;
+    sweep.unsent = [...this.unanswered.keys()];
+    const [control] = sweep.answered;
+    if (control === undefined || isGone(control)) return;
+    if (sweep.controlSeq !== undefined) numbers.release(sweep.controlSeq);
+    sweep.controlSeq = numbers.next("sweep");
+    effects.ping(control, sweep.controlSeq);
+  }
+
+  #ping({ pass, answered }: RunningSweep, seq: ProbeSeq, effects: SweepEffects): void {
+    const target = this.unanswered.get(seq);
+    if (target === undefined || isGone(target.member)) return;
+    effects.ping(target.member, seq);
+    const relay = pass > DIRECT_PASSES ? answered[(seq + pass) % answered.length] : undefined;
+    if (relay === undefined || isGone(relay)) return;
+    target.relays.push(relay);
+    effects.pingRequest(relay, target.member, seq, false);
+  }
+
+  #conclude({ startedAt, controlAcks }: RunningSweep, now: Instant, effects: SweepEffects): void {
+    const maySuspect = controlAcks >= CONTROL_ACKS || now - this.heardAt >= OUTAGE_MS;
+    const silent = maySuspect ? [...this.unanswered] : [];
+    this.stop();
+    this.hasConfirmed ||= maySuspect;
+    const facts = {
+      startedAt,
+      timeoutMs: now - startedAt,
+      intervalMs: now - startedAt,
+      localHealth: this.#needs.health.score,
+      nacksExpected: 0,
+      nacksReceived: 0,
+      tcp: "notTried",
+      excusedMs: 0,
+    } as const;
+    for (const [seq, { member, incarnation, relays }] of silent) {
+      effects.unreachable(member, { incarnation, seq, relays, ...facts });
+    }
+  }
+}
