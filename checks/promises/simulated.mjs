@@ -46,3 +46,11 @@ export async function nodesOf(version) {
 export async function gossipOf(version) {
   return import(pathToFileURL(join(await distOf(version), "gossip.js")).href);
 }
+
+/**
+ * @param {string} version
+ * @returns {Promise<typeof import("hearsay/postgres")>}
+ */
+export async function postgresOf(version) {
+  return import(pathToFileURL(join(await distOf(version), "postgres.js")).href);
+}

@@ -114,6 +114,12 @@ async function useAllServices({ arbiter, claimTick, discovery, findMistake, rows
     assert.equal(await arbiter.swap(key, created, "late"), undefined);
     assert.deepEqual(await arbiter.read(key), { version, value: key });
   }
+  const renew = async (key) => arbiter.swap(key, (await arbiter.read(key)).version, key);
+  const versions = await Promise.all(STRINGS.map(renew));
+  assert.deepEqual(
+    await Promise.all(STRINGS.map((key) => arbiter.read(key))),
+    STRINGS.map((key, i) => ({ version: versions[i], value: key })),
+  );
   const query = { name: "a", address: "127.0.0.1:1", ttlMs: 3_600_000 };
   assert.deepEqual(await discovery.find(query), [query.address]);
   await discovery.withdraw(query);

@@ -13,6 +13,7 @@ import { POSTGRES_ARBITER_OPTIONS, quotedTable } from "./connection-options.ts";
 import type { PostgresArbiterOptions } from "./connection-options.ts";
 import { withArbiterErrors } from "../../arbiters/platform/arbiter-error.ts";
 import { ARBITER_COLUMNS, postgresStatements } from "./arbiter-statements.ts";
+import { combinedStatements } from "./combined-statements.ts";
 
 /**
  * Creates an arbiter that stores its records in a PostgreSQL table. The table is created on first
@@ -41,14 +42,15 @@ export function arbiterIn(
 ): Arbiter {
   const { cluster, ...names } = POSTGRES_ARBITER_OPTIONS.resolve(options);
   const table = quotedTable(names);
-  const { read, insert, update } = postgresStatements(table);
   const postgres = new PostgresDatabase(
     database,
     standaloneObjects(table, "arbiter", ARBITER_COLUMNS),
   );
+  const single = postgresStatements(table);
+  const { read, insert, update } = combinedStatements(postgres, table, single, false);
   return {
     async read(name, abort = {}) {
-      const [row] = await postgres.rows("leases", read, [cluster, name].map(escapeText), abort);
+      const [row] = await read([cluster, name].map(escapeText), abort);
       const { version, value } = row ?? {};
       if (version === null) return undefined;
       if (typeof version !== "string" || typeof value !== "string") {
@@ -61,8 +63,8 @@ export function arbiterIn(
       // A counter would repeat versions after a row was deleted, or a backup restored.
       const next = crypto.randomUUID();
       const values = [cluster, name, next, value, ...(version === undefined ? [] : [version])];
-      const text = version === undefined ? insert : update;
-      const rows = await postgres.rows("leases", text, values.map(escapeText), abort);
+      const run = version === undefined ? insert : update;
+      const rows = await run(values.map(escapeText), abort);
       return rows.length === 0 ? undefined : next;
     },
   };

@@ -17,6 +17,7 @@ export const SQLSTATE = {
   undefinedFunction: "42883",
   undefinedTable: "42P01",
   duplicateStatement: "42P05",
+  lockNotAvailable: "55P03",
   newerSchema: "HS001",
   olderSchema: "HS002",
   lostTables: "HS003",
@@ -44,7 +45,7 @@ export interface PostgresObjects {
 
 /** The server has rolled the statement back, or no connection was made. After any other error, it may have committed. */
 const NOT_RUN =
-  /^(?:(?:0A|2[2358]|3[DF]|42|5[45]|HS)\w{3}|40001|40P01|53300|57014|57P03|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|P1001)$/u;
+  /^(?:(?:0A|2[2358]|3[DF]|4[24]|5[45]|HS|P0)\w{3}|40001|40P01|53300|57014|57P03|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|P1001)$/u;
 
 /** The SQLSTATE classes of missing privileges, unknown syntax and unsupported features. */
 const REFUSED = /^(?:42|0A)/u;
@@ -121,6 +122,15 @@ export function standbyError(cause?: unknown): ServiceFailure {
     received: cause === undefined ? "a standby, whose records may be old" : describeCause(cause),
     cure: USE_THE_PRIMARY,
     cause,
+    mayHaveRun: false,
+  });
+}
+
+export function lockedRowError(): ServiceFailure {
+  return new ServiceFailure({
+    expected: "to write the row of a lease",
+    received: "a row that another session has locked",
+    cure: "look in pg_stat_activity for an open transaction, and end it",
     mayHaveRun: false,
   });
 }

@@ -6,20 +6,27 @@ import { postgres } from "./postgres.ts";
 type Row = Record<"cluster" | "name" | "version" | "value", string>;
 
 function arbitersOn(table: Row[]) {
-  const database = postgres(async (text, values) => {
+  const run = (text: string, values: string[]): object[] => {
     const [cluster = "", name = "", version = "", value = "", expected] = values;
     if (!text.includes('"hearsay_arbiter"')) return [{ found: 1 }];
     const visible = table.filter((row) => row.name === name && ["", cluster].includes(row.cluster));
     if (text.startsWith("SELECT")) {
       return visible.length > 0 ? structuredClone(visible) : [{ cluster: null, version: null }];
     }
-    if (text.startsWith("UPDATE")) {
+    if (expected !== undefined) {
       const matching = visible.filter((row) => row.version === expected);
       return matching.map((row) => Object.assign(row, { version, value }));
     }
     if (visible.some((row) => row.cluster === cluster)) return [];
     table.push({ cluster, name, version, value });
     return [{}];
+  };
+  const database = postgres(async (text, values) => {
+    if (!text.includes("json_array_elements")) return run(text, values);
+    const calls = JSON.parse(values[0]!) as string[][];
+    return calls.flatMap((call) =>
+      run(text, call).map((row) => Object.assign({ key: call[2] ?? call[1] }, row)),
+    );
   });
   return (cluster?: string) => database.connect(cluster).arbiter;
 }

@@ -9,6 +9,7 @@
 import crypto from "node:crypto";
 import type { AbortOptions, Arbiter, ArbiterRecord } from "../../../core/kernel/index.ts";
 import { postgresStatements } from "./arbiter-statements.ts";
+import { combinedStatements } from "./combined-statements.ts";
 import { escapeText, unescapeText } from "../../../runtime/platform/services/escaping.ts";
 import { DURABLE_COMMIT, IS_READ_ONLY } from "./postgres-database.ts";
 import type { PostgresDatabase } from "./postgres-database.ts";
@@ -33,10 +34,11 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
   // No escaped name is a lone `%`.
   const own = cluster === "" ? "%" : escapeText(cluster);
   const mark = `@${crypto.createHash("sha256").update(own).digest("hex").slice(0, 16)}`;
-  const { insert } = postgresStatements(TABLE);
+  const single = { ...postgresStatements(TABLE), read: READ, update: UPDATE };
+  const { read, insert, update } = combinedStatements(postgres, TABLE, single, true);
 
   const find = async (name: string, options: AbortOptions): Promise<Found> => {
-    const rows = await postgres.rows("leases", READ, [own, escapeText(name)], options);
+    const rows = await read([own, escapeText(name)], options);
     if (rows.length === 0) throw resultError("no row, although this statement always has one");
     const shared = rows.find((row) => row["cluster"] === "");
     const sharedVersion = String(shared?.["version"]);
@@ -55,11 +57,11 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
     async swap(name, version, value, options = {}) {
       const next = crypto.randomUUID() + mark;
       const values = [name, next, value, ...(version === undefined ? [] : [version])];
-      const store = async (text: string, row: string): Promise<string | undefined> => {
-        const rows = await postgres.rows("leases", text, [row, ...values.map(escapeText)], options);
+      const store = async (run: typeof insert, row: string): Promise<string | undefined> => {
+        const rows = await run([row, ...values.map(escapeText)], options);
         return rows.length === 0 ? undefined : next;
       };
-      if (version !== undefined) return store(UPDATE, own);
+      if (version !== undefined) return store(update, own);
       let found = await find(name, options);
       if (found.record === undefined && !found.isDefaultTaken) {
         if ((await store(insert, "")) !== undefined) return next;
