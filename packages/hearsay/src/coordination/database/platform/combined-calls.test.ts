@@ -161,6 +161,17 @@ test.each([
   expect(statements.slice(1)).toEqual(next);
 });
 
+test("separated rings run four statements at a time, and healthy rings pass them", async () => {
+  const { statements, call, failuresOf } = serve((names) => {
+    if (statements.length === 1) fail("P0001");
+    return names.includes("healthy") ? stored(names) : new Promise(() => {});
+  });
+  void failuresOf(namesOf(100));
+  await expect.poll(() => statements.length).toBe(5);
+  expect(await call("healthy")).toEqual([{ key: "healthy" }]);
+  expect(statements).toHaveLength(6);
+});
+
 test("an arbiter with one name sends plain statements without delay", async () => {
   const sent: string[][] = [];
   const arbiter = postgresArbiter(async (_, values) => (sent.push(values), []));

@@ -38,8 +38,11 @@ const LOCKED_PAUSE_MS = 100;
 /** Rings that a node keeps out of its combined statements after a failure. It then starts again. */
 const MAX_SEPARATED_RINGS = 4096;
 
-/** The second statement passes a statement that has a dead connection. */
-const CONCURRENT_STATEMENTS = 2;
+/**
+ * The second statement of healthy rings passes a statement that has a dead connection. Separated
+ * rings count apart, and must not fill the pool's queue.
+ */
+const CONCURRENT_STATEMENTS = { healthy: 2, separated: 4 };
 
 /** The square exceeds the rows of a statement, so two splits isolate a row. */
 const PARTS = 12;
@@ -56,7 +59,7 @@ export class CombinedCalls {
   readonly #waiting = new Set<Call>();
   /** After a failure, a name shares statements only with its part, until a statement succeeds. */
   readonly #parts = new Map<string, symbol>();
-  #running = 0;
+  readonly #running = { healthy: 0, separated: 0 };
   #isScheduled = false;
 
   /** @param run takes one parameter, which is a JSON array with the values of each call */
@@ -96,8 +99,10 @@ export class CombinedCalls {
       this.#isScheduled = false;
       for (const { name } of this.#waiting) {
         const part = this.#parts.get(name);
-        if (part === undefined && this.#running >= CONCURRENT_STATEMENTS) continue;
-        void this.#send(this.#take(part), part === undefined ? 1 : 0);
+        const group = part === undefined ? "healthy" : "separated";
+        if (this.#running[group] >= CONCURRENT_STATEMENTS[group]) continue;
+        this.#running[group]++;
+        void this.#send(this.#take(part)).then(() => (this.#running[group]--, this.#schedule()));
       }
     });
   }
@@ -115,8 +120,7 @@ export class CombinedCalls {
     return calls;
   }
 
-  /** @param slots 0 for a separated part, which must not delay the healthy rings */
-  async #send(calls: readonly Call[], slots: number): Promise<void> {
+  async #send(calls: readonly Call[]): Promise<void> {
     const controller = new AbortController();
     const options = { signal: controller.signal };
     const values = [parameterOf(calls)];
@@ -126,14 +130,11 @@ export class CombinedCalls {
       if (calls.every(({ isOver }) => isOver)) controller.abort();
     };
     for (const call of calls) call.withdraw = withdraw;
-    this.#running += slots;
     try {
       this.#answer(calls, await this.#run(values, options));
     } catch (error) {
       await this.#recover(calls, error, options);
     }
-    this.#running -= slots;
-    this.#schedule();
   }
 
   #answer(calls: readonly Call[], rows: readonly PostgresRow[]): void {
