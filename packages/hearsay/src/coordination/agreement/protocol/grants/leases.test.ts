@@ -152,3 +152,23 @@ test("a member that never registers is silent after four heartbeats", () => {
     ]);
   }
 });
+
+test.for([
+  ["arbiter", true, [570, 1020, 1500, 2000, 2500]],
+  ["arbiter", false, [620, 1120, 1620, 2120, 2620]],
+  ["majority", true, [620, 1120, 1620, 2120, 2620]],
+] as const)(
+  "only rings of the database align their heartbeats, in small steps: %s, %s",
+  ([rule, claimsRows, expected]) => {
+    const step = new LedRing(rule);
+    const { lead } = step;
+    step.ring.claimsRows = claimsRows;
+    lead.heartbeatAt = 120 as Instant;
+    const times = expected.map(() => {
+      lead.unconfirmedHeartbeats = 0;
+      sendHeartbeats(step.at(lead.heartbeatAt), lead);
+      return lead.heartbeatAt;
+    });
+    expect(times).toEqual(expected);
+  },
+);

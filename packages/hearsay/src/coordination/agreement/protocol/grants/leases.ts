@@ -21,12 +21,12 @@ import { markDue } from "../consensus/leader-schedule.ts";
 
 /** Sends a round if one is due. A leader whose rounds get no quorum must resign, so that its followers are free to vote. */
 export function sendHeartbeats(step: RingStep, lead: LeaderState): "continue" | "resign" {
-  const { now, timing } = step;
+  const { now } = step;
   const state = lead as Owning<HeartbeatState>;
   if (now < earlier(lead.heartbeatAt, lead.extraRoundAt)) return "continue";
   if (now >= lead.heartbeatAt) {
     if (state.unconfirmedHeartbeats++ > SILENT_HEARTBEATS) return "resign";
-    state.heartbeatAt = later(now, timing.heartbeatMs);
+    state.heartbeatAt = nextHeartbeatAt(step);
     state.heartbeats++;
     if (lead.readHeartbeats > 0) state.readHeartbeats--;
     markDue(lead);
@@ -90,6 +90,16 @@ export function leaseEndOf(lead: LeaderState, run: number): Instant {
 export function forgetEndedLeases(lead: LeaderState, now: Instant): void {
   const { leasesEndAt } = lead as Owning<HeartbeatState>;
   for (const [run, endsAt] of leasesEndAt) if (endsAt <= now) leasesEndAt.delete(run);
+}
+
+/**
+ * The rings of a node's database move their heartbeats to multiples of the interval, so that their
+ * swaps share a statement. They move in small steps, because silence is counted in heartbeats.
+ */
+function nextHeartbeatAt({ now, ring, timing: { heartbeatMs } }: RingStep): Instant {
+  if (ring.rule !== "arbiter" || !ring.claimsRows) return later(now, heartbeatMs);
+  const aligned = (Math.floor(now / heartbeatMs) + 1) * heartbeatMs;
+  return Math.max(aligned, later(now, heartbeatMs - heartbeatMs / 10)) as Instant;
 }
 
 function isLeaseShort({ now, timing }: RingStep, lead: LeaderState, { run }: Follower): boolean {
