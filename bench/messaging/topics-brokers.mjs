@@ -8,6 +8,10 @@
  * `sockets` is the floor for any program in Node: the publisher writes each burst to three plain sockets, with no protocol.
  * The publisher sends a burst for each millisecond, and waits while its client has back-pressure. CPU is user and system time for
  * each message that was published: of all processes, that of the broker included, and of the busiest one, which sets the limit.
+ *
+ * Each round of each system starts with the same warm-up, at the measured rate and size. It lasts
+ * `--warm-up` seconds, and at least until it has filled the logs of hearsay's publisher and
+ * subscribers: 16,384 messages of 100 bytes or of 1 KB.
  * @module
  */
 import { once } from "node:events";
@@ -19,6 +23,7 @@ import { startBroker } from "../harness/broker.mjs";
 import { askAll, Child, isChild, option, serve } from "../harness/children.mjs";
 import { reportGoal } from "../harness/goals.mjs";
 import { median, printMachine, spread, table } from "../harness/measure.mjs";
+import { messagesToFillLogs } from "../harness/topic-logs.mjs";
 import { gather, Heard, publishAll } from "./publishing.mjs";
 
 const SUBSCRIBERS = 3;
@@ -83,7 +88,7 @@ async function round({ system, bytes, rate, seconds, warmUp }) {
     }
     await askAll(children, { type: "ready", count: children.length });
     const load = { type: "publish", gapMs: 1000 / rate, bytes };
-    await publisher.ask({ ...load, count: rate * warmUp });
+    await publisher.ask({ ...load, count: Math.max(rate * warmUp, messagesToFillLogs(bytes)) });
     await sleep(1000);
     const cpuBefore = broker?.cpu() ?? 0;
     await askAll(children, { type: "reset" });

@@ -132,5 +132,6 @@ serve({
     await sleep(ms);
     return costSince(before, (running.nodes.length * ms) / 1000);
   },
+  warmUp: (load) => publish({ ...load, ms: running.maxWarmUpMs ?? Infinity }),
   publish,
 });

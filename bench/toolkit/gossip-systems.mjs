@@ -29,7 +29,8 @@ const gossipsub =
       startGossipsub(ports(i), earlier, onMessage, policy),
     );
     // Gossipsub does not batch, so a longer queue would only prolong its turns.
-    return { nodes, windowDeliveries: 1000 };
+    // The whole warm-up would take it ten minutes, and its message cache is full after 5 s.
+    return { nodes, windowDeliveries: 1000, maxWarmUpMs: 10_000 };
   };
 
 const nats = (scene) =>

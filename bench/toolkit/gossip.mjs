@@ -1,16 +1,21 @@
 /**
  * Gossip nodes and the topics of `createNode`, compared with NATS, js-libp2p's gossipsub and a bare
  * relay tree: at full speed, at a low rate, and idle. With `--maps`, it compares the maps of both
- * kinds of node with NATS KV, etcd, Redis and the relay tree. It takes three to five minutes.
+ * kinds of node with NATS KV, etcd, Redis and the relay tree. It takes about ten minutes, or about
+ * three with `--maps`.
  *
  *     npm run build && npm install --prefix bench/gossipsub --no-package-lock     # or bench/etcd
  *     node bench/toolkit/gossip.mjs [--maps] [--systems gossip,topics,nats,gossipsub,floor] [--cases 10:1:100,50:idle]
- *         [--delay 0] [--rounds 3] [--ms 1000] [--idle-ms 10000]
+ *         [--delay 0] [--rounds 3] [--ms 1000] [--idle-ms 300000]
  *
  * A case is `nodes:publishers:bytes` for full speed, `nodes:publishers:bytes:messages per second`, or
  * `nodes:idle`. A system such as `gossip@FOLDER` is that of another built checkout, and
  * `gossipsub-signed` signs each message. `--delay` adds milliseconds to each hop, through a proxy.
- * The systems take turns of `--ms`, after a warm-up by count and one turn that does not count.
+ *
+ * Before each case of messages, all systems get the same warm-up, which fills the logs of hearsay's
+ * publishers and subscribers with messages of the case's size: 16,384 of 100 bytes or of 1 KB. Only
+ * gossipsub stops early, after 10 s. The systems then take turns of `--ms`, of which the first does
+ * not count. Idle nodes are measured over five minutes, because gossip nodes swap neighbours rarely.
  *
  * It needs Linux with `unshare`, `ip`, the peers' servers, and Node.js 22 for libp2p.
  * @see gossip-host.mjs for the measurements
@@ -20,6 +25,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { askAll, Child } from "../harness/children.mjs";
 import { digits, median, printMachine, spread, table } from "../harness/measure.mjs";
+import { messagesToFillLogs } from "../harness/topic-logs.mjs";
 
 const HOST = fileURLToPath(new URL("gossip-host.mjs", import.meta.url));
 const MESSAGES = {
@@ -30,8 +36,8 @@ const MAPS = {
   systems: "gossip-map,node-map,nats-kv,etcd,redis,floor-map",
   cases: "10:10:100,10:10:100:100",
 };
-/** The first 100,000 deliveries of a process cost up to five times as much. Only gossipsub reaches the limit of time. */
-const WARM_UP = { type: "publish", bytes: 100, maxDeliveries: 200_000, ms: 30_000 };
+/** The first 100,000 deliveries of a process cost up to five times as much. */
+const FIRST_WARM_UP = { bytes: 100, maxDeliveries: 200_000 };
 
 const { values: given } = parseArgs({
   options: {
@@ -41,7 +47,7 @@ const { values: given } = parseArgs({
     delay: { type: "string", default: "0" },
     rounds: { type: "string", default: "3" },
     ms: { type: "string", default: "1000" },
-    "idle-ms": { type: "string", default: "10000" },
+    "idle-ms": { type: "string", default: "300000" },
   },
 });
 const args = { ...(given.maps ? MAPS : MESSAGES), ...given };
@@ -66,19 +72,24 @@ function parseCase(text) {
 async function compareIdle(hosts, { nodes }) {
   const results = await askAll(hosts, { type: "idle", ms: Number(args["idle-ms"]) });
   print(
-    `Idle, per node and second: ${nodes} nodes`,
+    `Idle for ${Number(args["idle-ms"]) / 1000} s, per node and second: ${nodes} nodes`,
     TRAFFIC,
     results.map((result) => [result]),
   );
 }
 
+async function warmUp(host, { nodes, publishers, bytes }) {
+  if (!warm.has(host)) await host.ask({ type: "warmUp", publishers, ...FIRST_WARM_UP });
+  warm.add(host);
+  if (args.maps) return;
+  const maxDeliveries = messagesToFillLogs(bytes) * (nodes - 1);
+  await host.ask({ type: "warmUp", publishers, bytes, maxDeliveries });
+}
+
 async function compareLoaded(hosts, { nodes, publishers, bytes, rate }) {
   const load = { type: "publish", publishers, bytes, rate, ms: Number(args.ms) };
-  for (const host of hosts) {
-    if (!warm.has(host)) await host.ask({ ...WARM_UP, publishers });
-    warm.add(host);
-    await host.ask(load);
-  }
+  await Promise.all(hosts.map((host) => warmUp(host, { nodes, publishers, bytes })));
+  for (const host of hosts) await host.ask(load);
   const runs = hosts.map(() => []);
   for (let round = 0; round < Number(args.rounds); round++) {
     for (const [i, host] of hosts.entries()) runs[i].push(await host.ask(load));
