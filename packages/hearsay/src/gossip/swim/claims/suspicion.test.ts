@@ -254,14 +254,16 @@ describe("when we were late ourselves", () => {
     expect(suspicions.deadline).toBe(84_000);
   });
 
-  test("and at least the least timeout from now on, whatever is confirmed meanwhile", () => {
+  test.each([
+    [2000, 15_000],
+    [5000, 17_000],
+  ])("a delay of %i ms holds it that long, up to the minimum timeout", (lateMs, end) => {
     const { suspicions, confirm, timeout } = suspicionsOf();
     const b = memberNamed("b");
     suspicions.start(b, "a", 10, at(0));
     confirm(b, "c", 10);
-    suspicions.extendDeadlines(2000, at(13_000));
-    expect(suspicions.deadline).toBe(17_000);
-    expect(confirm(b, "d", 13_001)).toBe("tell, sleep until 17000");
-    expect(timeout(17_000)).toEqual(["b is dead: a c d at 0, 4000 ms", "sleep until Infinity"]);
+    suspicions.extendDeadlines(lateMs, at(13_000));
+    expect(confirm(b, "d", 13_001)).toBe(`tell, sleep until ${end}`);
+    expect(timeout(end)).toEqual(["b is dead: a c d at 0, 4000 ms", "sleep until Infinity"]);
   });
 });

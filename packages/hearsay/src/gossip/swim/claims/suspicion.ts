@@ -162,13 +162,15 @@ export class Suspicions {
   }
 
   /**
-   * This node was `lateMs` late. Every suspicion is extended by that, and lasts at least its
-   * minimum timeout from now: the socket may have dropped the refutation.
+   * This node was `lateMs` late. Every suspicion is extended by that. The socket may have dropped
+   * the refutation, so the suspicion also lasts that long from now, up to its minimum timeout. A
+   * fixed hold would never end on a node that stalls briefly every few seconds.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
     for (const [member, suspicion] of this.running) {
       suspicion.excusedMs += lateMs;
-      suspicion.heldUntil = later(now, suspicion.minTimeoutMs);
+      const heldUntil = later(now, Math.min(lateMs, suspicion.minTimeoutMs));
+      suspicion.heldUntil = laterOf(suspicion.heldUntil, heldUntil);
       suspicion.callsLeft = this.#initialCalls;
       this.#schedule(member, now);
     }

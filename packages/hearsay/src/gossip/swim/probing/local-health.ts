@@ -41,7 +41,7 @@ export class LocalHealth {
 //
 //     deadline          now
 //        ├──── late ─────┤   every running probe, suspicion and exchange is extended by this
-//        │    paused     ├─── no accusation for a probe timeout, or a suspicion's minimum timeout
+//        │    paused     ├─── no accusation for a probe timeout, and no verdict for as long again
 //
 // A process that is stopped, swapped out or busy wakes up late, and all its timeouts seem to have
 // expired. The lateness itself shows the pause, so no extra timer is needed. Every input checks it,
