@@ -46,6 +46,19 @@ test.each([
   }
 });
 
+test.each([
+  { size: 2, left: 1, seconds: 20 },
+  { size: 30, left: 3, seconds: 60 },
+])("$left of $size members notice the loss although they stall every 3 s", (run) => {
+  const { cluster, world, names } = clusterOf(run.size, 1);
+  const [survivors, lost] = [names.slice(-run.left), names.slice(0, -run.left)];
+  for (const name of survivors) world.stall(name, 600, 3000);
+  world.partition([survivors, lost]);
+  for (const name of lost) world.crash(name);
+  world.run(1000 * run.seconds);
+  for (const name of survivors) expect(listedBy(cluster, name)).toEqual(survivors.toSorted());
+});
+
 test.each(seeds(3, 10))("99 members heal within 8 s after a partition, with seed %i", (seed) => {
   const { cluster, world, names } = clusterOf(99, seed);
   world.partition([names.slice(0, 33), names.slice(33)]);

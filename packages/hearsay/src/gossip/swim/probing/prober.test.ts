@@ -358,7 +358,7 @@ test.each([
   ["silent silent ack silent silent", {}, 0],
   ["silent silent nack silent silent", {}, 0],
   ["nack nack nack", { indirectChecks: 3 }, 1],
-  ["silent silent late silent silent", {}, 0],
+  ["silent late silent", {}, 1],
   ["silent silent silent", { nacks: false }, 0],
 ])("the rounds %s with %o start %i sweeps", (rounds, options, count) => {
   const { prober, at, ack, nack, late, sweeps } = proberOf("b c d e", options);

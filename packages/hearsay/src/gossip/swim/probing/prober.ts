@@ -280,7 +280,7 @@ export class Prober {
     // target.
     const missing = this.nacksExpected - this.nackedBy.length;
     this.#needs.health.change(this.nacksExpected > 0 ? missing : 1);
-    const isSilent = missing > round.nacksReceived && round.excusedMs === 0;
+    const isSilent = missing > round.nacksReceived;
     this.silentRounds = isSilent ? this.silentRounds + 1 : 0;
     if (isSilent && this.silentRounds % SILENT_ROUNDS === 0) this.#needs.startSweep(now);
     if (round.nacksReceived === 0) {

@@ -11,11 +11,16 @@ import type { SweepEffects } from "./sweep.ts";
 const at = (ms: number) => ms as Instant;
 
 /** A node whose members are named by the letters, and whose last message arrived at time 0. */
-function sweepOf(names: Iterable<string>, nacks = true) {
+function sweepOf(names: Iterable<string>, nacks = true, onLinks = "") {
   const members = new Map(Array.from(names, (name) => [name, memberNamed(name)]));
   const numbers = new PingNumbers();
-  const needs = { health: new LocalHealth(8), numbers, targets: () => [...members.values()] };
-  const sweep = new Sweep({ probeIntervalMs: 1000, nacks }, needs, at(0));
+  const needs = {
+    health: new LocalHealth(8),
+    numbers,
+    targets: () => [...members.values()],
+    usesLink: ({ name }) => onLinks.includes(name),
+  };
+  const sweep = new Sweep({ probeIntervalMs: 1000, nacks }, at(0), needs);
   const lastPings = new Map<string, ProbeSeq>();
   const ack = (name: string) => {
     const seq = lastPings.get(name)!;
@@ -80,21 +85,36 @@ test("a node without any answer suspects the members only after an outage's time
   expect(run(OUTAGE_MS - 5000)).toBe("");
 });
 
-test("a late wake-up ends the sweep, and the pause does not count as an outage", () => {
-  const { sweep, next, run, numbers } = sweepOf("bc");
+test("a control that is reached over TCP vouches only for members that are reached so too", () => {
+  const conclusion = (onLinks: string) => sweepOf("bcd", true, onLinks).run(0, ..."bbbbb");
+  expect(conclusion("bc")).toBe("suspect c@5");
+  expect(conclusion("c")).toBe("suspect c@5, suspect d@5");
+});
+
+test("a late wake-up repeats the pass, and the sixth ends the sweep", () => {
+  const { sweep, next, numbers } = sweepOf("bc");
   sweep.start(at(0));
-  next("b");
-  next();
-  sweep.extendDeadlines(OUTAGE_MS, at(OUTAGE_MS));
+  for (let pass = 0; pass < 5; pass++) next("b");
+  for (let late = 0; late < 5; late++) {
+    sweep.extendDeadlines(300, sweep.deadline);
+    expect(next("b")).toBe("b, c, c via b");
+  }
+  sweep.extendDeadlines(300, sweep.deadline);
   expect([sweep.deadline, numbers.size]).toEqual([NEVER, 0]);
+});
+
+test("a pause does not count as an outage", () => {
+  const { sweep, run } = sweepOf("bc");
+  sweep.extendDeadlines(OUTAGE_MS, at(OUTAGE_MS));
   expect(run(OUTAGE_MS)).toBe("");
 });
 
 test("a suspicion names the incarnation at the start, so a refutation meanwhile wins", () => {
   const { sweep, next, members } = sweepOf("bc");
   sweep.start(at(0));
+  next("b");
   members.get("c")!.setIncarnation(6 as Incarnation);
-  for (let pass = 0; pass < 5; pass++) next("b");
+  for (let pass = 1; pass < 5; pass++) next("b");
   expect(next()).toBe("suspect c@5");
 });
 
@@ -138,6 +158,13 @@ describe("when other members raise the suspicions", () => {
     const scene = sweepOf("bc");
     expect([starts(200, 100, 8, scene), starts(201, 99, 0, scene)]).toEqual([false, false]);
     expect([starts(0, 300, 0, scene), starts(200, 100, 0, scene)]).toEqual([false, true]);
+  });
+
+  test("a node waits an interval, in which refutations can cancel the sweep", () => {
+    const scene = sweepOf("bc");
+    starts(8, 7, 0, scene);
+    expect(scene.sweep.deadline).toBe(1000);
+    expect(starts(7, 8, 0, scene)).toBe(false);
   });
 
   test("a node does not confirm the result of its own sweep", () => {

@@ -9,13 +9,14 @@
  * fault, so the sweep keeps Lifeguard's caution:
  *
  * - The first member that answers is the _control_, and gets a ping in every pass. The sweep
- *   suspects no member unless the control keeps answering.
+ *   suspects no member unless the control keeps answering. A control that is reached over TCP says
+ *   nothing about the members that get datagrams.
  * - A node that no member answers may be isolated. It suspects the members only after `OUTAGE_MS`.
- * - A node that wakes up late ends its sweep without a result.
+ * - A node that wakes up late repeats the pass. If that happens often, the sweep has no result.
  * @see docs/protocols/lifeguard.md#sweeps
  * @module
  */
-import { later, LazyMap, NEVER, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import { earlier, later, LazyMap, NEVER, OUTAGE_MS } from "../../../core/kernel/index.ts";
 import type { Incarnation, Instant, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
 import { isGone } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
@@ -41,6 +42,8 @@ export interface SweepNeeds {
   readonly numbers: PingNumbers;
   /** The other members that are alive or suspect. */
   targets(): readonly Member[];
+  /** Whether pings to the member travel over TCP. */
+  usesLink(member: Member): boolean;
 }
 
 export type SweepEffects = Pick<ProberEffects, "ping" | "pingRequest" | "unreachable">;
@@ -54,6 +57,7 @@ interface Target {
 interface RunningSweep {
   readonly startedAt: Instant;
   pass: number;
+  lateWakeUps: number;
   /** The unanswered pings that the current pass has yet to send. */
   unsent: ProbeSeq[];
   /** The members that have answered a direct pass. The first of them is the control. */
@@ -67,7 +71,7 @@ export class Sweep {
   deadline: Instant = NEVER;
   readonly #config: SweepConfig;
   readonly #needs: SweepNeeds;
-  /** When this node last received a message, or woke up late. */
+  /** When this node last received a message, plus the time for which it was late since then. */
   private heardAt: Instant;
   /** Whether this node has reacted to the current majority of suspects. */
   private hasConfirmed = false;
@@ -75,7 +79,7 @@ export class Sweep {
   /** A target keeps its number in all passes, so that a slow ack counts. */
   private readonly unanswered = new LazyMap<ProbeSeq, Target>();
 
-  constructor(config: SweepConfig, needs: SweepNeeds, now: Instant) {
+  constructor(config: SweepConfig, now: Instant, needs: SweepNeeds) {
     this.#config = config;
     this.#needs = needs;
     this.heardAt = now;
@@ -92,20 +96,17 @@ export class Sweep {
   reconsider(suspects: number, alive: number, now: Instant, rng: Rng): void {
     const isOutnumbered = suspects >= MANY_SUSPECTS && suspects > alive;
     const isNew = isOutnumbered && !this.hasConfirmed && alive > 0 && this.#config.nacks;
-    if (isNew && rng.below(alive) < CONFIRMING_MEMBERS) this.start(now);
     this.hasConfirmed = isOutnumbered;
+    if (this.running !== undefined) return;
+    if (!isOutnumbered) this.deadline = NEVER;
+    // When a partition heals, most members are suspect only until their refutations arrive.
+    if (isNew && rng.below(alive) < CONFIRMING_MEMBERS) {
+      this.deadline = later(now, this.#config.probeIntervalMs);
+    }
   }
 
   start(now: Instant): void {
-    if (this.running !== undefined) return;
-    const { numbers } = this.#needs;
-    for (const member of this.#needs.targets()) {
-      const target = { member, incarnation: member.incarnation, relays: [] };
-      this.unanswered.set(numbers.next("sweep"), target);
-    }
-    const control = { controlSeq: undefined, controlAcks: 0 };
-    this.running = { startedAt: now, pass: 0, unsent: [], answered: [], ...control };
-    this.deadline = now;
+    if (this.running === undefined) this.deadline = now;
   }
 
   handleAck(seq: ProbeSeq): void {
@@ -118,7 +119,7 @@ export class Sweep {
 
   handleTimeout(now: Instant, effects: SweepEffects): void {
     if (now < this.deadline) return;
-    const sweep = this.running as RunningSweep;
+    const sweep = (this.running ??= this.#begin(now));
     if (sweep.unsent.length === 0) {
       if (sweep.pass === PASSES) return this.#conclude(sweep, now, effects);
       this.#beginPass(sweep, effects);
@@ -129,10 +130,15 @@ export class Sweep {
     this.deadline = later(now, isLastBatch ? probeIntervalMs : Math.ceil(probeIntervalMs / 10));
   }
 
-  /** This node was late, so it may have missed acks. */
-  extendDeadlines(_lateMs: number, now: Instant): void {
-    this.heardAt = now;
-    this.stop();
+  /** This node was `lateMs` late, so it may have missed acks. */
+  extendDeadlines(lateMs: number, now: Instant): void {
+    this.heardAt = earlier(later(this.heardAt, lateMs), now);
+    const sweep = this.running;
+    if (sweep === undefined) return;
+    if (++sweep.lateWakeUps > PASSES) return this.stop();
+    sweep.pass = Math.max(sweep.pass - 1, 0);
+    sweep.unsent = [];
+    this.deadline = later(now, this.#config.probeIntervalMs);
   }
 
   /** Ends a running sweep without a result. */
@@ -143,6 +149,16 @@ export class Sweep {
     this.unanswered.clear();
     this.running = undefined;
     this.deadline = NEVER;
+  }
+
+  #begin(now: Instant): RunningSweep {
+    const { numbers } = this.#needs;
+    for (const member of this.#needs.targets()) {
+      const target = { member, incarnation: member.incarnation, relays: [] };
+      this.unanswered.set(numbers.next("sweep"), target);
+    }
+    const control = { controlSeq: undefined, controlAcks: 0 };
+    return { startedAt: now, pass: 0, lateWakeUps: 0, unsent: [], answered: [], ...control };
   }
 
   #beginPass(sweep: RunningSweep, effects: SweepEffects): void {
@@ -166,16 +182,21 @@ export class Sweep {
     effects.pingRequest(relay, target.member, seq, false);
   }
 
-  #conclude({ startedAt, controlAcks }: RunningSweep, now: Instant, effects: SweepEffects): void {
-    const maySuspect = controlAcks >= CONTROL_ACKS || now - this.heardAt >= OUTAGE_MS;
-    const silent = maySuspect ? [...this.unanswered] : [];
+  #conclude(sweep: RunningSweep, now: Instant, effects: SweepEffects): void {
+    const { startedAt, controlAcks, answered } = sweep;
+    const needs = this.#needs;
+    const control = controlAcks >= CONTROL_ACKS ? answered[0] : undefined;
+    const isIsolated = now - this.heardAt >= OUTAGE_MS;
+    const isPathTested = (member: Member): boolean =>
+      control !== undefined && (needs.usesLink(member) || !needs.usesLink(control));
+    const silent = [...this.unanswered].filter(([, one]) => isIsolated || isPathTested(one.member));
     this.stop();
-    this.hasConfirmed ||= maySuspect;
+    this.hasConfirmed ||= silent.length > 0;
     const facts = {
       startedAt,
       timeoutMs: now - startedAt,
       intervalMs: now - startedAt,
-      localHealth: this.#needs.health.score,
+      localHealth: needs.health.score,
       nacksExpected: 0,
       nacksReceived: 0,
       tcp: "notTried",
