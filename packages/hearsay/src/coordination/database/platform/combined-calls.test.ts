@@ -51,6 +51,17 @@ test.each([
   expect(statements.map(({ length }) => length)).toEqual(sizes);
 });
 
+test.each([
+  [300, 2],
+  [1000, 5],
+  [5000, 6],
+])("%i waiting calls run in %i statements at a time", async (count, concurrent) => {
+  const { statements, call } = serve(() => new Promise(() => {}));
+  for (const name of namesOf(count)) void call(name);
+  await nextIteration();
+  expect(statements).toHaveLength(concurrent);
+});
+
 test("an aborted call leaves a statement that still waits for a connection", async () => {
   const { statements, inputs, call } = serve(() => new Promise(() => {}));
   const controllers = new Map(Array.from("abcde", (name) => [name, new AbortController()]));

@@ -44,6 +44,9 @@ const MAX_SEPARATED_RINGS = 4096;
  */
 const CONCURRENT_STATEMENTS = { healthy: 2, separated: 4 };
 
+/** Further statements, one for each full statement that waits. 1,000 distant leases need them. */
+const EXTRA_STATEMENTS = 4;
+
 /** The square exceeds the rows of a statement, so two splits isolate a row. */
 const PARTS = 12;
 
@@ -100,7 +103,9 @@ export class CombinedCalls {
       for (const { name } of this.#waiting) {
         const part = this.#parts.get(name);
         const group = part === undefined ? "healthy" : "separated";
-        if (this.#running[group] >= CONCURRENT_STATEMENTS[group]) continue;
+        const extra = Math.floor(this.#waiting.size / MAX_COMBINED_ROWS);
+        const limit = CONCURRENT_STATEMENTS[group] + Math.min(extra, EXTRA_STATEMENTS);
+        if (this.#running[group] >= limit) continue;
         this.#running[group]++;
         void this.#send(this.#take(part)).then(() => (this.#running[group]--, this.#schedule()));
       }
