@@ -18,7 +18,7 @@ function sweepOf(names: Iterable<string>, nacks = true, onLinks = "") {
     health: new LocalHealth(8),
     numbers,
     targets: () => [...members.values()],
-    usesLink: ({ name }) => onLinks.includes(name),
+    usesLink: ({ name }: { name: string }) => onLinks.includes(name),
   };
   const sweep = new Sweep({ probeIntervalMs: 1000, nacks }, at(0), needs);
   const lastPings = new Map<string, ProbeSeq>();
