@@ -201,8 +201,8 @@ export interface LifeguardOptions {
   /**
    * Whether a suspicion is resent to the suspected member several times during its last
    * `probeIntervalMs`, and nodes answer outdated suspicions immediately. A death that a recently
-   * unreachable member reports then also counts only as a suspicion. This extension is specific to
-   * hearsay.
+   * unreachable member reports then also counts only as a suspicion, and with `nacks` a node pings
+   * all members after a mass loss. This extension is specific to hearsay.
    * @default true
    */
   readonly lastCall: boolean;

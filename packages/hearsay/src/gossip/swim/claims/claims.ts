@@ -517,7 +517,7 @@ export class Claims implements SuspicionEffects {
     }
     this.returned.set(name, later(now, suspicionMaxTimeoutMult * minMs));
     const many = Math.max(MANY_RETURNED.members, this.#table.liveCount / MANY_RETURNED.oneIn);
-    if (wasLost && this.returned.size >= many) this.isHealing = true;
+    this.isHealing ||= wasLost && this.returned.size >= many && this.#config.reconnectNodes > 0;
   }
 
   /**

@@ -11,7 +11,7 @@ import type { SweepEffects } from "./sweep.ts";
 const at = (ms: number) => ms as Instant;
 
 /** A node whose members are named by the letters, and whose last message arrived at time 0. */
-function sweepOf(names: Iterable<string>, nacks = true, onLinks = "") {
+function sweepOf(names: Iterable<string>, options = {}, onLinks = "") {
   const members = new Map(Array.from(names, (name) => [name, memberNamed(name)]));
   const numbers = new PingNumbers();
   const needs = {
@@ -20,7 +20,11 @@ function sweepOf(names: Iterable<string>, nacks = true, onLinks = "") {
     targets: () => [...members.values()],
     usesLink: ({ name }: { name: string }) => onLinks.includes(name),
   };
-  const sweep = new Sweep({ probeIntervalMs: 1000, nacks }, at(0), needs);
+  const sweep = new Sweep(
+    { probeIntervalMs: 1000, nacks: true, lastCall: true, ...options },
+    at(0),
+    needs,
+  );
   const lastPings = new Map<string, ProbeSeq>();
   const ack = (name: string) => {
     const seq = lastPings.get(name)!;
@@ -86,7 +90,7 @@ test("a node without any answer suspects the members only after an outage's time
 });
 
 test("a control that is reached over TCP vouches only for members that are reached so too", () => {
-  const conclusion = (onLinks: string) => sweepOf("bcd", true, onLinks).run(0, ..."bbbbb");
+  const conclusion = (onLinks: string) => sweepOf("bcd", {}, onLinks).run(0, ..."bbbbb");
   expect(conclusion("bc")).toBe("suspect c@5");
   expect(conclusion("c")).toBe("suspect c@5, suspect d@5");
 });
@@ -101,6 +105,12 @@ test("a late wake-up repeats the pass, and the sixth ends the sweep", () => {
   }
   sweep.extendDeadlines(300, sweep.deadline);
   expect([sweep.deadline, numbers.size]).toEqual([NEVER, 0]);
+});
+
+test("a node without last calls does not sweep", () => {
+  const { sweep } = sweepOf("bc", { lastCall: false });
+  sweep.start(at(0));
+  expect(sweep.deadline).toBe(NEVER);
 });
 
 test("a pause does not count as an outage", () => {
@@ -150,7 +160,7 @@ describe("when other members raise the suspicions", () => {
       false,
       false,
     ]);
-    expect(starts(8, 7, 0, sweepOf("bc", false))).toBe(false);
+    expect(starts(8, 7, 0, sweepOf("bc", { nacks: false }))).toBe(false);
   });
 
   test("about eight members do so, and each draws only once", () => {

@@ -18,11 +18,12 @@
  */
 import { earlier, later, LazyMap, NEVER, OUTAGE_MS } from "../../../core/kernel/index.ts";
 import type { Incarnation, Instant, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
 import { isGone } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { LocalHealth } from "./local-health.ts";
 import type { PingNumbers } from "./ping-numbers.ts";
-import type { ProberConfig, ProberEffects } from "./prober.ts";
+import type { ProberEffects } from "./prober.ts";
 
 const DIRECT_PASSES = 3;
 const PASSES = 5;
@@ -35,7 +36,7 @@ const MANY_SUSPECTS = 8;
 /** The expected number of members that sweep to confirm. Two confirmations are usually enough. */
 const CONFIRMING_MEMBERS = 8;
 
-export type SweepConfig = Pick<ProberConfig, "probeIntervalMs" | "nacks">;
+export type SweepConfig = Pick<MembershipConfig, "probeIntervalMs" | "nacks" | "lastCall">;
 
 export interface SweepNeeds {
   readonly health: LocalHealth;
@@ -95,7 +96,7 @@ export class Sweep {
    */
   reconsider(suspects: number, alive: number, now: Instant, rng: Rng): void {
     const isOutnumbered = suspects >= MANY_SUSPECTS && suspects > alive;
-    const isNew = isOutnumbered && !this.hasConfirmed && alive > 0 && this.#config.nacks;
+    const isNew = isOutnumbered && !this.hasConfirmed && alive > 0 && this.#isEnabled;
     this.hasConfirmed = isOutnumbered;
     if (this.running !== undefined) return;
     if (!isOutnumbered) this.deadline = NEVER;
@@ -106,7 +107,7 @@ export class Sweep {
   }
 
   start(now: Instant): void {
-    if (this.running === undefined) this.deadline = now;
+    if (this.#isEnabled && this.running === undefined) this.deadline = now;
   }
 
   handleAck(seq: ProbeSeq): void {
@@ -149,6 +150,11 @@ export class Sweep {
     this.unanswered.clear();
     this.running = undefined;
     this.deadline = NEVER;
+  }
+
+  /** Nacks show silent relays, and last calls protect the members that a sweep suspects wrongly. */
+  get #isEnabled(): boolean {
+    return this.#config.nacks && this.#config.lastCall;
   }
 
   #begin(now: Instant): RunningSweep {
