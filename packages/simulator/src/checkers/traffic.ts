@@ -7,6 +7,7 @@
  *
  * The own rate is for what a node begins by itself: gossip, probes and their relays, and attempts
  * to reach lost members. Each suspect has a budget of its own for last calls, and so have streams.
+ * A node that lists a suspect may also send the pings of a sweep.
  * A node can save two seconds of its rate, or one round of everything if its rounds are rarer than
  * that.
  * @module
@@ -33,6 +34,8 @@ const MAX_SAVED_MS = 2000;
 const ANSWERS = 3;
 /** Pings that carry a suspicion to one suspect ("last calls"), in a probe interval. Our bound. */
 const LAST_CALLS = 10;
+/** A sweep pings each member in five passes, and asks a relay in two of them. */
+const SWEEP = { passes: 5, pingsPerMember: 7 } as const;
 /** Addresses of one join in a scenario: as many as the application of a `Cluster` stores. */
 const MAX_ADDRESSES = 8;
 
@@ -65,7 +68,7 @@ export class Traffic implements Checker {
       return undefined;
     }
     if (isCall(packet)) account.call(to, now);
-    else account.datagrams--;
+    else if (!isPing(packet) || !this.#paysForSweep(node, account, now)) account.datagrams--;
     if (packet.size <= MAX_PACKET_BYTES) return undefined;
     return `sends a packet of ${packet.size} bytes, more than ${MAX_PACKET_BYTES}`;
   }
@@ -82,6 +85,19 @@ export class Traffic implements Checker {
     if (datagrams < 0) return tooMuch("datagrams", datagrams, datagramsPerMs);
     return streams < 0 ? tooMuch("streams", streams, streamsPerMs) : undefined;
   }
+
+  /** Takes a ping from the budget of sweeps, which can hold a sweep and its repeated passes. */
+  #paysForSweep(node: string, { sweep }: TokenBuckets, now: number): boolean {
+    const members = now < sweep.nextAt ? [] : (this.#cluster as Cluster).members(node);
+    if (members.some(({ state }) => state === "suspect")) {
+      const pings = SWEEP.pingsPerMember * members.length;
+      sweep.left = Math.min(sweep.left + pings, 2 * pings);
+      sweep.nextAt = now + (this.#rates as Rates).sweepMs;
+    }
+    if (sweep.left === 0) return false;
+    sweep.left--;
+    return true;
+  }
 }
 
 interface Rates {
@@ -90,6 +106,8 @@ interface Rates {
   readonly maxDatagrams: number;
   readonly streamsPerMs: number;
   readonly callsPerMs: number;
+  /** The shortest duration of a sweep. */
+  readonly sweepMs: number;
   /** Each address of a join is tried several times. */
   readonly streamsOfCommand: number;
 }
@@ -101,6 +119,7 @@ class TokenBuckets {
   streams: number;
   /** The suspect that got the latest call. */
   calls = 0;
+  readonly sweep = { left: 0, nextAt: -Infinity };
   readonly #calls = new Map<Address, { left: number; at: number }>();
   #at: number;
 
@@ -150,6 +169,7 @@ function ratesOf(config: MembershipConfig): Rates {
     maxDatagrams: Math.max(MAX_SAVED_MS * datagramsPerMs, round),
     streamsPerMs: FASTEST * (exchanges + lost + 1 / probeIntervalMs),
     callsPerMs: (FASTEST * LAST_CALLS) / probeIntervalMs,
+    sweepMs: (SWEEP.passes * probeIntervalMs) / FASTEST,
     streamsOfCommand: MAX_ADDRESSES * joinTries,
   };
 }
@@ -157,6 +177,10 @@ function ratesOf(config: MembershipConfig): Rates {
 /** A ping that carries the suspicion to the suspect. */
 function isCall({ parts: [first, second] }: Packet): boolean {
   return first?.wire.type === "suspect" && second?.wire.type === "ping";
+}
+
+function isPing({ parts }: Packet): boolean {
+  return parts[0]?.wire.type === "ping" || parts[0]?.wire.type === "indirectPing";
 }
 
 function tooMuch(what: string, left: number, perMs: number): string {
