@@ -118,6 +118,12 @@ test.for([
   expect(report).not.toHaveProperty("error");
 });
 
+test("tokens grow across a long halt, a recovery and a restart of all instances", async () => {
+  const setup = startSetupOf(500_183, [3, 7]);
+  const report = await runTrial(new AgreementTrial(setup, {}), startPlanOf(setup));
+  expect(report).not.toHaveProperty("error");
+});
+
 test("a new ring halts beside as many silent addresses as members, until they are removed", async () => {
   const { verdict, tally } = await play(3, { ...ONE_SEED, retired: 3 }, "run 0ms");
   expect(verdict).toBe("right");

@@ -45,6 +45,17 @@ export function lostTokenBound(step: RingStep, { lastToken, position }: Replicat
 }
 
 /**
+ * The same bound for a floor that members without a replicated state have just reported. Their
+ * floors follow the clocks of the voters. Adding the time without a leader would put tokens ahead
+ * of all clocks by that time, so that they would fall after a restart of all instances.
+ */
+export function inheritedTokenBound(step: RingStep): number {
+  const { floor } = step.ring;
+  const clock = clockToken(step);
+  return floor > clock ? floor + SECOND_MS * DRAWS_PER_MS : clock;
+}
+
+/**
  * Gives the jobs and locks of a recovered state tokens above `bound`, and returns the last token.
  * Lost voters may have granted the same keys later, so no waiter may start with its old token. Work
  * that runs with an old token is aborted, except on this node, whose lease proves its grants.

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { Instant } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded } from "../arbiter/arbitration.ts";
 import { takenTick, ticksOf } from "../grants/tick-memory.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
@@ -190,3 +191,19 @@ test("witnesses are active voters, and name no process whose vote is on a disk",
     wantsVoters: false,
   });
 });
+
+test.for([
+  ["the clock", 60_000, 70_000],
+  ["the clock", 70_000, 70_000],
+  ["a second above that floor", 80_000, 81_000],
+] as const)(
+  "after a long halt, tokens continue from %s if a restarted voter reports the floor %i",
+  ([, floorMs, expectedMs]) => {
+    const step = new LedRing();
+    step.leaderless().ring.leaderlessSince = 10_000 as Instant;
+    step.at(70_000).ring.term = 2;
+    const restarted = { position: NO_POSITION, floor: floorMs * DRAWS_PER_MS };
+    winElection(step, step.election({ a: {}, b: restarted }), LOST);
+    expect(step.ring.replicated?.lastToken).toBe(expectedMs * DRAWS_PER_MS);
+  },
+);

@@ -6,7 +6,7 @@ import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/inde
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { indexChange, indexState } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
-import { lostTokenBound, renewTokens } from "../grants/token-clock.ts";
+import { inheritedTokenBound, lostTokenBound, renewTokens } from "../grants/token-clock.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
@@ -124,10 +124,12 @@ export function winElection(step: RingStep, election: Election, result: Election
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
+  // Before the answers raise the floor, because their floors include the time without a leader.
+  const ownBound = ring.replicated === undefined ? 0 : lostTokenBound(step, ring.replicated);
   inheritAnswers(step, election.answers.values());
   let lastToken: number | undefined;
   if (ring.replicated !== undefined) {
-    lastToken = lostTokenBound(step, ring.replicated);
+    lastToken = Math.max(ownBound, inheritedTokenBound(step));
     if (loss !== undefined) lastToken = renewTokens(step, ring.replicated, lastToken);
   }
   const grantsAt = loss === undefined || hasNoExternalWork(step) ? now : later(now, timing.graceMs);
