@@ -124,6 +124,14 @@ test("tokens grow across a long halt, a recovery and a restart of all instances"
   expect(report).not.toHaveProperty("error");
 });
 
+test("no report is due for a ring that a seedless instance has only joined", async () => {
+  const setup = startSetupOf(500_124, [3, 7]);
+  const tally: Tally = {};
+  const report = await runTrial(new AgreementTrial(setup, tally), startPlanOf(setup));
+  expect(report).not.toHaveProperty("error");
+  expect(tally["meetings"]).toBe(3);
+});
+
 test("a new ring halts beside as many silent addresses as members, until they are removed", async () => {
   const { verdict, tally } = await play(3, { ...ONE_SEED, retired: 3 }, "run 0ms");
   expect(verdict).toBe("right");

@@ -24,6 +24,7 @@ function restart({ addresses = ["a"], isSeedless = false, hasDisk = false }: Sce
     sees: false,
     serves: false,
     follows: false,
+    voters: ["a"],
   };
   const running = [old, b, c];
   const rings = new SecondRings<Counted>({
@@ -36,6 +37,7 @@ function restart({ addresses = ["a"], isSeedless = false, hasDisk = false }: Sce
     sees: (one, other) => state.sees || (one === a) === (other === a),
     follows: () => state.follows,
     ringsOf: (one) => (one !== a || state.serves ? ["job"] : []),
+    votersOf: () => state.voters,
   });
   rings.review();
   running[0] = a;
@@ -115,4 +117,14 @@ test("no report is due if the second ring has exited before the meeting", () => 
   serve();
   running.shift();
   expect(rings.witnessed()).toEqual([]);
+});
+
+test.each([
+  [["a"], ["job"]],
+  [["b", "c", "a"], []],
+])("if a restarted instance lists the voters %j, reports are due for %j", (voters, due) => {
+  const { rings, run, serve } = restart({ isSeedless: true });
+  run(0, { voters });
+  serve();
+  expect(rings.witnessed().map(({ acted }) => acted)).toEqual([new Set(due)]);
 });

@@ -29,6 +29,8 @@ export interface Surroundings<Instance> {
   follows(instance: Instance, other: Instance): boolean;
   /** The rings that serve an instance now. */
   ringsOf(instance: Instance): readonly string[];
+  /** The names of a ring's voters, as an instance lists them. */
+  votersOf(instance: Instance, ring: string): readonly string[];
 }
 
 export interface SecondRing {
@@ -270,7 +272,10 @@ export class SecondRings<Instance extends Counted> {
       });
       for (const ring of side.isMeeting ? [] : world.ringsOf(instance)) {
         const isKnown = side.others.some(({ memory }) => this.#states.get(memory)?.has(ring));
-        if (isKnown && !side.resumed.includes(ring)) side.acted.add(ring);
+        // An instance can join a ring of the others before it lists them as members.
+        const voters = world.votersOf(instance, ring);
+        const hasJoined = side.others.some(({ name }) => voters.includes(name));
+        if (isKnown && !hasJoined && !side.resumed.includes(ring)) side.acted.add(ring);
       }
     }
     const isUnited =

@@ -133,6 +133,7 @@ export class AgreementTrial implements Trial, Workplace {
         const names = rings.flatMap(([name, ring]) => (namesOwner(ring) ? name : []));
         return setup.hasMap && servesMap(process) ? [...names, MAP_GROUP] : names;
       },
+      votersOf: ({ node }, ring) => node.rings().find(({ name }) => name === ring)?.voters ?? [],
     });
   }
 
