@@ -138,6 +138,15 @@ test("a new ring halts beside as many silent addresses as members, until they ar
   expect(tally["outnumbered"]).toBe(1);
 });
 
+test.for([500_362, 500_384])(
+  "members that yield to other candidates also name the silent addresses (seed %i)",
+  async (seed) => {
+    const setup = startSetupOf(seed, [3, 7]);
+    const report = await runTrial(new AgreementTrial(setup, {}), startPlanOf(setup));
+    expect(report).not.toHaveProperty("error");
+  },
+);
+
 describe("a planted fault is found:", () => {
   /** Changes the seeds that nodes get, without the knowledge of the checkers. */
   function changeSeeds(change: (given: readonly string[], fleet: Fleet) => string[]): void {

@@ -5,7 +5,7 @@
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Refused, SideRefusal } from "../../../../cluster/ownership/index.ts";
 import { laterStateHolder } from "../recovery/later-state.ts";
-import { awaitsCall } from "../recovery/seed-check.ts";
+import { awaitsCall, seedObstacle } from "../recovery/seed-check.ts";
 import { SEED_WAIT_MS } from "../seed-list.ts";
 import { viewsOf } from "../replicated-state.ts";
 import type { ViewMember } from "../replicated-state.ts";
@@ -122,12 +122,12 @@ export function haltOf(
       missing,
     };
   }
-  if (
-    replicated === undefined &&
-    ring.role.leader === undefined &&
-    awaitsCall({ ring, cluster }, now)
-  )
-    return CALL_HALT;
+  if (replicated === undefined && ring.role.leader === undefined) {
+    if (awaitsCall({ ring, cluster }, now)) return CALL_HALT;
+    // A node that keeps yielding to other candidates ends no election that could find this.
+    const silent = seedObstacle({ ring, cluster }, cluster.participants.length + 1);
+    if (silent !== undefined && isLeased(rule)) return listHalt(silent);
+  }
   const holder = laterStateHolder(ring);
   if (holder !== undefined) {
     const words = `${holder} has a later state of the ring than this node`;

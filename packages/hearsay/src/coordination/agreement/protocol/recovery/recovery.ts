@@ -215,7 +215,8 @@ function bootstrap(
   );
   if (names.length === 0) {
     const loss = lost ?? dismissedDisks(facts);
-    const obstacle = bootstrapObstacle(facts, election) ?? seedObstacle(facts, election);
+    const obstacle =
+      bootstrapObstacle(facts, election) ?? seedObstacle(facts, election.answers.size);
     return proceed("new ring", { type, loss }, obstacle);
   }
   // The ring has died with all its voters, which may have admitted other members before.

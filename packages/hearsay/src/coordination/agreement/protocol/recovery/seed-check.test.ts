@@ -58,7 +58,7 @@ test.for<[QuorumRule | "listed-majority", boolean, boolean, boolean]>([
   const step = withSeeds(new LedRing(policy === "listed-majority" ? "majority" : policy), "9");
   step.ring.dropsUnlisted = policy === "listed-majority";
   const election = step.election({ a: {} });
-  const counts = seedObstacle(step, election) !== undefined;
+  const counts = seedObstacle(step, election.answers.size) !== undefined;
   expect([callsSeeds(step), isTooEarly(step, election), counts]).toEqual(expected);
 });
 
@@ -93,7 +93,7 @@ test.for<[string, boolean, boolean]>([
 );
 
 function blockers(step: LedRing): readonly string[] | undefined {
-  const obstacle = seedObstacle(step, step.election({ a: {}, b: {} }));
+  const obstacle = seedObstacle(step, 2);
   return obstacle?.type === "silentSeeds" ? obstacle.addresses : undefined;
 }
 
@@ -135,3 +135,16 @@ test("addresses of the other IP family count only if no seed has this node's fam
   expect(blockers(withSeeds(new LedRing(), "2", "[8]", "[9]"))).toBeUndefined();
   expect(blockers(withSeeds(new LedRing(), "[8]", "[9]"))).toEqual(["[8]", "[9]"]);
 });
+
+test.for([
+  [["7", "8", "9"], "addresses 7, 8, 9"],
+  [["8", "9"], "this node has not agreed"],
+] as const)(
+  "before its own election has ended, one of three members with the silent seeds %j says: %s",
+  ([seeds, words]) => {
+    const step = withSeeds(new LedRing().withoutState(), ...seeds).leaderless();
+    const ring = { ...step.ring, committed: undefined };
+    step.cluster.seeds.waitEndsAt = 0 as Instant;
+    expect(haltOf(ring, step.cluster, "a", step.now).words).toContain(words);
+  },
+);

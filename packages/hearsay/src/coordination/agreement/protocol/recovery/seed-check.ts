@@ -63,12 +63,12 @@ export function missingCallers(facts: CandidateFacts, election: Election): strin
 
 /** Silent seeds may be a majority that runs the ring. A fixed quorum needs no majority. */
 export function seedObstacle(
-  { ring, cluster }: CandidateFacts,
-  { answers }: Election,
+  { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
+  members: number,
 ): ListObstacle | undefined {
   if (ring.dropsUnlisted || typeof ring.rule === "number") return undefined;
   const addresses = cluster.silentSeeds;
-  return addresses.length >= answers.size ? { type: "silentSeeds", addresses } : undefined;
+  return addresses.length >= members ? { type: "silentSeeds", addresses } : undefined;
 }
 
 function hasEstablishedAnswer({ answers }: Election): boolean {
