@@ -186,6 +186,17 @@ test("with an arbiter, a member that has missed the end of the ring reports lost
   expect(tally["memoryLost"]).toBeGreaterThan(0);
 });
 
+test("a map resumes although a partitioned replica names a voter that has left since", async () => {
+  const plan =
+    "cluster n1..n6 seed=500907;run 3s;add x1;run 4s;partition n1 n2 | n3 n4 n5 n6 x1;run 10s;" +
+    "leave n3;run 1s;leave n4;run 1s;leave n5;run 1s;leave n6;run 1s;leave x1;run 4s;" +
+    "restart n3;replace n4 x2;restart n5;restart n6;restart x1;run 8s;calm;revive";
+  const tally: Tally = {};
+  const trial = new AgreementTrial(setupOf(500_907, [3, 7]), tally);
+  expect(await runTrial(trial, plan.replaceAll(";", "\n"))).not.toHaveProperty("error");
+  expect(tally["forced"]).toBeUndefined();
+});
+
 test("a leader that reopens its rings during a short partition shares no lock", async () => {
   const plan =
     "cluster n1..n4 seed=29;run 3s;coordinator isolate;coordinator reopen;run 2447ms;repair;run 2s;calm;revive";

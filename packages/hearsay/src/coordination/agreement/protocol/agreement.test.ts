@@ -139,7 +139,7 @@ function restarted(): Harness {
 
 test("a node outside a ring names the ring's leader and voters until the ring ends", () => {
   const node = new Harness();
-  node.announce({ witnesses: ["b", "c"], processes: ["pb", "pc"] });
+  node.announce({ historyId: 7, term: 3, witnesses: ["b", "c"], processes: ["pb", "pc"] });
   node.signal({ type: "peerDown", peer: B, reason: "left" });
   expect(node.ask()).toMatchObject([
     {
@@ -148,6 +148,7 @@ test("a node outside a ring names the ring's leader and voters until the ring en
       leaderName: "b",
       witnesses: ["c"],
       processes: ["pc"],
+      announcedIn: { historyId: 7, term: 3 },
       isStarting: false,
     },
   ]);

@@ -117,7 +117,11 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly copy?: StoredCopy | undefined;
   /** With the attempt 0 and a ring that is not open, this is the sender's own replicated state. */
   readonly crashed?: CrashedState | undefined;
+  /** The announcement that has named the witnesses. Earlier releases omit it. */
+  readonly announcedIn?: HistoryTerm | undefined;
 }
+
+export type HistoryTerm = Pick<StatePosition, "historyId" | "term">;
 
 /** The replicated state of a crashed process, on the disk of a member that has not opened the ring again. */
 export interface CrashedState {
@@ -446,34 +450,42 @@ const channel = AGREEMENT_CHANNEL;
 
 export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   channelMessage<VoteRequest>(channel, 32, "canvass", { ...head, attempt: count, rule, position }),
-  channelMessage<RingStatus>(channel, 33, "status", {
-    ...head,
-    attempt: count,
-    rule,
-    isVote: bool(),
-    position,
-    voterId: count,
-    formerVoterId: count,
-    run: count,
-    settings,
-    leasesMs: count,
-    leaderName: name,
-    witnesses: names,
-    isStarting: bool(),
-    ticks: list(grant, MAX_GRANTS),
-    memoryMs: count,
-    floor: count,
-    processes: names,
-    copy: optional(
-      record<StoredCopy>({
-        position,
-        epoch: optional(count),
-        successors,
-        records: optional(list(entry, MAX_RECORDS)),
-      }),
-    ),
-    crashed: optional(record<CrashedState>({ name, rule, position })),
-  }),
+  channelMessage<RingStatus>(
+    channel,
+    33,
+    "status",
+    {
+      ...head,
+      attempt: count,
+      rule,
+      isVote: bool(),
+      position,
+      voterId: count,
+      formerVoterId: count,
+      run: count,
+      settings,
+      leasesMs: count,
+      leaderName: name,
+      witnesses: names,
+      isStarting: bool(),
+      ticks: list(grant, MAX_GRANTS),
+      memoryMs: count,
+      floor: count,
+      processes: names,
+      copy: optional(
+        record<StoredCopy>({
+          position,
+          epoch: optional(count),
+          successors,
+          records: optional(list(entry, MAX_RECORDS)),
+        }),
+      ),
+      crashed: optional(record<CrashedState>({ name, rule, position })),
+      announcedIn: optional(record<HistoryTerm>({ historyId: count, term: count })),
+    },
+    undefined,
+    1,
+  ),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,
     rule,

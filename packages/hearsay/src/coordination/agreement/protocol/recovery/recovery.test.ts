@@ -86,6 +86,10 @@ const EVICTED_SETTINGS = {
   process: EVICTED.replicated.members[1]!.process,
 };
 const WITNESS = { witnesses: ["c"], processes: ["c"] };
+const announced = (historyId: number, term: number) => ({
+  ...WITNESS,
+  announcedIn: { historyId, term },
+});
 /** A closed replica whose ring `c` has continued. */
 const OUTDATED = {
   rule: "",
@@ -138,12 +142,21 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
     { ring: ENDED, answers: { b: { copy: OUTDATED.copy } } },
     { ring: ENDED, answers: { b: OUTDATED, c: { ...EMPTY_DISK, isStarting: true } } },
   ],
-  "continued elsewhere": [{ ring: ENDED, answers: { b: WITNESS } }],
+  "continued elsewhere": [
+    { ring: ENDED, answers: { b: WITNESS } },
+    { ring: ENDED, answers: { b: announced(5, 2) } },
+    { ring: ENDED, answers: { b: announced(6, 1) } },
+    { ring: ENDED, answers: { a: { run: 21, ...announced(5, 2) }, b: announced(5, 1) } },
+  ],
   "disks removed": [
     { ring: ENDED, answers: { b: { copy: OUTDATED.copy }, c: EMPTY_DISK }, loss: "restarted" },
     { ring: ENDED, answers: { b: WITNESS }, removed: ["c"], loss: "dismissed" },
   ],
-  resumption: [{ ring: ENDED, answers: { b: {} } }],
+  resumption: [
+    { ring: ENDED, answers: { b: {} } },
+    { ring: ENDED, answers: { b: announced(5, 0) } },
+    { ring: ENDED, answers: { b: announced(5, 1) } },
+  ],
   "successor missing": [{ answers: { b: { rule: "", witnesses: ["d"] } }, exited: ["c"] }],
   operator: [{ removed: ["b", "c"], loss: "dismissed" }],
   "voters lost": [

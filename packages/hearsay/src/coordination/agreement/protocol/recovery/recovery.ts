@@ -30,7 +30,7 @@ import { isOnlyRestored } from "./kept-states.ts";
 import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
 import { isTooEarly, missingCallers, seedObstacle } from "./seed-check.ts";
-import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
+import { namedWitnesses, witnessesAfter, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult = {
   /** A copy that is ahead of the candidate's replicated state. The ring continues its history, with the rows of its snapshot. */
@@ -163,7 +163,8 @@ function resumption(
   election: Election,
   lost: MemoryLoss | undefined,
 ): RecoveryDecision {
-  const awaited = missingWitnesses(facts, election);
+  const later = witnessesAfter(election, statePositionOf(facts.ring));
+  const awaited = missingWitnesses(facts, election).filter((name) => later.includes(name));
   if (awaited.length > 0) return { row: "continued elsewhere", findings: { awaited } };
   const obstacle = bootstrapObstacle(facts, election);
   const loss = lost ?? dismissedDisks(facts);

@@ -5,21 +5,33 @@
  */
 import type { ClusterState } from "../cluster-state.ts";
 import type { Election, RingFacts } from "../ring-state.ts";
-import type { RingStatus } from "../wire.ts";
+import type { HistoryTerm, RingStatus } from "../wire.ts";
 
-type KnownWitnesses = Pick<RingStatus, "witnesses" | "processes">;
+type KnownWitnesses = Pick<RingStatus, "witnesses" | "processes" | "announcedIn">;
 
 /** The voters of the ring's last announcement that may still act. */
 export function knownWitnesses(cluster: ClusterState, ring: string): KnownWitnesses {
   const hint = cluster.hintOf(ring);
   const witnesses = hint?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
   const processOf = (name: string): string => hint?.processes[hint.witnesses.indexOf(name)] ?? "";
-  return { witnesses, processes: witnesses.map(processOf) };
+  const known = { witnesses, processes: witnesses.map(processOf) };
+  if (hint === undefined || witnesses.length === 0) return known;
+  return { ...known, announcedIn: { historyId: hint.historyId, term: hint.term } };
 }
 
 /** All witnesses that the answers name. */
 export function namedWitnesses({ answers }: Election): string[] {
   return [...new Set([...answers.values()].flatMap(({ witnesses }) => witnesses))];
+}
+
+/**
+ * The witnesses that may have continued a ring after its end. No leader continues in the term of
+ * the end, so an announcement of that term or an earlier one names only former voters.
+ */
+export function witnessesAfter({ answers }: Election, end: HistoryTerm): string[] {
+  return [...answers.values()].flatMap(({ witnesses, announcedIn }) =>
+    announcedIn?.historyId === end.historyId && announcedIn.term <= end.term ? [] : witnesses,
+  );
 }
 
 /**
