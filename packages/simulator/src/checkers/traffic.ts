@@ -7,8 +7,7 @@
  *
  * The own rate is for what a node begins by itself: gossip, probes and their relays, and attempts
  * to reach lost members. Each suspect has a budget of its own for last calls, and so have streams.
- * A node that lists a suspect may also send the pings of a sweep, and open a link for each member
- * that datagrams do not reach.
+ * A node that lists a suspect may also send the pings of a sweep. Without UDP, each can need a dial.
  * A node can save two seconds of its rate, or one round of everything if its rounds are rarer than
  * that.
  * @module
@@ -65,12 +64,11 @@ export class Traffic implements Checker {
     const { now } = (this.#cluster as Cluster).world;
     account.refill(now);
     if (packet === undefined) {
-      if (!this.#paysForSweep("links", node, account, now)) account.streams--;
+      if (!this.#paysForSweep(node, account, now)) account.streams--;
       return undefined;
     }
     if (isCall(packet)) account.call(to, now);
-    else if (!isPing(packet) || !this.#paysForSweep("pings", node, account, now))
-      account.datagrams--;
+    else if (!isPing(packet) || !this.#paysForSweep(node, account, now)) account.datagrams--;
     if (packet.size <= MAX_PACKET_BYTES) return undefined;
     return `sends a packet of ${packet.size} bytes, more than ${MAX_PACKET_BYTES}`;
   }
@@ -88,22 +86,19 @@ export class Traffic implements Checker {
     return streams < 0 ? tooMuch("streams", streams, streamsPerMs) : undefined;
   }
 
-  /** Takes a token from the budget of sweeps, which can hold a sweep and its repeated passes. */
-  #paysForSweep(what: SweepCost, node: string, { sweep }: TokenBuckets, now: number): boolean {
+  /** Takes a ping from the budget of sweeps, which can hold a sweep and its repeated passes. */
+  #paysForSweep(node: string, { sweep }: TokenBuckets, now: number): boolean {
     const members = now < sweep.nextAt ? [] : (this.#cluster as Cluster).members(node);
     if (members.some(({ state }) => state === "suspect")) {
       const pings = SWEEP.pingsPerMember * members.length;
-      sweep.pings = Math.min(sweep.pings + pings, 2 * pings);
-      sweep.links = members.length;
+      sweep.left = Math.min(sweep.left + pings, 2 * pings);
       sweep.nextAt = now + (this.#rates as Rates).sweepMs;
     }
-    if (sweep[what] === 0) return false;
-    sweep[what]--;
+    if (sweep.left === 0) return false;
+    sweep.left--;
     return true;
   }
 }
-
-type SweepCost = "pings" | "links";
 
 interface Rates {
   readonly datagramsPerMs: number;
@@ -124,7 +119,7 @@ class TokenBuckets {
   streams: number;
   /** The suspect that got the latest call. */
   calls = 0;
-  readonly sweep = { pings: 0, links: 0, nextAt: -Infinity };
+  readonly sweep = { left: 0, nextAt: -Infinity };
   readonly #calls = new Map<Address, { left: number; at: number }>();
   #at: number;
 
