@@ -132,6 +132,17 @@ test("no report is due for a ring that a seedless instance has only joined", asy
   expect(tally["meetings"]).toBe(3);
 });
 
+test.for([510_171, 510_288])(
+  "no meeting is reported if the only survivor never had the first ring (seed %i)",
+  async (seed) => {
+    const setup = startSetupOf(seed, [3, 7]);
+    const tally: Tally = {};
+    const report = await runTrial(new AgreementTrial(setup, tally), startPlanOf(setup));
+    expect(report).not.toHaveProperty("error");
+    expect(tally).toMatchObject({ unreached: 1, allGone: 1, forgot: 1 });
+  },
+);
+
 test("a new ring halts beside as many silent addresses as members, until they are removed", async () => {
   const { verdict, tally } = await play(3, { ...ONE_SEED, retired: 3 }, "run 0ms");
   expect(verdict).toBe("right");

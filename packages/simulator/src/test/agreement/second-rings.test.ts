@@ -92,7 +92,7 @@ test.each<[string, Scene, (run: ReturnType<typeof restart>["run"]) => void]>([
   const { rings, run, serve } = restart(scene);
   play(run);
   expect(serve()).toBeUndefined();
-  expect(rings.since(0)).toBeUndefined();
+  expect(rings.since(0, "job")).toBeUndefined();
 });
 
 test("an instance without seeds may act at once, but the instances that have seeds may not", () => {
@@ -108,8 +108,8 @@ test("the excuse ends 10 s after the rings have met, and covers nothing acknowle
   expect(rings.between(a, b)).toBeDefined();
   run(100);
   expect(rings.between(a, b)).toBeUndefined();
-  expect(rings.since(10_000)).toBeDefined();
-  expect(rings.since(10_001)).toBeUndefined();
+  expect(rings.since(10_000, "job")).toBeDefined();
+  expect(rings.since(10_001, "job")).toBeUndefined();
 });
 
 test("no report is due if the second ring has exited before the meeting", () => {
@@ -127,4 +127,11 @@ test.each([
   run(0, { voters });
   serve();
   expect(rings.witnessed().map(({ acted }) => acted)).toEqual([new Set(due)]);
+});
+
+test("a second ring excuses no loss in a ring that the other instances never had", () => {
+  const { rings, serve } = restart({ isSeedless: true });
+  serve();
+  expect(rings.since(0, "job")).toBeDefined();
+  expect(rings.since(0, "work")).toBeUndefined();
 });

@@ -42,6 +42,8 @@ export interface SecondRing {
   isMeeting: boolean;
   /** The names of the rings that have certainly acted twice. */
   readonly acted: Set<string>;
+  /** The names of the rings that the other instances had before the meeting. */
+  readonly contested: Set<string>;
   /** The names of the rings that its founders may have resumed from their disks. */
   readonly resumed: readonly string[];
   readonly founders: readonly Counted[];
@@ -147,9 +149,14 @@ export class SecondRings<Instance extends Counted> {
     return this.all.find(({ isMeeting, toMs }) => isMeeting && toMs === Infinity);
   }
 
-  /** The second ring that explains why a call misses now what was acknowledged earlier. */
-  since(acknowledgedMs: number): SecondRing | undefined {
-    return this.all.findLast(({ toMs }) => acknowledgedMs <= toMs);
+  /**
+   * The second ring that explains why a call misses now what was acknowledged earlier. If the other
+   * instances never had that ring, no two rings meet, and only the census can explain the loss.
+   */
+  since(acknowledgedMs: number, ring: string): SecondRing | undefined {
+    return this.all.findLast(({ toMs, contested, acted }) => {
+      return acknowledgedMs <= toMs && (contested.has(ring) || acted.has(ring));
+    });
   }
 
   /** The second rings whose meeting must be reported: an instance of each side has lived to see it. */
@@ -158,6 +165,17 @@ export class SecondRings<Instance extends Counted> {
     return this.all.filter(({ founders, others }) =>
       [founders, others].every((side) => side.some((one) => running.has(one))),
     );
+  }
+
+  /** The rings that have served one of the instances, or whose voters one of them lists. */
+  #ringsKnownTo(instances: readonly Counted[]): string[] {
+    const running = this.#world.running().filter((one) => instances.includes(one));
+    const served = instances.flatMap(({ memory }) => Array.from(this.#states.get(memory) ?? []));
+    const all = new Set([...this.#states.values()].flatMap((rings) => Array.from(rings)));
+    const listed = [...all].filter((ring) =>
+      running.some((one) => this.#world.votersOf(one, ring).length > 0),
+    );
+    return [...served, ...listed];
   }
 
   #keepVotes(memory: Memory): void {
@@ -224,10 +242,11 @@ export class SecondRings<Instance extends Counted> {
     if (cause !== undefined && side === undefined) {
       const fromMs = Math.min(...group.map((one) => this.#newcomers.get(one)?.startMs ?? 0));
       const state = { toMs: Infinity, isMeeting: false, acted: new Set<string>() };
+      const contested = new Set(this.#ringsKnownTo(others));
       const resumed = group.flatMap(({ memory }) =>
         Array.from(this.#states.get(memory) ?? []).concat(this.#unconfirmed.get(memory) ?? []),
       );
-      side = { cause, fromMs, resumed, founders: group, others, ...state };
+      side = { cause, fromMs, contested, resumed, founders: group, others, ...state };
       this.all.push(side);
       this.#unitedAt = Infinity;
     }
@@ -270,7 +289,9 @@ export class SecondRings<Instance extends Counted> {
           world.follows(other, instance);
         return this.#sides.get(other.memory) !== side && hasMet;
       });
-      for (const ring of side.isMeeting ? [] : world.ringsOf(instance)) {
+      if (side.isMeeting) continue;
+      for (const ring of this.#ringsKnownTo(side.others)) side.contested.add(ring);
+      for (const ring of world.ringsOf(instance)) {
         const isKnown = side.others.some(({ memory }) => this.#states.get(memory)?.has(ring));
         // An instance can join a ring of the others before it lists them as members.
         const voters = world.votersOf(instance, ring);

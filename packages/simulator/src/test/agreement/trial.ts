@@ -252,7 +252,7 @@ export class AgreementTrial implements Trial, Workplace {
     const rings = this.#secondRings;
     rings?.review();
     const second =
-      typeof evidence === "number" ? rings?.since(evidence) : rings?.between(...evidence);
+      typeof evidence === "number" ? rings?.since(evidence, ring) : rings?.between(...evidence);
     second?.acted.add(ring);
     return second !== undefined;
   }
