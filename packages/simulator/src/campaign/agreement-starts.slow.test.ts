@@ -143,6 +143,12 @@ test.for([510_171, 510_288])(
   },
 );
 
+test("a first ring starts once if a seed restarts on one side of a partition", async () => {
+  const setup = startSetupOf(510_345, [3, 7]);
+  const report = await runTrial(new AgreementTrial(setup, {}), startPlanOf(setup));
+  expect(report).not.toHaveProperty("error");
+});
+
 test("a new ring halts beside as many silent addresses as members, until they are removed", async () => {
   const { verdict, tally } = await play(3, { ...ONE_SEED, retired: 3 }, "run 0ms");
   expect(verdict).toBe("right");

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
+import type { Address } from "../../../../core/kernel/index.ts";
 import { setKeepsState } from "../group/voter-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
@@ -85,6 +86,34 @@ test.for<RingCase>([
   const step = new LedRing();
   for (const name of "bc") step.down(name);
   expect(otherSide(step, step.election({ a: {} }))).toEqual(["b", "c"]);
+  arrange(step);
+  expect(otherSide(step, step.election({ a: {} }))).toEqual([]);
+});
+
+/** The seed `b` has left or exited, and `c` is unreachable. `a` would win a tie with `c`. */
+function besideFormerSeed(how: "left" | "exited"): LedRing {
+  const step = new LedRing();
+  step.cluster.seeds.update(["2" as Address]);
+  if (how === "left") step.down("b", how);
+  else step.exit("b");
+  step.down("c");
+  return step;
+}
+
+test.for(["left", "exited"] as const)("a seed that has %s counts for the other side", (how) => {
+  const step = besideFormerSeed(how);
+  expect(otherSide(step, step.election({ a: {} }))).toEqual(["c"]);
+});
+
+test.for<RingCase>([
+  ["it is no seed any more", ({ cluster }) => cluster.seeds.update([])],
+  ["an operator has removed it", ({ cluster, now }) => cluster.dismiss("b", now)],
+  ["no other member is missing", ({ cluster, now }) => cluster.dismiss("c", now)],
+  ["this node has its address", ({ cluster }) => (cluster.address = "2" as Address)],
+  ["discovery lists all instances", ({ cluster }) => cluster.instances.update(undefined)],
+  ["the policy is listed-majority", ({ ring }) => (ring.dropsUnlisted = true)],
+])("a seed that has left blocks no bootstrap if %s", ([, arrange]) => {
+  const step = besideFormerSeed("left");
   arrange(step);
   expect(otherSide(step, step.election({ a: {} }))).toEqual([]);
 });

@@ -174,9 +174,13 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   const others = [...live, ...failed].filter((name) => !isExemptFromCheck(step, election, name));
   const all = [self, ...others];
   if (all.every(isPresent)) return [];
-  const known = [...new Set(all)].toSorted();
-  const present = known.map(isPresent);
-  return isQuorum(ring.rule, present) ? [] : known.filter((_, i) => present[i] !== true);
+  // A seed may have restarted among the missing members, which then count it for their side.
+  const seeds = cluster.instances.isExpected || ring.dropsUnlisted ? [] : cluster.formerSeeds;
+  const known = [...new Set([...all, ...seeds])].toSorted();
+  const present = known.map((name) => all.includes(name) && isPresent(name));
+  return isQuorum(ring.rule, present)
+    ? []
+    : known.filter((name) => all.includes(name) && !isPresent(name));
 }
 
 /** The voters that announcements have named, and at which the ring may continue. */
