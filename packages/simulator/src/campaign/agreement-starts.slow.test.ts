@@ -143,6 +143,12 @@ test.for([510_171, 510_288])(
   },
 );
 
+test("a survivor that has yielded and reported it owes no second report", async () => {
+  const setup = startSetupOf(510_449, [3, 7]);
+  const report = await runTrial(new AgreementTrial(setup, {}), startPlanOf(setup));
+  expect(report).not.toHaveProperty("error");
+});
+
 test("a first ring starts once if a seed restarts on one side of a partition", async () => {
   const setup = startSetupOf(510_345, [3, 7]);
   const report = await runTrial(new AgreementTrial(setup, {}), startPlanOf(setup));

@@ -135,3 +135,15 @@ test("a second ring excuses no loss in a ring that the other instances never had
   expect(rings.since(0, "job")).toBeDefined();
   expect(rings.since(0, "work")).toBeUndefined();
 });
+
+test.each([
+  [[], []],
+  [["b", "c"], ["job"]],
+])("if the others have yielded and list the voters %j, reports are due for %j", (voters, due) => {
+  const { rings, run, serve, b, c } = restart({ isSeedless: true });
+  for (const one of [b, c]) rings.yielded(one, "job");
+  run(0, { voters });
+  run(0, { voters: [] });
+  serve();
+  expect(rings.witnessed().map(({ acted }) => acted)).toEqual([new Set(due)]);
+});

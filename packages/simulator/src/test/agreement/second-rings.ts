@@ -80,6 +80,8 @@ export class SecondRings<Instance extends Counted> {
   readonly #sides = new Map<Memory, SecondRing>();
   /** The names of the rings whose state a memory has. */
   readonly #states = new Map<Memory, Set<string>>();
+  /** The rings whose state an instance has reported as given up, until it lists voters again. */
+  readonly #yielded = new Map<Counted, Set<string>>();
   readonly #released = new Map<Memory, string>();
   /** The rings whose votes may still be on a disk, because a fault or a kill has disturbed the close. */
   readonly #unconfirmed = new Map<Memory, readonly string[]>();
@@ -101,6 +103,11 @@ export class SecondRings<Instance extends Counted> {
 
   crashed({ memory }: Instance): void {
     if (this.#released.has(memory)) this.#keepVotes(memory);
+  }
+
+  /** An instance has reported that its ring has yielded to another. */
+  yielded(instance: Instance, ring: string): void {
+    this.#yielded.set(instance, (this.#yielded.get(instance) ?? new Set<string>()).add(ring));
   }
 
   /** Not for the first instances, which all meet before any fault. */
@@ -131,6 +138,10 @@ export class SecondRings<Instance extends Counted> {
     }
     for (const instance of running) {
       const { memory } = instance;
+      const yielded = this.#yielded.get(instance);
+      for (const ring of yielded ?? []) {
+        if (this.#world.votersOf(instance, ring).length > 0) yielded?.delete(ring);
+      }
       const rings = this.#world.ringsOf(instance);
       if (rings.length === 0) continue;
       const isNew = (ring: string): boolean => !this.#hasResumed(instance, ring);
@@ -170,12 +181,17 @@ export class SecondRings<Instance extends Counted> {
   /** The rings that have served one of the instances, or whose voters one of them lists. */
   #ringsKnownTo(instances: readonly Counted[]): string[] {
     const running = this.#world.running().filter((one) => instances.includes(one));
-    const served = instances.flatMap(({ memory }) => Array.from(this.#states.get(memory) ?? []));
+    const served = instances.flatMap((one) => this.#statesOf(one));
     const all = new Set([...this.#states.values()].flatMap((rings) => Array.from(rings)));
     const listed = [...all].filter((ring) =>
       running.some((one) => this.#world.votersOf(one, ring).length > 0),
     );
     return [...served, ...listed];
+  }
+
+  #statesOf(instance: Counted): string[] {
+    const rings = [...(this.#states.get(instance.memory) ?? [])];
+    return rings.filter((ring) => this.#yielded.get(instance)?.has(ring) !== true);
   }
 
   #keepVotes(memory: Memory): void {
@@ -292,7 +308,7 @@ export class SecondRings<Instance extends Counted> {
       if (side.isMeeting) continue;
       for (const ring of this.#ringsKnownTo(side.others)) side.contested.add(ring);
       for (const ring of world.ringsOf(instance)) {
-        const isKnown = side.others.some(({ memory }) => this.#states.get(memory)?.has(ring));
+        const isKnown = side.others.some((one) => this.#statesOf(one).includes(ring));
         // An instance can join a ring of the others before it lists them as members.
         const voters = world.votersOf(instance, ring);
         const hasJoined = side.others.some(({ name }) => voters.includes(name));

@@ -157,6 +157,7 @@ export class AgreementTrial implements Trial, Workplace {
       for (const [ring, watched] of this.#watched) {
         if (!error.message.includes(`ring ${ring} `)) continue;
         watched.reportedMs = this.fleet.cluster.now();
+        if (error.received === "foundedApart") this.#secondRings?.yielded(process, ring);
         watched.census.lossReported(error.received === "restarted");
       }
     });
