@@ -198,6 +198,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
     const database = postgres(async (text, values) => {
       const client = await pool.connect();
       statements++;
+      // Real time: the sleep is the network's latency, and the test waits only for conditions.
       await new Promise((resolve) => setTimeout(resolve, 160));
       return client.query(text, values).finally(() => client.release());
     });
