@@ -10,11 +10,14 @@
  */
 import { earlier, later, NEVER } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
-import { MARGIN_MS, STARTING_MS } from "../bootstrap/protocol/index.ts";
+import { ASK_MS, MARGIN_MS, STARTING_MS } from "../bootstrap/protocol/index.ts";
 import { PHASE } from "./wire.ts";
 import type { Round } from "./seed-search.ts";
 import { STALE_LIST_MS } from "./seed-table.ts";
 import type { Outcome } from "./seed-table.ts";
+
+/** The first pause between two inquiries of a starting node to its peers. */
+const FIRST_ASK_MS = 25;
 
 export function hasOnly({ outcomes }: Round, ...allowed: Outcome[]): boolean {
   return [...outcomes].every((outcome) => allowed.includes(outcome));
@@ -28,7 +31,9 @@ export class Formation {
   /** Whether the latest round has left no address in doubt. */
   hasSearched = false;
   hasMetReady = false;
+  startedAt = 0;
   readonly #hasDiscovery: boolean;
+  #askPeerAt = 0;
   #hasMetSearched = false;
   #listedAt = -Infinity;
   /** From when on a list counts as whole, and as proof that this node is the first. */
@@ -48,6 +53,18 @@ export class Formation {
   get listWantedAt(): number {
     const times = this.isReady ? [] : [this.#peerAt, this.#wholeAt, this.#emptyAt, this.#refusedAt];
     return Math.min(NEVER, ...times.filter((at) => at > this.#listedAt));
+  }
+
+  /** The pause for each page of the list, while the node is not ready. */
+  lookUpMs(now: Instant): number {
+    return now < this.startedAt + MARGIN_MS ? ASK_MS.starting : ASK_MS.min;
+  }
+
+  /** Returns whether the node asks a peer now whether that peer is ready. */
+  takeTurnToAsk(now: Instant): boolean {
+    if (now < this.#askPeerAt) return false;
+    this.#askPeerAt = now + Math.min(ASK_MS.starting, Math.max(FIRST_ASK_MS, now - this.startedAt));
+    return true;
   }
 
   onPeer(now: Instant): void {

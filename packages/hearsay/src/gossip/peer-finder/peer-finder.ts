@@ -4,8 +4,9 @@
  *     who is listed, and who answers there     seed-search.ts, seed-table.ts, inquiries.ts
  *     whether this node knows its cluster      formation.ts
  *     which known peers are gone               known-peers.ts, departures.ts, leave.ts
+ *     when the next search begins              pause.ts
  *
- * This file decides when to search, and watches the contacts between the rounds.
+ * This file determines the phase, and watches the contacts between the rounds.
  * @see docs/protocols/peer-finder.md
  * @module
  */
@@ -29,7 +30,7 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../core/kernel/index.ts";
-import { ASK_MS, MARGIN_MS } from "../bootstrap/protocol/index.ts";
+import { ASK_MS } from "../bootstrap/protocol/index.ts";
 import type { RefusalOf05 } from "../overlay/index.ts";
 import { notify } from "./context.ts";
 import type { FinderCommand, FinderContext, SeedFailure } from "./context.ts";
@@ -40,6 +41,8 @@ import { INQUIRY_CHANNEL, PHASE } from "./wire.ts";
 import type { Inquired, InquiryReply } from "./wire.ts";
 import type { SeedFindings } from "./known-peers.ts";
 import { Leave } from "./leave.ts";
+import { Pause } from "./pause.ts";
+import type { Phase } from "./pause.ts";
 import { ENOUGH_INSTANCES, RARE_LOOKUP_MS, SeedSearch } from "./seed-search.ts";
 import type { Round } from "./seed-search.ts";
 import { MAX_GOSSIP_SEEDS, SeedTable } from "./seed-table.ts";
@@ -56,8 +59,6 @@ interface FinderOptions extends SeedTableOptions {
 
 /** The view sends no signal with peer sampling, so it is polled: quickly while the application waits. */
 const POLL_MS = { waiting: 25, idle: RESPONSE_MS } as const;
-/** A search that is still running after this time reports its failures so far. */
-const REPORT_MS = 10 * RESPONSE_MS;
 /** The pause between two inquiries to a silent contact. It is longer than the timeout of a dial. */
 const WATCH_MS = 15 * RESPONSE_MS;
 /** A node with all its contacts tries another address in one of so many minutes, because an answer replaces a link. */
@@ -73,19 +74,13 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   readonly #search: SeedSearch;
   readonly #formation: Formation;
   #leave: Leave | undefined;
-  /** The latest round that has ended. */
-  #last: (Round & { readonly endedAt: Instant }) | undefined;
+  /** Follows the latest round that has ended. */
+  #pause: Pause | undefined;
   /** The version of the known peers for which a search has found that no listed node runs. */
   #emptyVersion = -1;
   #searches = 0;
   #openJoins = 0;
   #isReplaced = false;
-  #startedAt = 0;
-  /** When the next round begins: if the node needs a peer, and otherwise. */
-  #searchAt = 0;
-  #refreshAt = 0;
-  #reportAt: number = NEVER;
-  #askPeerAt = 0;
   #watchAt = 0;
   #pollAt: Instant = NEVER;
 
@@ -102,7 +97,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
         const { time, maps } = options.describe(now);
         // A node that has handed its maps over names none, which must not prove that none exist.
         const mayHideMaps = options.known.isClosing && maps.length === 0;
-        return { time, maps, phase: mayHideMaps ? PHASE.searching : this.#phase };
+        return { time, maps, phase: mayHideMaps ? PHASE.searching : this.#progress };
       },
     });
     this.#search = new SeedSearch({
@@ -146,7 +141,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     effects: TenantEffects,
   ): void {
     const context = { now, rng, effects };
-    if (input.type === "start") this.#startedAt = now;
+    if (input.type === "start") this.#formation.startedAt = now;
     else if (input.type === "command") this.#onCommand(input.command, context);
     else this.#inquiries.handle(input, context);
     if (this.#leave === undefined) this.#review(context);
@@ -157,7 +152,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     return this.#options.source === "none" && this.#table.joined.length === 0;
   }
 
-  get #phase(): number {
+  get #progress(): number {
     if (this.isReady) return PHASE.ready;
     return this.#formation.hasSearched || this.#search.isFollower
       ? PHASE.searched
@@ -198,25 +193,23 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const [formation, search] = [this.#formation, this.#search];
     const hasPeer = known.hasPeer(now);
     if (hasPeer) formation.onPeer(now);
-    // The view of a closing node can consist of nodes that are silent, or that close too.
-    const isStuck = known.isClosing && now >= known.recheckedAt + ROUND_TRIP_MS;
-    const needsPeer = !hasPeer || isStuck || !(this.isReady || formation.hasMetReady);
+    const phase = this.#phaseAt(now, hasPeer);
+    const needsPeer = phase !== "joined";
     const ended = search.advance(needsPeer, context);
     if (ended !== undefined) this.#onRound(ended, context);
-    else if (search.round && now >= this.#reportAt) this.#report(search.round, 0, context);
+    else if (search.round && now >= search.round.reportAt) this.#report(search.round, 0, context);
     if (!needsPeer) this.#searches = 0;
-    const roundAt = search.round === undefined ? this.#nextRoundAt(needsPeer) : NEVER;
+    const roundAt = search.round === undefined ? this.#nextRoundAt(phase) : NEVER;
     if (now >= roundAt) {
-      const isTry = this.#isLarge || rng.below(MINUTES_PER_TRY) === 0;
+      const isTry = this.#isLarge(this.#pause?.round) || rng.below(MINUTES_PER_TRY) === 0;
       this.#isReplaced = false;
-      this.#reportAt = now + REPORT_MS;
       search.begin(needsPeer ? Infinity : Number(isTry), context);
     }
     if (!this.isReady && !refusal.isHalted) {
       formation.isReady =
         (formation.isFirst && this.isFirst) || (hasPeer && formation.mayJoin(now));
       if (this.isReady) notify(context, { type: "ready" });
-      else if (hasPeer && now >= this.#askPeerAt) this.#askPeer(context);
+      else if (hasPeer && formation.takeTurnToAsk(now)) this.#askPeer(context);
     }
     if (now >= this.#watchAt) this.#watchContacts(context);
     const isAwaited =
@@ -228,22 +221,25 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     );
   }
 
-  get #isLarge(): boolean {
-    const { next, listed } = this.#last ?? {};
-    const isLong = next !== undefined || (listed?.size ?? 0) >= ENOUGH_INSTANCES;
+  #phaseAt(now: Instant, hasPeer: boolean): Phase {
+    const { isClosing, recheckedAt } = this.#options.known;
+    const isJoined = hasPeer && (this.isReady || this.#formation.hasMetReady);
+    if (!isClosing) return isJoined ? "joined" : "searching";
+    // The view of a closing node can consist of nodes that are silent, or that close too.
+    return isJoined && now < recheckedAt + ROUND_TRIP_MS ? "joined" : "closing";
+  }
+
+  #isLarge(round: Round | undefined): boolean {
+    const isLong = round?.next !== undefined || (round?.listed.size ?? 0) >= ENOUGH_INSTANCES;
     return isLong && this.#options.source === "discovery";
   }
 
-  #nextRoundAt(needsPeer: boolean): number {
-    const { known } = this.#options;
-    if (this.#last === undefined) return -Infinity;
-    const { endedAt, version, hasFailed } = this.#last;
-    if (needsPeer && version !== known.version) return endedAt + POLL_MS.waiting;
-    if (this.#isReplaced && !hasFailed && (needsPeer || !this.#isLarge))
-      return endedAt + ROUND_TRIP_MS;
-    if (!needsPeer) return this.#refreshAt;
-    const searchAt = known.isClosing ? endedAt + ASK_MS.starting : this.#searchAt;
-    return Math.min(searchAt, this.#formation.listWantedAt);
+  #nextRoundAt(phase: Phase): number {
+    const pause = this.#pause;
+    if (pause === undefined) return -Infinity;
+    const isReplaced = this.#isReplaced && (phase !== "joined" || !this.#isLarge(pause.round));
+    const { version } = this.#options.known;
+    return pause.endIn(phase, version, isReplaced, this.#formation.listWantedAt);
   }
 
   #onRound(round: Round, context: FinderContext): void {
@@ -251,18 +247,19 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const { source, retryMs } = this.#options;
     const formation = this.#formation;
     const isSearch = round.tries === Infinity;
-    this.#last = { ...round, endedAt: now };
     this.#emptyVersion =
       isSearch && hasOnly(round, "own", "refused", "closed", "foreign") ? round.version : -1;
     formation.onRound(round);
     const isForming = source === "discovery" && !this.isReady;
     const backoffMs = retryMs(++this.#searches, rng);
-    const formingMs =
-      round.pages * (now < this.#startedAt + MARGIN_MS ? ASK_MS.starting : ASK_MS.min);
+    const formingMs = round.pages * formation.lookUpMs(now);
     const waitMs = isForming && !round.hasFailed ? Math.min(formingMs, backoffMs) : backoffMs;
-    this.#searchAt = isSearch ? now + waitMs : now;
-    const isRare = this.#isLarge && this.#table.liveContacts.length >= MAX_GOSSIP_SEEDS / 2;
-    this.#refreshAt = now + (isRare ? RARE_LOOKUP_MS : MINUTE_MS) * (0.5 + rng.unit());
+    const isRare = this.#isLarge(round) && this.#table.liveContacts.length >= MAX_GOSSIP_SEEDS / 2;
+    this.#pause = new Pause(round, now, {
+      searching: isSearch ? now + waitMs : now,
+      joined: now + (isRare ? RARE_LOOKUP_MS : MINUTE_MS) * (0.5 + rng.unit()),
+      closing: now + ASK_MS.starting,
+    });
     // A round that has skipped addresses has only old outcomes for them.
     const hasSkipped =
       !round.hasFailed &&
@@ -273,10 +270,11 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       this.#report(round, waitMs, context);
   }
 
-  #report({ unresolved, outcomes }: Round, retryMs: number, context: FinderContext): void {
+  #report(round: Round, retryMs: number, context: FinderContext): void {
+    const { unresolved, outcomes } = round;
     const { known, refusal } = this.#options;
     const table = this.#table;
-    this.#reportAt = NEVER;
+    round.reportAt = NEVER;
     // The seeds of a node that closes after it has joined may be closing too.
     if (refusal.isHalted || (known.isClosing && known.hasHadPeer)) return;
     // A node that others have joined reports only a list that is useless as a whole.
@@ -313,8 +311,6 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const { now, rng } = context;
     const { inView } = this.#options.known;
     const peer = inView[rng.below(Math.max(1, inView.length))];
-    this.#askPeerAt =
-      now + Math.min(ASK_MS.starting, Math.max(POLL_MS.waiting, now - this.#startedAt));
     if (peer === undefined) return;
     this.#inquiries.ask({ to: peer.address }, context, (reply, end) => {
       if (this.isReady || typeof reply === "string" || reply.name !== peer.name) return;
@@ -341,9 +337,9 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     if (silent.length === 0) return;
     this.#askPeer(context);
     // The instance may have been removed. The lookups become rarer while it stays listed.
-    const listedAt = this.#last?.endedAt ?? now;
+    const listedAt = this.#pause?.since ?? now;
     const silentMs = listedAt - Math.max(...silent.map(({ silentSince = 0 }) => silentSince));
-    this.#refreshAt = Math.min(this.#refreshAt, listedAt + Math.max(MINUTE_MS, silentMs / 2));
+    this.#pause?.shorten("joined", Math.max(MINUTE_MS, silentMs / 2));
   }
 
   /** Asks a few addresses at a time, until one of them answers. */

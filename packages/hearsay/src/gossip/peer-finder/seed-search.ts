@@ -33,8 +33,12 @@ export const ENOUGH_INSTANCES: number = 2 * MAX_GOSSIP_SEEDS;
 /** The mean time between lookups in a large cluster: 10,000 nodes make 17 lookups a second. */
 export const RARE_LOOKUP_MS: number = 10 * MINUTE_MS;
 
+/** A round that is still running after this time reports its failures so far. */
+const REPORT_MS = 10 * RESPONSE_MS;
+
 export interface Round {
   readonly startedAt: Instant;
+  reportAt: Instant;
   /** The version of the known peers before the first inquiry. */
   version: number;
   /** How many addresses of a page are asked if the node has all its contacts. */
@@ -97,6 +101,7 @@ export class SeedSearch {
     const progress = { pages: 0, next: undefined, hasFailed: false, hasMetReady: false };
     this.round = {
       startedAt: context.now,
+      reportAt: later(context.now, REPORT_MS),
       version,
       tries,
       listed: new Set(),
