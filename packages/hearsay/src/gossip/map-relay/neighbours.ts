@@ -183,7 +183,7 @@ export class MapNeighbours implements PeerSampler {
     const isKnown = this.has(peer) || this.dialedAt.has(peer);
     if (isKnown || this.skipped.has(this.#keyOf(peer))) return false;
     const { known, peers } = this.#options;
-    if (known.hasClosed(entryOf(peer, peers), now)) return false;
+    if (known.hasClosed(entryOf(peer, peers))) return false;
     this.dialedAt.set(peer, now);
     effects.link(peer);
     return true;

@@ -6,7 +6,7 @@
  * answers at its address. After any other failure, the peer may be running.
  * @module
  */
-import { OUTAGE_MS, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import { OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant, PeerId, Peers, StreamFailure } from "../../core/kernel/index.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { RememberedPeer } from "../overlay/contacts.ts";
@@ -31,8 +31,6 @@ interface KnownPeersOptions {
   readonly findings: () => SeedFindings;
 }
 
-/** The time in which a new run at the address of a closed node accepts a connection. */
-export const RESTART_CHECK_MS: number = 2 * ROUND_TRIP_MS;
 /** The time in which a node of 0.6, whose inquiry has no name, becomes a neighbour. */
 const JOIN_MS = 2 * RESPONSE_MS;
 /** Senders of inquiries that a gossip node tells when it closes. Beyond the limit, the oldest is forgotten. */
@@ -93,30 +91,27 @@ export class KnownPeers {
     return this.#askers.toReversed();
   }
 
-  isGone(peer: PeerEntry, now: Instant): boolean {
-    return (this.#exited.size > 0 && this.#exited.has(keyOf(peer))) || this.hasClosed(peer, now);
+  isGone(peer: PeerEntry): boolean {
+    return (this.#exited.size > 0 && this.#exited.has(keyOf(peer))) || this.hasClosed(peer);
   }
 
   /** The address of such a peer is often silent, so a dial would only delay the caller. */
-  hasClosed(peer: PeerEntry, now: Instant): boolean {
-    const closedAt = this.departures.closedAt(peer);
-    if (closedAt === undefined) return false;
-    const isChecked = closedAt > this.recheckedAt || now >= this.recheckedAt + RESTART_CHECK_MS;
-    return isChecked || !canReturn(peer.name);
+  hasClosed(peer: PeerEntry): boolean {
+    return this.departures.closedAt(peer) !== undefined;
   }
 
   /** Whether the view has a peer that may be running. */
-  hasPeer(now: Instant): boolean {
+  hasPeer(): boolean {
     const { view, peers } = this.#options;
     this.#hasHadPeer ||= view.members.length > 0;
-    return view.members.some((peer) => !this.isGone(entryOf(peer, peers), now));
+    return view.members.some((peer) => !this.isGone(entryOf(peer, peers)));
   }
 
   /** Whether there is evidence that no other node runs. */
   isAlone(now: Instant): boolean {
-    if (this.hasPeer(now) || this.#options.findings().mayFindPeer(now)) return false;
+    if (this.hasPeer() || this.#options.findings().mayFindPeer(now)) return false;
     const areGone =
-      now >= this.#joinExpectedUntil && this.remembered.every((peer) => this.isGone(peer, now));
+      now >= this.#joinExpectedUntil && this.remembered.every((peer) => this.isGone(peer));
     return areGone && (this.hasHadPeer || this.isFirst);
   }
 

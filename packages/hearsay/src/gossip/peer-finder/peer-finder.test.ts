@@ -138,15 +138,16 @@ describe("a starting node", () => {
 describe("a closing node whose known peers are gone", () => {
   test.for<[Behaviour, boolean]>([
     ["refused", true],
-    ["silent", true],
+    ["silent", false],
+    ["timedOut", false],
     ["paused", false],
     [{ run: 77 }, false],
     [{ run: 77, name: "next" }, false],
   ])("finds the address of a closed seed %j, and is alone: %s", ([behaviour, isAlone]) => {
     const node = survivor();
     expect(node.isAlone).toBe(true);
-    expect(node.set({ behaviour: all(behaviour) }).command({ type: "close" }).isAlone).toBe(false);
-    expect(node.run(1000).isAlone).toBe(isAlone);
+    node.set({ behaviour: all(behaviour) }).command({ type: "close" });
+    expect(new Set(hosts(80).map(() => node.run(100).isAlone))).toEqual(new Set([isAlone]));
   });
 
   test.for<[Behaviour, boolean]>([
@@ -176,7 +177,7 @@ describe("a closing node whose known peers are gone", () => {
   });
 
   test("uses the previous list if the lookup fails", () => {
-    const node = closing(survivor().set({ list: undefined }));
+    const node = closing(survivor().set({ list: undefined, behaviour: all("refused") }));
     expect([node.isAlone, node.machine.isFirst]).toEqual([true, true]);
   });
 
@@ -194,10 +195,19 @@ describe("a closing node whose known peers are gone", () => {
     ["other", true],
     ["", true],
   ] as const)("was asked by a node that joins %j, and is alone: %s", ([joins, isAlone]) => {
-    const node = survivor();
+    const node = survivor().set({ behaviour: all("refused") });
     node.askedBy(5, { joins });
     expect(closing(node).run(8000).isAlone).toBe(isAlone);
   });
+});
+
+test("a silent seed that has closed delays a flush, but not a node that keeps running", () => {
+  const node = joined().set({ behaviour: all("silent") });
+  node.askedBy(1, { departures: [departure(1)] });
+  expect(node.run(100).isAlone).toBe(true);
+  node.known.recheck(node.now);
+  expect(node.command({ type: "review" }).run(1900).isAlone).toBe(false);
+  expect(node.run(200).isAlone).toBe(true);
 });
 
 test("a closing node that names no map does not answer as ready", () => {
@@ -211,10 +221,10 @@ describe("a departure", () => {
 
   test("does not apply to another name at the address, or to a later run", () => {
     const node = survivor();
-    expect(node.known.isGone({ ...entry(1), name: "next" }, node.now)).toBe(false);
+    expect(node.known.isGone({ ...entry(1), name: "next" })).toBe(false);
     node.askedBy(2, { run: 77 });
     node.askedBy(3, { departures: [departure(2), departure(4)] });
-    expect([2, 4].map((host) => node.known.isGone(entry(host), node.now))).toEqual([false, true]);
+    expect([2, 4].map((host) => node.known.isGone(entry(host)))).toEqual([false, true]);
   });
 
   test("of a known peer outlasts those of many jobs", () => {
@@ -251,7 +261,7 @@ describe("a departure", () => {
     const node = survivor()
       .set({ list: [0] })
       .run(MINUTE_MS);
-    expect(closing(node.set({ list: [0, 1] })).run(5000).isAlone).toBe(false);
+    expect(node.set({ list: [0, 1] }).run(MINUTE_MS).isAlone).toBe(false);
   });
 
   test("goes to at most 64 nodes", () => {

@@ -191,7 +191,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const { now, rng } = context;
     const { known, refusal } = this.#options;
     const [formation, search] = [this.#formation, this.#search];
-    const hasPeer = known.hasPeer(now);
+    const hasPeer = known.hasPeer();
     if (hasPeer) formation.onPeer(now);
     const phase = this.#phaseAt(now, hasPeer);
     const needsPeer = phase !== "joined";
@@ -282,7 +282,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       outcomes.size + unresolved.length > 0 &&
       !outcomes.has("untried") &&
       table.contacts.length === 0;
-    if (table.liveContacts.length > 0 || (known.hasPeer(context.now) && !isUseless)) return;
+    if (table.liveContacts.length > 0 || (known.hasPeer() && !isUseless)) return;
     const seeds = table.all.filter(({ outcome }) => outcome !== "own" && outcome !== "untried");
     // A list of instances that refuse connections is no failure, even before it has been read to its end.
     const inDoubt = seeds.filter((seed) => ["silent", "foreign"].includes(table.outcomeOf(seed)));
@@ -380,7 +380,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     };
     known.departures.add([own], context.now);
     const peers = [...known.inView, ...known.askers, ...known.remembered].filter(
-      (peer) => !known.isGone(peer, NEVER),
+      (peer) => !known.isGone(peer),
     );
     // A seed whose answer is still in flight already expects this node.
     const listed = table.all.filter(

@@ -22,7 +22,6 @@ import type { FinderContext, SeedFailure, SeedPage } from "./context.ts";
 import { PHASE } from "./wire.ts";
 import type { InquiryReply } from "./wire.ts";
 import type { PeerInquiries } from "./inquiries.ts";
-import { RESTART_CHECK_MS } from "./known-peers.ts";
 import { MAX_GOSSIP_SEEDS } from "./seed-table.ts";
 import type { Outcome, Seed, SeedTable, SeedTableOptions } from "./seed-table.ts";
 
@@ -154,7 +153,7 @@ export class SeedSearch {
       if (this.isFollower && now < this.#pacedUntil) break;
       this.#pacedUntil = now + ROUND_TRIP_MS;
       const seed = this.#due.pop() as Seed;
-      this.#pending.set(seed, later(now, table.hasClosed(seed) ? RESTART_CHECK_MS : ATTEMPT_MS));
+      if (this.#awaits(seed)) this.#pending.set(seed, later(now, ATTEMPT_MS));
       this.ask(seed, !round.hasFailed || table.joined.includes(seed.address), context);
     }
     if (this.#due.length > 0 || this.#pending.size > 0) return undefined;
@@ -189,15 +188,20 @@ export class SeedSearch {
   }
 
   /**
-   * A run accepts connections for a moment after its departure, but its exit ends them. So a
-   * connection that stays open belongs to a new run, whose answer is late.
+   * The address of a closed seed is often silent, and must not delay `publish()`. But a new run
+   * there may be the only peer: a starting node waits, and a node that may exit next waits once.
    */
+  #awaits(seed: Seed): boolean {
+    const { table, known } = this.#options;
+    const isUnchecked = seed.askedAt <= known.recheckedAt;
+    return isUnchecked || !known.isReady || table.outcomeOf(seed) !== "closed";
+  }
+
+  /** The exit of a run ends its connections, so one that stays open belongs to a busy new run. */
   #onSilence(seed: Seed, now: Instant): void {
     const { table, inquiries, known } = this.#options;
-    if (table.hasClosed(seed) && inquiries.awaitsReply(seed.address, seed.askedAt)) {
+    if (inquiries.awaitsReply(seed.address, seed.askedAt))
       known.departures.onSignOfLife((seed.reply ?? seed).address, now);
-      if (table.hasClosed(seed)) return void this.#pending.set(seed, later(now, RESTART_CHECK_MS));
-    }
     this.#pending.delete(seed);
     table.record(seed, "no answer yet", now);
   }

@@ -103,17 +103,19 @@ export class SeedTable {
     const { outcome, reply } = seed;
     if (outcome === "answered")
       return this.#options.known.departures.has(reply?.run ?? 0) ? "closed" : outcome;
-    return (outcome === "silent" || outcome === "refused") && this.hasClosed(seed)
+    return (outcome === "silent" || outcome === "refused") && this.#hasClosed(seed)
       ? "closed"
       : outcome;
   }
 
-  /** Whether the last known run at the address has closed gracefully. */
-  hasClosed(seed: Seed): boolean {
+  /** Whether a graceful close explains why the address does not answer. */
+  #hasClosed(seed: Seed): boolean {
     const { address } = seed.reply ?? seed;
     const { known, source } = this.#options;
     const closedAt = known.departures.closedAt({ address });
     if (closedAt === undefined) return false;
+    // A departure ends one run. The next run may be behind a partition, and needs the hand-overs.
+    if (seed.outcome === "silent" && known.isClosing && closedAt < known.recheckedAt) return false;
     // A provider that adds the address so much later has given it to a new instance.
     return source !== "discovery" || seed.listedAt < closedAt + STALE_LIST_MS;
   }
@@ -138,7 +140,7 @@ export class SeedTable {
   adopt(seed: Seed, { name, address, phase }: InquiryReply, context: FinderContext): void {
     const { known, streamsOnly } = this.#options;
     const contacts = this.#contacts;
-    const hasPeer = known.hasPeer(context.now);
+    const hasPeer = known.hasPeer();
     if (this.#seeds.get(seed.address) !== seed || (hasPeer && contacts.get(seed)?.name === name))
       return;
     if (!contacts.has(seed) && contacts.size >= MAX_GOSSIP_SEEDS) {

@@ -122,7 +122,7 @@ export class HandOverSearch {
         : effects.notify({ type: "noPeerLeft" });
     }
 
-    const mayBeAlive = (peer: PeerEntry): boolean => !known.isGone(peer, now);
+    const mayBeAlive = (peer: PeerEntry): boolean => !known.isGone(peer);
     const near = view
       .sample(view.size, NO_PEER, rng)
       .map((peer) => entryOf(peer, peers))

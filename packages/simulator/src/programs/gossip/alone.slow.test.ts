@@ -91,7 +91,7 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
     }));
 
   describe.each([{}, { seeds: ["n0", "n1", "n2"] }, DISCOVERY])("%j", (where) => {
-    test.each([3, 24])("the last node does not wait after a scale-down from %i nodes", (size) =>
+    test.each([3, 24])("the last node publishes at once after a scale-down from %i nodes", (size) =>
       GossipStage.run({ protocol, ...where }, async (stage) => {
         const [last, ...others] = (await startAll(stage, namesOf("n", size))) as [Listener];
         await remove(stage, others);
@@ -100,9 +100,13 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
         await stage.publish(last, 1100);
         await last.gossip.map("flags").ready();
         await last.gossip.map("flags").set("dark", true);
-        await last.gossip.close();
         expect(codesOf([last])).toEqual([]);
         expect(stage.cluster.now() - from).toBeLessThan(3000);
+        await last.gossip.close();
+        // A new run may be behind the silent address of a seed that is still listed.
+        expect(codesOf([last])).toEqual(
+          "seeds" in where && where !== DISCOVERY ? ["ERR_TIMEOUT"] : [],
+        );
       }),
     );
 

@@ -62,6 +62,34 @@ describe.for(["plumtree", "pushpull"] as const)("with %s", (protocol) => {
     });
   });
 
+  test("the last copy reaches a seed that restarts during a short outage", async () => {
+    const { cluster, troubles } = scene();
+    const start = async (name: string) => {
+      const node = cluster.createGossip({ name, protocol, seeds: ["seed"] });
+      node.on("trouble", ({ error }) => troubles.push(error.code));
+      const got: unknown[] = [];
+      node.topic("news").subscribe(({ value }) => void got.push(value));
+      const flags = node.map("flags");
+      await node.start();
+      return { node, flags, got };
+    };
+    await cluster.run(async () => {
+      const [first, app] = [await start("seed"), await start("app")];
+      await app.flags.ready();
+      await app.flags.set("dark", true);
+      await cluster.sleep("10s");
+      await first.node.close();
+      await cluster.sleep("1s");
+      cluster.partition(["seed"], ["app"]);
+      cluster.setTimeout(() => cluster.repair(), 700);
+      const second = await start("seed");
+      await app.node.topic("news").publish("last");
+      await app.node.close();
+      expect([second.flags.get("dark"), second.got]).toEqual([true, ["last"]]);
+      expect(troubles).not.toContain("ERR_TIMEOUT");
+    });
+  });
+
   test("readers that all close together reach no timeout", async () => {
     const { cluster, troubles, startReaders, timeToClose } = scene();
     await cluster.run(async () => {

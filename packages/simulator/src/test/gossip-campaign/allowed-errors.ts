@@ -29,6 +29,7 @@ const ALLOWED_CODES = {
   "no other seed": ["ERR_JOIN"],
   "long search": ["ERR_JOIN", "ERR_TIMEOUT"],
   "unexplained silence": ["ERR_TIMEOUT"],
+  "silent seed": ["ERR_TIMEOUT"],
   "clock step": ["ERR_CLOCK"],
   "exceeded limit": ["ERR_MISSED"],
 } satisfies Record<Fault["kind"], string[]> & Record<string, string[]>;
@@ -69,6 +70,7 @@ function* causesOf(history: GossipHistory, run: Run, { code, atMs }: SeenError):
   if (!hasSteadySeed(history, run, fromMs, atMs)) yield "no other seed";
   if (isSearching(history, run, fromMs)) yield "long search";
   if (isAlone && hasUnexplainedSilence(history, run, atMs)) yield "unexplained silence";
+  if (isOfClose && isAlone && hasSilentSeed(history, run, atMs)) yield "silent seed";
   if (mayReportClock(history.clockSteps, atMs)) yield "clock step";
   if (!isWithinLimits(history)) yield "exceeded limit";
 }
@@ -89,6 +91,15 @@ function isSearching({ plan, runs }: GossipHistory, run: Run, atMs: number): boo
       listedMs < Infinity && silentMs <= atMs && run.startMs <= exitMs + lagMs,
   );
   return plan.staleEntries + silent.length >= Math.min(SEEDS_AT_ONCE, pageSize);
+}
+
+/** Whether a listed node has closed before the run, and a new run may be at its silent address. */
+function hasSilentSeed({ runs, plan }: GossipHistory, run: Run, atMs: number): boolean {
+  return runs.some(({ silentMs, closeMs, exitMs, listedMs }) => {
+    const isListed =
+      listedMs < Infinity && run.closeMs <= exitMs + (plan.discovery?.lagMs ?? Infinity);
+    return isListed && closeMs < run.closeMs && silentMs <= atMs;
+  });
 }
 
 /** Whether an address is silent, and the run cannot have seen its node close gracefully. */
