@@ -173,7 +173,7 @@ export class MapNeighbours implements PeerSampler {
     const wasDialed = this.dialedAt.delete(peer);
     if (!wasDialed && !this.linked.delete(peer)) return;
     const { known, peers } = this.#options;
-    const isGone = wasDialed && known.onDialFailed(entryOf(peer, peers), reason);
+    const isGone = wasDialed && known.onDialFailed(entryOf(peer, peers), reason, context.effects);
     this.skipped.set(this.#keyOf(peer), isGone ? "untilRetry" : "untilSweep");
     context.effects.unlink(peer);
     if (!wasDialed) this.#onChange(peer, false, context);

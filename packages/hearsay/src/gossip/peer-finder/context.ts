@@ -42,6 +42,8 @@ export interface FinderEvent {
   readonly event:
     | { readonly type: "ready" }
     | { readonly type: "left" }
+    /** Another machine has changed the known peers. `review` must follow. */
+    | { readonly type: "changed" }
     | { readonly type: "lookUp"; readonly from: string | undefined }
     | { readonly type: "contacts"; readonly contacts: readonly Contact[] }
     | {
@@ -69,6 +71,9 @@ export interface FinderContext {
   readonly effects: TenantEffects;
 }
 
-export function notify({ effects }: FinderContext, event: FinderEvent["event"]): void {
+export function notify(
+  { effects }: { readonly effects: Pick<TenantEffects, "notify"> },
+  event: FinderEvent["event"],
+): void {
   effects.notify<FinderEvent>({ type: "hearsay.finder", event });
 }

@@ -49,6 +49,11 @@ export class Formation {
     this.#hasDiscovery = hasDiscovery;
   }
 
+  /** The times at which a node with a peer asks that peer, or stops waiting for silent addresses. */
+  get deadlines(): number[] {
+    return this.isReady ? [] : [this.#askPeerAt, this.#groupAt];
+  }
+
   /** When a new list could end the wait. */
   get listWantedAt(): number {
     const times = this.isReady ? [] : [this.#peerAt, this.#wholeAt, this.#emptyAt, this.#refusedAt];

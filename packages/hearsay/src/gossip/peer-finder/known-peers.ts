@@ -7,10 +7,18 @@
  * @module
  */
 import { OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
-import type { Address, Instant, PeerId, Peers, StreamFailure } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  PeerId,
+  Peers,
+  StreamFailure,
+  TenantEffects,
+} from "../../core/kernel/index.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { RememberedPeer } from "../overlay/contacts.ts";
 import type { PeerEntry } from "../overlay/index.ts";
+import { notify } from "./context.ts";
 import { canReturn, Departures } from "./departures.ts";
 
 /** What the search of the seeds has found. */
@@ -30,6 +38,8 @@ interface KnownPeersOptions {
   readonly remembered: () => readonly RememberedPeer[];
   readonly findings: () => SeedFindings;
 }
+
+type Notifier = Pick<TenantEffects, "notify">;
 
 /** The time in which a node of 0.6, whose inquiry has no name, becomes a neighbour. */
 const JOIN_MS = 2 * RESPONSE_MS;
@@ -51,6 +61,8 @@ export class KnownPeers {
   #joiningSince = -Infinity;
   #joinExpectedUntil = -Infinity;
   #hasHadPeer = false;
+  /** The result of `hasPeer` that `PeerFinder` has last seen. */
+  #isReviewedWithPeer = false;
 
   constructor(options: KnownPeersOptions) {
     this.#options = options;
@@ -107,6 +119,16 @@ export class KnownPeers {
     return view.members.some((peer) => !this.isGone(entryOf(peer, peers)));
   }
 
+  /** Returns `hasPeer` to `PeerFinder`, which gets `changed` when the result no longer holds. */
+  review(): boolean {
+    return (this.#isReviewedWithPeer = this.hasPeer());
+  }
+
+  /** The overlay has handled an input, which may have changed its view. */
+  onOverlayInput(effects: Notifier): void {
+    if (this.hasPeer() !== this.#isReviewedWithPeer) notify({ effects }, { type: "changed" });
+  }
+
   /** Whether there is evidence that no other node runs. */
   isAlone(now: Instant): boolean {
     if (this.hasPeer() || this.#options.findings().mayFindPeer(now)) return false;
@@ -130,11 +152,13 @@ export class KnownPeers {
   }
 
   /** Returns whether the failure proves that the peer is gone. */
-  onDialFailed(peer: PeerEntry, reason: StreamFailure | "closed"): boolean {
+  onDialFailed(peer: PeerEntry, reason: StreamFailure | "closed", effects: Notifier): boolean {
     // A dial ends as `malformed` if another node answers, and as `undecryptable` if that node has another label.
     if (reason !== "refused" && reason !== "malformed" && reason !== "undecryptable") return false;
-    if (!this.#exited.has(keyOf(peer))) this.version++;
+    if (this.#exited.has(keyOf(peer))) return true;
     this.#exited.set(keyOf(peer), peer);
+    this.version++;
+    notify({ effects }, { type: "changed" });
     return true;
   }
 

@@ -1,6 +1,6 @@
 /** What a gossip node concludes about other nodes. The test plays the list and the listed hosts. */
 import { describe, expect, test } from "vitest";
-import { encode, MAX_NAME_BYTES, MINUTE_MS } from "../../core/kernel/index.ts";
+import { encode, MAX_NAME_BYTES, MINUTE_MS, RecordedEffects } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { departure, entry, hosts, ScriptedFinder } from "./test/scripted-finder.ts";
 import type { Behaviour } from "./test/scripted-finder.ts";
@@ -278,6 +278,36 @@ describe("a departure", () => {
     const departures = hosts(DEPARTURES.few).map(() => largest);
     const sender = { name: "n".repeat(MAX_NAME_BYTES), address: "[fd00::1]:7946" as Address };
     expect(encode(INQUIRY, { ...inquiry!, sender, departures }).length).toBeLessThanOrEqual(1024);
+  });
+});
+
+describe("a review", () => {
+  const changes = (act: (effects: RecordedEffects) => void) => {
+    const effects = new RecordedEffects();
+    act(effects);
+    return effects.take().length;
+  };
+
+  test("is due only at a deadline, also while the node closes", () => {
+    const node = joined().command({ type: "close" });
+    expect(node.machine.deadline - node.now).toBe(250);
+    expect(joined().machine.deadline).toBe(15_000);
+  });
+
+  test("is requested when the view has lost its last peer or gained its first", () => {
+    const node = joined();
+    const overlayRuns = () => changes((effects) => node.known.onOverlayInput(effects));
+    expect([[1, 2], []].map((view) => node.set({ view }) && overlayRuns())).toEqual([0, 1]);
+    node.command({ type: "review" });
+    expect([[], [2]].map((view) => node.set({ view }) && overlayRuns())).toEqual([0, 1]);
+  });
+
+  test("is requested once when a dial proves that a peer is gone", () => {
+    const { known } = joined();
+    const counts = (["timedOut", "refused", "refused"] as const).map((reason) =>
+      changes((effects) => known.onDialFailed(entry(1), reason, effects)),
+    );
+    expect(counts).toEqual([0, 1, 0]);
   });
 });
 

@@ -6,15 +6,14 @@
  *     which known peers are gone               known-peers.ts, departures.ts, leave.ts
  *     when the next search begins              pause.ts
  *
- * This file determines the phase, and watches the contacts between the rounds.
+ * This file determines the phase, and watches the contacts between the rounds. It reviews the phase
+ * after each input, and `KnownPeers` asks for a review when a view or the evidence changes.
  * @see docs/protocols/peer-finder.md
  * @module
  */
 import {
   assertNever,
   CONVERGENCE_MS,
-  earlier,
-  later,
   MINUTE_MS,
   NEVER,
   RESPONSE_MS,
@@ -57,8 +56,6 @@ interface FinderOptions extends SeedTableOptions {
   readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps">;
 }
 
-/** The view sends no signal with peer sampling, so it is polled: quickly while the application waits. */
-const POLL_MS = { waiting: 25, idle: RESPONSE_MS } as const;
 /** The pause between two inquiries to a silent contact. It is longer than the timeout of a dial. */
 const WATCH_MS = 15 * RESPONSE_MS;
 /** A node with all its contacts tries another address in one of so many minutes, because an answer replaces a link. */
@@ -82,7 +79,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   #openJoins = 0;
   #isReplaced = false;
   #watchAt = 0;
-  #pollAt: Instant = NEVER;
+  #deadline: Instant = NEVER;
 
   constructor(options: FinderOptions) {
     const run = (this.#run = hashOf(options.origin) || 1);
@@ -111,7 +108,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   }
 
   get deadline(): Instant {
-    return this.#leave?.deadline ?? this.#pollAt;
+    return this.#leave?.deadline ?? this.#deadline;
   }
 
   get isReady(): boolean {
@@ -191,7 +188,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const { now, rng } = context;
     const { known, refusal } = this.#options;
     const [formation, search] = [this.#formation, this.#search];
-    const hasPeer = known.hasPeer();
+    const hasPeer = known.review();
     if (hasPeer) formation.onPeer(now);
     const phase = this.#phaseAt(now, hasPeer);
     const needsPeer = phase !== "joined";
@@ -212,21 +209,21 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       else if (hasPeer && formation.takeTurnToAsk(now)) this.#askPeer(context);
     }
     if (now >= this.#watchAt) this.#watchContacts(context);
-    const isAwaited =
-      known.isClosing || now < known.recheckedAt + RESPONSE_MS || (hasPeer && !this.isReady);
-    const pollAt = later(now, isAwaited ? POLL_MS.waiting : POLL_MS.idle);
-    this.#pollAt = earlier(
-      earlier(pollAt, search.deadline),
-      roundAt > now ? (roundAt as Instant) : NEVER,
-    );
+    const times = [roundAt, this.#watchAt, this.#joinedUntil, ...search.deadlines];
+    if (hasPeer) times.push(...formation.deadlines);
+    this.#deadline = Math.min(...times.filter((at) => at > now)) as Instant;
   }
 
   #phaseAt(now: Instant, hasPeer: boolean): Phase {
-    const { isClosing, recheckedAt } = this.#options.known;
     const isJoined = hasPeer && (this.isReady || this.#formation.hasMetReady);
-    if (!isClosing) return isJoined ? "joined" : "searching";
-    // The view of a closing node can consist of nodes that are silent, or that close too.
-    return isJoined && now < recheckedAt + ROUND_TRIP_MS ? "joined" : "closing";
+    if (!this.#options.known.isClosing) return isJoined ? "joined" : "searching";
+    return isJoined && now < this.#joinedUntil ? "joined" : "closing";
+  }
+
+  /** The view of a closing node can consist of nodes that are silent, or that close too. */
+  get #joinedUntil(): number {
+    const { isClosing, recheckedAt } = this.#options.known;
+    return isClosing ? recheckedAt + ROUND_TRIP_MS : NEVER;
   }
 
   #isLarge(round: Round | undefined): boolean {

@@ -7,14 +7,7 @@
  * Each round begins with a lookup, because another application can get an address of an old list.
  * @module
  */
-import {
-  later,
-  MINUTE_MS,
-  NEVER,
-  RESPONSE_MS,
-  ROUND_TRIP_MS,
-  shuffle,
-} from "../../core/kernel/index.ts";
+import { later, MINUTE_MS, RESPONSE_MS, ROUND_TRIP_MS, shuffle } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { JOINS } from "../bootstrap/protocol/index.ts";
 import { notify } from "./context.ts";
@@ -84,8 +77,12 @@ export class SeedSearch {
     this.#options = options;
   }
 
-  get deadline(): Instant {
-    return Math.min(NEVER, ...this.#pending.values()) as Instant;
+  /** The times at which the running round may advance or report. Some may have passed. */
+  get deadlines(): number[] {
+    const { round } = this;
+    if (round === undefined) return [];
+    const toAsk = this.#due.length > 0 ? [round.startedAt + RESPONSE_MS, this.#pacedUntil] : [];
+    return [round.reportAt, ...toAsk, ...this.#pending.values()];
   }
 
   /** Whether enough other starting nodes search at full speed. Otherwise n nodes would open n² connections. */

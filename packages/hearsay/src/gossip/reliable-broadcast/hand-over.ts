@@ -154,12 +154,16 @@ export class HandOverSearch {
     if (attempt?.ticket === 0) this.#offer(peer, attempt, context);
   }
 
-  onLinkDown(peer: PeerId, reason: StreamFailure | "closed", { now }: RepairContext): void {
+  onLinkDown(
+    peer: PeerId,
+    reason: StreamFailure | "closed",
+    { now, effects }: RepairContext,
+  ): void {
     const attempt = this.attempts.get(peer);
     if (attempt === undefined) return;
     this.attempts.delete(peer);
     const entry = entryOf(peer, this.#shared.peers);
-    const isGone = attempt.ticket === 0 && this.#options.known.onDialFailed(entry, reason);
+    const isGone = attempt.ticket === 0 && this.#options.known.onDialFailed(entry, reason, effects);
     if (isGone && this.deadline !== NEVER) this.deadline = now;
   }
 

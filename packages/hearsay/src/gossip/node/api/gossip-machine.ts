@@ -49,13 +49,9 @@ import {
   resolveHyParViewConfig,
   ZoneBias,
 } from "../../hyparview/index.ts";
-import {
-  GOSSIP_SAMPLING,
-  PeerSampling,
-  resolvePeerSamplingConfig,
-} from "../../peer-sampling/index.ts";
+import { GOSSIP_SAMPLING, resolvePeerSamplingConfig } from "../../peer-sampling/index.ts";
 import { seedDelayMs } from "../../bootstrap/api/seeds.ts";
-import { KnownPeers, MemberNodes, PeerFinder } from "../../peer-finder/index.ts";
+import { KnownPeers, MemberNodes, PeerFinder, SampledView } from "../../peer-finder/index.ts";
 import { RefusalOf05 } from "../../overlay/index.ts";
 import type { HyParViewConfig } from "../../hyparview/index.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
@@ -339,7 +335,7 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
 
 function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
   const { origin, peers, frameBytes } = common;
-  const view = new PeerSampling({ self, peers, config: configs.sampling });
+  const view: SampledView = new SampledView({ self, peers, config: configs.sampling }, () => known);
   const rumor = new LargeRumors({
     name: origin,
     epoch: RUN_EPOCH,

@@ -84,6 +84,8 @@ export class GossipSeeds {
       }
       case "contacts":
         return this.setContacts(event.contacts);
+      case "changed":
+        return this.command({ type: "review" });
       case "unanswered":
         return void this.#report(event.failed, event.retryMs);
       case "joinEnded":
