@@ -20,7 +20,7 @@ export interface Contact {
   readonly name?: string;
   /** The only name that is trusted at this address. @internal */
   readonly expects?: string;
-  /** Whether the contact is in the cluster, whereas the node's other peers may be new too. @internal */
+  /** @deprecated It has no effect, because a closing gossip node hands over its peers. @internal */
   readonly isBridge?: boolean;
 }
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Address, Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
-import type { Contact } from "../overlay/index.ts";
+import type { Contact, PeerEntry } from "../overlay/index.ts";
 import type { InquireCommand, InquiryReply } from "./wire.ts";
 
 export interface SeedFailure {
@@ -46,6 +46,8 @@ export interface FinderEvent {
     | { readonly type: "changed" }
     | { readonly type: "lookUp"; readonly from: string | undefined }
     | { readonly type: "contacts"; readonly contacts: readonly Contact[] }
+    /** A closing node has handed over these peers. */
+    | { readonly type: "introduced"; readonly peers: readonly PeerEntry[] }
     | {
         readonly type: "answered";
         readonly seed: Address;

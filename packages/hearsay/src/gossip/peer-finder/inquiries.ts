@@ -13,10 +13,11 @@ import type {
   TenantInput,
 } from "../../core/kernel/index.ts";
 import type { PeerEntry, RefusalOf05 } from "../overlay/index.ts";
+import { notify } from "./context.ts";
 import type { FinderContext } from "./context.ts";
 import type { KnownPeers } from "./known-peers.ts";
 import { DEPARTURES, INQUIRY, REPLY } from "./wire.ts";
-import type { Identity, Inquired, InquiryReply } from "./wire.ts";
+import type { Identity, Inquired, InquiryReply, Introduction } from "./wire.ts";
 
 /** Bytes of the reply to an inquiry: room for the names of all maps. A longer stream is closed (`badInquiry`). */
 const MAX_INQUIRY_REPLY_BYTES = 68 << 10;
@@ -43,7 +44,7 @@ interface InquiriesOptions {
   readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps" | "phase">;
 }
 
-interface Question {
+interface Question extends Partial<Introduction> {
   readonly to: Address;
   /** Whether this node will join whichever node answers. */
   readonly isJoin?: boolean;
@@ -74,7 +75,7 @@ export class PeerInquiries {
   }
 
   ask(
-    { to, isJoin = false, departures = 0 }: Question,
+    { to, isJoin = false, departures = 0, receiver = "", peers = [] }: Question,
     { now, effects }: FinderContext,
     onResult: OnResult,
   ): void {
@@ -82,12 +83,8 @@ export class PeerInquiries {
     const id = ++this.#lastId as ExchangeId;
     this.#exchanges.set(id, { remote: to, askedAt: now, onResult, received: [] });
     effects.dial(id, to);
-    send(
-      id,
-      INQUIRY,
-      { ...QUESTION, sender, joins: isJoin ? overlay : "", ...this.#identity(departures, now) },
-      effects,
-    );
+    const own = { sender, joins: isJoin ? overlay : "", ...this.#identity(departures, now) };
+    send(id, INQUIRY, { ...QUESTION, ...own, receiver, peers }, effects);
   }
 
   /** Whether the address has accepted the connection of an inquiry, and has not answered yet. */
@@ -139,6 +136,9 @@ export class PeerInquiries {
     if (sender !== undefined) known.onSignOfLife(sender, now, message.run);
     if (askedAt !== undefined) this.replyMs = now - askedAt;
     if (isReply) return this.#end(id, message, context);
+    const peers = message.peers.filter((peer) => !known.isGone(peer));
+    if (message.receiver === self.name && peers.length > 0)
+      notify(context, { type: "introduced", peers });
     if (sender === undefined) known.onAsked(undefined, now);
     else if (
       message.joins === overlay &&

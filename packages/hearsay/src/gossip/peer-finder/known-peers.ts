@@ -88,10 +88,12 @@ export class KnownPeers {
 
   /** The peers outside the view. */
   get remembered(): readonly RememberedPeer[] {
-    return [
-      ...this.#options.remembered(),
-      ...this.#askers.filter(({ at }) => at > this.#joiningSince),
-    ];
+    return [...this.#options.remembered(), ...this.joining.toReversed()];
+  }
+
+  /** The nodes that have asked to join in the last minute, the latest first. */
+  get joining(): PeerEntry[] {
+    return this.#askers.filter(({ at }) => at > this.#joiningSince).toReversed();
   }
 
   get all(): PeerEntry[] {

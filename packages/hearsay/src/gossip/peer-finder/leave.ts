@@ -1,5 +1,6 @@
 /**
- * Tells the nodes that may remember this node that it closes gracefully.
+ * Tells the nodes that may remember this node that it closes gracefully, and introduces them to each
+ * other, because this node may be their only connection.
  *
  * Nodes that close together learn of each other only now. So the node then passes all that it knows
  * to a few nodes that stay.
@@ -7,9 +8,10 @@
  */
 import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
 import { notify } from "./context.ts";
 import type { FinderContext } from "./context.ts";
-import { DEPARTURES } from "./wire.ts";
+import { DEPARTURES, MAX_INTRODUCED } from "./wire.ts";
 import type { PeerInquiries } from "./inquiries.ts";
 import type { KnownPeers } from "./known-peers.ts";
 
@@ -32,13 +34,19 @@ export class Leave {
     this.#version = known.version;
   }
 
-  tell(addresses: readonly Address[], context: FinderContext): void {
+  /** @param named the nodes whose names are known; the first of them are introduced to the others */
+  tell(addresses: readonly Address[], named: readonly PeerEntry[], context: FinderContext): void {
+    const names = new Map<Address, string>();
+    for (const { address, name } of named) if (!names.has(address)) names.set(address, name);
+    const peers = [...names].slice(0, MAX_INTRODUCED).map(([address, name]) => ({ name, address }));
     const waitMs = Math.min(RESPONSE_MS, Math.max(ROUND_TRIP_MS, this.#inquiries.replyMs));
     this.deadline = later(context.now, waitMs);
     const departures = this.#isRepeating ? DEPARTURES.most : DEPARTURES.few;
     for (const address of [...new Set(addresses)].slice(0, MAX_TOLD)) {
       this.#open.add(address);
-      this.#inquiries.ask({ to: address, departures }, context, (result) => {
+      const receiver = names.get(address);
+      const question = { to: address, departures, ...(receiver && { receiver, peers }) };
+      this.#inquiries.ask(question, context, (result) => {
         this.#open.delete(address);
         if (typeof result === "string" || result.run === 0) return;
         if (!this.#known.departures.has(result.run)) this.#staying.push(address);
@@ -51,7 +59,7 @@ export class Leave {
     if (!this.#isRepeating) {
       this.#isRepeating = true;
       const hasLearnt = this.#known.version > this.#version;
-      this.tell(hasLearnt ? this.#staying.slice(0, WITNESSES) : [], context);
+      this.tell(hasLearnt ? this.#staying.slice(0, WITNESSES) : [], [], context);
       if (this.#open.size > 0) return;
     }
     this.deadline = NEVER;

@@ -4,7 +4,7 @@ import { encode, MAX_NAME_BYTES, MINUTE_MS, RecordedEffects } from "../../core/k
 import type { Address } from "../../core/kernel/index.ts";
 import { departure, entry, hosts, ScriptedFinder } from "./test/scripted-finder.ts";
 import type { Behaviour } from "./test/scripted-finder.ts";
-import { DEPARTURES, INQUIRY, PHASE } from "./wire.ts";
+import { DEPARTURES, INQUIRY, MAX_INTRODUCED, PHASE } from "./wire.ts";
 
 const SEARCHING = { phase: PHASE.searching };
 const SEARCHED = { phase: PHASE.searched };
@@ -72,14 +72,7 @@ describe("a starting node", () => {
       .run(0);
     expect(node.machine.isReady).toBe(false);
     expect([node.run(10_000).machine.isReady, node.timesOf("lookUp").length]).toEqual([true, 3]);
-    const bridge = { address: entry(25).address, expects: "n25", isBridge: true };
-    expect(node.contacts).toContainEqual(bridge);
-  });
-
-  test("needs no bridge if the first node that answers is ready", () => {
-    const { events } = discovering(hosts(8)).run(0);
-    const contacts = events.flatMap((event) => (event.type === "contacts" ? event.contacts : []));
-    expect(new Set(contacts.map(({ isBridge }) => isBridge))).toEqual(new Set([undefined]));
+    expect(node.contacts).toContainEqual({ address: entry(25).address, expects: "n25" });
   });
 
   test.for([16, 1000])(
@@ -241,7 +234,7 @@ describe("a departure", () => {
     const node = joined().set({ view: [2], behaviour: all(behaviour) });
     const { run } = node.askedBy(3, { joins: "overlay" });
     node.command({ type: "leave" }).run(1000);
-    expect(node.asked).toMatchObject(hosts(3).map((host) => ({ host, departures: [{ run }] })));
+    expect(node.asked).toMatchObject([1, 3, 2].map((host) => ({ host, departures: [{ run }] })));
     expect(node.timesOf("left")).toEqual([10_000 + ms]);
   });
 
@@ -272,12 +265,41 @@ describe("a departure", () => {
     ).toHaveLength(64);
   });
 
-  test("fits the inquiries that a node of 0.6 accepts", () => {
+  test("fits the inquiries that a node of 0.7 accepts", () => {
     const [inquiry] = joined().command({ type: "leave" }).asked;
     const largest = { ...departure(1, 2 ** 40), run: 2 ** 31 };
     const departures = hosts(DEPARTURES.few).map(() => largest);
     const sender = { name: "n".repeat(MAX_NAME_BYTES), address: "[fd00::1]:7946" as Address };
-    expect(encode(INQUIRY, { ...inquiry!, sender, departures }).length).toBeLessThanOrEqual(1024);
+    const introduction = { receiver: sender.name, peers: hosts(MAX_INTRODUCED).map(() => sender) };
+    const { length } = encode(INQUIRY, { ...inquiry!, sender, departures, ...introduction });
+    expect(length).toBeLessThanOrEqual(8192);
+  });
+});
+
+describe("an introduction", () => {
+  const introduced = (node: ScriptedFinder) =>
+    node.events.flatMap((event) => (event.type === "introduced" ? event.peers : []));
+
+  test("names eight running peers to each peer, and the latest nodes to join first", () => {
+    const node = joined().set({ view: hosts(20) });
+    for (const host of [30, 31]) node.askedBy(host, { joins: "overlay" });
+    node.askedBy(2, { departures: [departure(2)] });
+    const { asked } = node.command({ type: "leave" });
+    const peers = [31, 30, 1, 3, 4, 5, 6, 7].map(entry);
+    expect(asked).toHaveLength(21);
+    for (const one of asked) expect(one).toMatchObject({ receiver: `n${one.host}`, peers });
+  });
+
+  test("goes to the overlay, without the peers that are known to be gone", () => {
+    const node = survivor();
+    node.askedBy(2, { receiver: "n0", peers: [entry(1), entry(3)] });
+    expect(introduced(node)).toEqual([entry(3)]);
+  });
+
+  test("is ignored if it is for an earlier node at this address", () => {
+    const node = joined();
+    node.askedBy(2, { receiver: "earlier", peers: [entry(3)] });
+    expect(introduced(node)).toEqual([]);
   });
 });
 
@@ -295,7 +317,7 @@ describe("a review", () => {
   });
 
   test("is requested when the view has lost its last peer or gained its first", () => {
-    const node = joined();
+    const node = joined().set({ behaviour: all("silent") });
     const overlayRuns = () => changes((effects) => node.known.onOverlayInput(effects));
     expect([[1, 2], []].map((view) => node.set({ view }) && overlayRuns())).toEqual([0, 1]);
     node.command({ type: "review" });

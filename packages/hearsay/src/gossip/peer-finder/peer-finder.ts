@@ -376,7 +376,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       ageMs: 0,
     };
     known.departures.add([own], context.now);
-    const peers = [...known.inView, ...known.askers, ...known.remembered].filter(
+    // The latest nodes to join come first, because a rollout closes the older nodes.
+    const peers = [...known.joining, ...known.inView, ...known.askers, ...known.remembered].filter(
       (peer) => !known.isGone(peer),
     );
     // A seed whose answer is still in flight already expects this node.
@@ -387,6 +388,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     this.#leave = new Leave(this.#inquiries, known);
     this.#leave.tell(
       told.map(({ address }) => address).filter((one) => one !== self.address),
+      peers,
       context,
     );
   }

@@ -1,22 +1,43 @@
 /**
- * Peer sampling as the overlay of a gossip node. It has no links, and so no events about
- * neighbours, from which `PeerFinder` could learn that the view has changed.
+ * Peer sampling as the overlay of a gossip node. It has no links, and so it needs two things that
+ * HyParView does not: a signal to `PeerFinder` that the view has changed, and the peers that a
+ * closing node hands over.
  * @module
  */
+import type { Instant, Rng, TenantEffects, TenantInput } from "../../core/kernel/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
 import { PeerSampling } from "../peer-sampling/index.ts";
-import type { PeerSamplingInit } from "../peer-sampling/index.ts";
+import type { PeerSamplingCommand, PeerSamplingInit } from "../peer-sampling/index.ts";
+import type { PeerSamplingMessage } from "../peer-sampling/wire.ts";
 import type { KnownPeers } from "./known-peers.ts";
 
+/** The event `introduced` of `PeerFinder`. */
+interface Introduced {
+  readonly type: "introduced";
+  readonly peers: readonly PeerEntry[];
+}
+
 export class SampledView extends PeerSampling {
+  readonly #self: PeerEntry;
   readonly #known: () => KnownPeers;
 
   constructor(init: PeerSamplingInit, known: () => KnownPeers) {
     super(init);
+    this.#self = init.self;
     this.#known = known;
   }
 
-  override handle(...[input, now, rng, effects]: Parameters<PeerSampling["handle"]>): void {
-    super.handle(input, now, rng, effects);
+  override handle(
+    input: TenantInput<PeerSamplingMessage, PeerSamplingCommand | Introduced>,
+    now: Instant,
+    rng: Rng,
+    effects: TenantEffects<PeerSamplingMessage>,
+  ): void {
+    if (input.type !== "command") super.handle(input, now, rng, effects);
+    else if (input.command.type === "introduced") {
+      const entries = input.command.peers.map((peer) => ({ ...peer, age: 0 }));
+      this.view.merge(entries, this.#self, [], rng);
+    } else super.handle({ ...input, command: input.command }, now, rng, effects);
     this.#known().onOverlayInput(effects);
   }
 }

@@ -149,17 +149,14 @@ export class SeedTable {
         return;
       contacts.delete(lost ?? (this.contacts[0] as Seed));
     }
-    const isBridge = phase === PHASE.ready && this.#knowsOnlyNewcomers(seed);
     contacts.set(seed, { name, address });
     // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
     // Only that probe makes a node with peers connect to the seed, which merges two clusters.
-    const all = [...contacts].map(([one, { address: at, name: expects }]): Contact => {
-      if (streamsOnly && !hasPeer && one.outcome === "answered")
-        return { address: at, expects, name: expects };
-      return isBridge && one === seed
-        ? { address: at, expects, isBridge }
-        : { address: at, expects };
-    });
+    const all = [...contacts].map(([{ outcome }, { address: at, name: expects }]): Contact =>
+      streamsOnly && !hasPeer && outcome === "answered"
+        ? { address: at, expects, name: expects }
+        : { address: at, expects },
+    );
     notify(context, { type: "contacts", contacts: all });
   }
 
@@ -170,15 +167,6 @@ export class SeedTable {
       this.#contacts.delete(seed);
       Object.assign(seed, { outcome: "untried", reply: undefined, silentSince: undefined });
     }
-  }
-
-  /** Whether this node is starting, and has met other nodes, but no ready node except `seed`. */
-  #knowsOnlyNewcomers(seed: Seed): boolean {
-    const { known } = this.#options;
-    const hasMetReady = this.contacts.some(
-      (one) => one !== seed && one.reply?.phase === PHASE.ready,
-    );
-    return !known.isReady && !hasMetReady && known.all.length > 0;
   }
 
   #classify(result: InquiryReply | string): [Outcome, string] {

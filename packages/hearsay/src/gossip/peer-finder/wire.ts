@@ -1,11 +1,12 @@
 /**
- * An inquiry and its reply. Both show whether their sender runs 0.5.
+ * An inquiry and its reply, which share one stream. Both show whether their sender runs 0.5.
  *
- *     [origin, epoch, first, last, reads maps, sender, joins, run, departures] ──▶      on one stream
+ *     [origin, epoch, first, last, reads maps, sender, joins, run, departures, receiver, peers] ──▶
  *             ◀── [name, address, overlay, has all, time, maps, phase, run, departures]
  *
  * The first four fields and `has all` are unused. They keep the positions that nodes of 0.6 expect.
- * These nodes skip the fields after `reads maps` and `maps`, and do not send them.
+ * These nodes skip the fields after `reads maps` and `maps`, and do not send them. Nodes of 0.7
+ * skip `receiver` and `peers`.
  * @module
  */
 import {
@@ -27,8 +28,10 @@ import type { Departure } from "./departures.ts";
 
 /** `searched`: not ready, but the node waits for no listed address. A node of 0.6 counts as ready. */
 export const PHASE = { ready: 0, searching: 1, searched: 2 } as const;
-/** The departures in a message. `few` fit the 1,024 bytes of an inquiry that a node of 0.6 accepts. */
+/** The departures in a message. */
 export const DEPARTURES = { few: 32, most: 256 } as const;
+/** Peers that a closing gossip node introduces to the nodes that it tells of its departure. */
+export const MAX_INTRODUCED = 8;
 
 export interface Identity {
   /** A hash of the sender's origin id. 0 from a node of 0.6. */
@@ -36,7 +39,14 @@ export interface Identity {
   readonly departures: readonly Departure[];
 }
 
-interface Inquiry extends Identity {
+/** The peers of a closing node, which may know each other only through that node. */
+export interface Introduction {
+  /** The name of the intended receiver, because another application can have taken its address. */
+  readonly receiver: string;
+  readonly peers: readonly PeerEntry[];
+}
+
+interface Inquiry extends Identity, Introduction {
   readonly type: "inquiry";
   readonly origin: string;
   readonly epoch: number;
@@ -98,6 +108,8 @@ export const INQUIRY: MessageType<Inquiry> = /* @__PURE__ */ channelMessage<Inqu
     joins: text(MAX_NAME_BYTES),
     run: uint32(),
     departures: list(DEPARTURE, DEPARTURES.most),
+    receiver: text(MAX_NAME_BYTES),
+    peers: list(PEER_ENTRY, MAX_INTRODUCED),
   },
 );
 

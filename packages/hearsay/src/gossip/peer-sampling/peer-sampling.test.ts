@@ -333,20 +333,23 @@ describe("entering", () => {
     expect(bench.view).toHaveLength(2);
   });
 
-  test.for([
-    [true, ["old"]],
-    [false, []],
-  ] as const)("a contact with isBridge: %s answers, and %j get a request", ([isBridge, asked]) => {
-    const bench = new Bench();
-    bench.join("abc");
-    const contacts = [{ address: entry("old").address, isBridge }];
-    const [probe] = bench.sent(bench.put({ type: "command", command: { type: "join", contacts } }));
-    const { number } = probe!.message as { number: number };
-    const reply = { number, sender: entry("old"), referrals: [], isBusy: false };
-    const sent = bench.hears("old", { type: "probeReply", ...reply });
-    expect(bench.view).toContain("old");
-    expect(sent).toMatchObject(asked.map((to) => ({ to, message: { type: "sampleRequest" } })));
-  });
+  test.for(["a probe", "an inquiry"])(
+    "a contact that has answered %s outlasts an exchange",
+    (how) => {
+      const bench = new Bench({ maxAge: 40 });
+      const { name, address } = entry("a");
+      const contacts = [{ address, expects: name, ...(how === "an inquiry" && { name }) }];
+      const [probe] = bench.sent(
+        bench.put({ type: "command", command: { type: "join", contacts } }),
+      );
+      if (probe?.message.type === "probe") {
+        const reply = { number: probe.message.number, referrals: [], isBusy: false };
+        bench.hears("a", { type: "probeReply", sender: entry("a"), ...reply });
+      }
+      bench.hears("a", { type: "sampleReply", number: bench.cycle().request.number, entries: [] });
+      expect(bench.view).toEqual(["a"]);
+    },
+  );
 
   test("knows nobody and asks nobody until somebody is named", () => {
     const bench = new Bench();

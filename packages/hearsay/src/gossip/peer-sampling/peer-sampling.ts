@@ -128,7 +128,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   readonly #self: AgedEntry;
   readonly #peers: Peers;
   readonly #config: PeerSamplingConfig;
-  private readonly view: AgedView;
+  protected readonly view: AgedView;
   private readonly contacts: Contacts;
   private readonly referrals: Referrals;
   private pending: Pending | undefined;
@@ -137,8 +137,6 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   private requests = 0;
   /** True between a join and the immediate exchange that follows it. */
   private isJoining = false;
-  /** The contact with which the node exchanges as soon as it answers; see `Contact.isBridge`. */
-  private bridge: Address | undefined;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor({ self, peers, config, rejoinMs }: PeerSamplingInit) {
@@ -203,7 +201,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
           );
         }
         if (input.message.type === "probeReply")
-          return this.#onProbeReply(input.message, now, rng, effects);
+          return this.#onProbeReply(input.message, now, effects);
         if (input.message.type === "sampleReply") return this.#onReply(input.message, rng, effects);
         return this.#onRequest(input.message, input.from, input.peer, rng, effects);
       case "timeout":
@@ -214,9 +212,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
       case "signal":
         return this.#onSignal(input.signal);
       case "command":
-        this.bridge = input.command.contacts.find((one) => one.isBridge)?.address ?? this.bridge;
-        this.contacts.set(input.command.contacts, now, rng, effects);
-        return this.#join(input.command.contacts.filter(hasName), now);
+        return this.#onContacts(input.command.contacts, now, rng, effects);
       case "start":
         // A random offset keeps nodes that start together from exchanging at the same time.
         this.nextAt = later(now, rng.unit() * this.#config.intervalMs);
@@ -229,8 +225,8 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
 
   // 1. Active thread
 
-  /** Starts a cycle: selects a peer of the view, unless one is chosen, and sends it a request. */
-  #exchange(now: Instant, rng: Rng, effects: Effects, chosen?: PeerId): void {
+  /** Starts a cycle: selects a peer of the view, and sends it a request. */
+  #exchange(now: Instant, rng: Rng, effects: Effects): void {
     const view = this.view;
     const { peerSelection, propagation, replacesTarget, intervalMs, timeoutMs } = this.#config;
     // A random offset keeps nodes that join together from exchanging at the same time.
@@ -240,7 +236,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.requests = 0;
     if (view.size === 0) this.#add(this.contacts.named, OLDEST);
     if (view.size === 0) return this.contacts.retrySoon(now);
-    const peer = chosen ?? (peerSelection === "tail" ? view.oldest() : view.any(rng));
+    const peer = peerSelection === "tail" ? view.oldest() : view.any(rng);
     const entry = entryOf(peer, this.#peers);
     if (replacesTarget) view.delete(peer);
     const { entries, sent } = propagation === "pull" ? NOTHING : this.#offer(true, rng);
@@ -322,10 +318,20 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     if (removesSilent) this.view.delete(peer);
   }
 
+  /**
+   * A contact may be dead, so it gets the greatest age, which exceeds any `maxAge` after one
+   * exchange. A contact with `expects` has just answered, and so gets the age 0.
+   */
+  #onContacts(contacts: readonly Contact[], now: Instant, rng: Rng, effects: Effects): void {
+    this.contacts.set(contacts, now, rng, effects);
+    const haveAnswered = contacts.every(({ expects }) => expects !== undefined);
+    this.#join(contacts.filter(hasName), haveAnswered ? 0 : OLDEST, now);
+  }
+
   /** Adds the contacts. A node whose view was empty starts an exchange immediately. */
-  #join(contacts: readonly PeerEntry[], now: Instant): void {
+  #join(contacts: readonly PeerEntry[], age: number, now: Instant): void {
     const wasEmpty = this.view.size === 0;
-    this.#add(contacts, OLDEST);
+    this.#add(contacts, age);
     if (!wasEmpty || this.view.size === 0) return;
     this.isJoining = true;
     this.nextAt = earlier(this.nextAt, now);
@@ -335,26 +341,18 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
    * Adds one peer to the view. A referral is preferred, so that a contact does not end up in all
    * views.
    */
-  #onProbeReply(reply: ProbeReply, now: Instant, rng: Rng, effects: Effects): void {
+  #onProbeReply(reply: ProbeReply, now: Instant, effects: Effects): void {
     const outcome = this.contacts.onReply(reply, effects);
     if (outcome === undefined) return;
     const { view } = this;
     const { sender, referrals, isBusy } = reply;
-    const isBridge = sender.address === this.bridge;
-    if (isBridge) this.bridge = undefined;
-    if (view.size === 0) return this.#join(isBusy ? [...referrals, sender] : [sender], now);
+    if (view.size === 0) return this.#join(isBusy ? [...referrals, sender] : [sender], 0, now);
     const entry = outcome === "found" && !isBusy ? sender : (referrals[0] ?? sender);
     if (view.isFull && !view.hasAddress(entry.address)) view.delete(view.oldest());
     this.#add([entry], 0);
-    if (!isBridge) return;
-    // If the contact closed before the next cycle, the new nodes would know only each other.
-    const peer = view.members.find((one) => this.#peers.addressOf(one) === entry.address);
-    this.#exchange(now, rng, effects, peer);
   }
 
-  /**
-   * Adds peers while the view has room. Contacts get the greatest age, because they may be dead.
-   */
+  /** Adds peers while the view has room. */
   #add(entries: readonly PeerEntry[], age: number): void {
     for (const { name, address } of entries) {
       if (this.view.isFull) return;

@@ -17,6 +17,7 @@ import type { MapRelayCommand } from "../../map-relay/index.ts";
 import type { Contact, PeerEntry } from "../../overlay/index.ts";
 import { ATTEMPT_MS, MAX_GOSSIP_SEEDS } from "../../peer-finder/index.ts";
 import type { Inquired, FinderCommand, FinderEvent, SeedFailure } from "../../peer-finder/index.ts";
+import { PEER_SAMPLING } from "../../peer-sampling/index.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import {
   describeFailure,
@@ -68,7 +69,7 @@ export class GossipSeeds {
   }
 
   deliver({ event }: FinderEvent): void {
-    const { driver, maps, refusal } = this.#node;
+    const { driver, maps, overlay, refusal } = this.#node;
     switch (event.type) {
       case "lookUp":
         return void this.list
@@ -84,6 +85,9 @@ export class GossipSeeds {
       }
       case "contacts":
         return this.setContacts(event.contacts);
+      case "introduced":
+        if (overlay.name === PEER_SAMPLING) driver.command(overlay.name, event);
+        return;
       case "changed":
         return this.command({ type: "review" });
       case "unanswered":

@@ -121,7 +121,7 @@ export class ScriptedFinder {
   /** A host asks the node. */
   askedBy(host: number, more: Partial<Inquiry> = {}): InquiryReply {
     const exchange = -1 as ExchangeId;
-    const unused = { origin: "", epoch: 0, first: 0, last: 0 };
+    const unused = { origin: "", epoch: 0, first: 0, last: 0, receiver: "", peers: [] };
     const own = { readsMaps: true, sender: entry(host), joins: "", run: host, departures: [] };
     this.#inputs.push({ type: "accepted", exchange, from: entry(host).address });
     this.#receive(exchange, encode(INQUIRY, { type: "inquiry", ...unused, ...own, ...more }));
