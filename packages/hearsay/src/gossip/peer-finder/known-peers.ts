@@ -88,21 +88,25 @@ export class KnownPeers {
 
   /** The peers outside the view. */
   get remembered(): readonly RememberedPeer[] {
-    return [...this.#options.remembered(), ...this.joining.toReversed()];
-  }
-
-  /** The nodes that have asked to join in the last minute, the latest first. */
-  get joining(): PeerEntry[] {
-    return this.#askers.filter(({ at }) => at > this.#joiningSince).toReversed();
+    return [
+      ...this.#options.remembered(),
+      ...this.#askers.filter(({ at }) => at > this.#joiningSince),
+    ];
   }
 
   get all(): PeerEntry[] {
     return [...this.inView, ...this.remembered];
   }
 
-  /** The nodes that may use this node as a seed, the latest first. */
-  get askers(): PeerEntry[] {
-    return this.#askers.toReversed();
+  /**
+   * The peers and askers that are not gone, some of them twice. The latest nodes to join come first,
+   * because a rollout closes the older nodes.
+   */
+  get running(): PeerEntry[] {
+    const askers = this.#askers.toReversed();
+    const joining = askers.filter(({ at }) => at > this.#joiningSince);
+    const all = [...joining, ...this.inView, ...askers, ...this.#options.remembered()];
+    return all.filter((peer) => !this.isGone(peer));
   }
 
   isGone(peer: PeerEntry): boolean {

@@ -2,13 +2,12 @@
  * Tells the nodes that may remember this node that it closes gracefully, and introduces them to each
  * other, because this node may be their only connection.
  *
- * Nodes that close together learn of each other only now. So the node then passes all that it knows
- * to a few nodes that stay.
+ * Nodes that close together learn of each other, and of each other's peers, only now. So the node
+ * then passes all that it knows to a few nodes that stay.
  * @module
  */
 import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
-import type { PeerEntry } from "../overlay/index.ts";
 import { notify } from "./context.ts";
 import type { FinderContext } from "./context.ts";
 import { DEPARTURES, MAX_INTRODUCED } from "./wire.ts";
@@ -18,6 +17,14 @@ import type { KnownPeers } from "./known-peers.ts";
 /** Nodes that a closing gossip node tells of its departure. The others learn it from these nodes. */
 const MAX_TOLD = 64;
 const WITNESSES = 4;
+/** The contents of the first and the repeated inquiry. Both fit the 8 KiB that a node accepts. */
+export const FIRST: Counts = { departures: DEPARTURES.few, peers: MAX_INTRODUCED };
+export const REPEATED: Counts = { departures: DEPARTURES.most, peers: MAX_INTRODUCED / 2 };
+
+interface Counts {
+  readonly departures: number;
+  readonly peers: number;
+}
 
 export class Leave {
   deadline: Instant = NEVER;
@@ -34,18 +41,22 @@ export class Leave {
     this.#version = known.version;
   }
 
-  /** @param named the nodes whose names are known; the first of them are introduced to the others */
-  tell(addresses: readonly Address[], named: readonly PeerEntry[], context: FinderContext): void {
+  tell(addresses: readonly Address[], context: FinderContext): void {
     const names = new Map<Address, string>();
-    for (const { address, name } of named) if (!names.has(address)) names.set(address, name);
-    const peers = [...names].slice(0, MAX_INTRODUCED).map(([address, name]) => ({ name, address }));
+    for (const { address, name } of this.#known.running)
+      if (!names.has(address)) names.set(address, name);
+    const counts = this.#isRepeating ? REPEATED : FIRST;
+    const peers = [...names].slice(0, counts.peers).map(([address, name]) => ({ name, address }));
     const waitMs = Math.min(RESPONSE_MS, Math.max(ROUND_TRIP_MS, this.#inquiries.replyMs));
     this.deadline = later(context.now, waitMs);
-    const departures = this.#isRepeating ? DEPARTURES.most : DEPARTURES.few;
     for (const address of [...new Set(addresses)].slice(0, MAX_TOLD)) {
       this.#open.add(address);
       const receiver = names.get(address);
-      const question = { to: address, departures, ...(receiver && { receiver, peers }) };
+      const question = {
+        to: address,
+        departures: counts.departures,
+        ...(receiver && { receiver, peers }),
+      };
       this.#inquiries.ask(question, context, (result) => {
         this.#open.delete(address);
         if (typeof result === "string" || result.run === 0) return;
@@ -59,7 +70,7 @@ export class Leave {
     if (!this.#isRepeating) {
       this.#isRepeating = true;
       const hasLearnt = this.#known.version > this.#version;
-      this.tell(hasLearnt ? this.#staying.slice(0, WITNESSES) : [], [], context);
+      this.tell(hasLearnt ? this.#staying.slice(0, WITNESSES) : [], context);
       if (this.#open.size > 0) return;
     }
     this.deadline = NEVER;

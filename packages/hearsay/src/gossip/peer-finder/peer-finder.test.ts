@@ -4,7 +4,8 @@ import { encode, MAX_NAME_BYTES, MINUTE_MS, RecordedEffects } from "../../core/k
 import type { Address } from "../../core/kernel/index.ts";
 import { departure, entry, hosts, ScriptedFinder } from "./test/scripted-finder.ts";
 import type { Behaviour } from "./test/scripted-finder.ts";
-import { DEPARTURES, INQUIRY, MAX_INTRODUCED, PHASE } from "./wire.ts";
+import { FIRST, REPEATED } from "./leave.ts";
+import { INQUIRY, PHASE } from "./wire.ts";
 
 const SEARCHING = { phase: PHASE.searching };
 const SEARCHED = { phase: PHASE.searched };
@@ -265,12 +266,12 @@ describe("a departure", () => {
     ).toHaveLength(64);
   });
 
-  test("fits the inquiries that a node of 0.7 accepts", () => {
+  test.for([FIRST, REPEATED])("fits the inquiries that a node of 0.7 accepts: %j", (counts) => {
     const [inquiry] = joined().command({ type: "leave" }).asked;
     const largest = { ...departure(1, 2 ** 40), run: 2 ** 31 };
-    const departures = hosts(DEPARTURES.few).map(() => largest);
+    const departures = hosts(counts.departures).map(() => largest);
     const sender = { name: "n".repeat(MAX_NAME_BYTES), address: "[fd00::1]:7946" as Address };
-    const introduction = { receiver: sender.name, peers: hosts(MAX_INTRODUCED).map(() => sender) };
+    const introduction = { receiver: sender.name, peers: hosts(counts.peers).map(() => sender) };
     const { length } = encode(INQUIRY, { ...inquiry!, sender, departures, ...introduction });
     expect(length).toBeLessThanOrEqual(8192);
   });
@@ -288,6 +289,13 @@ describe("an introduction", () => {
     const peers = [31, 30, 1, 3, 4, 5, 6, 7].map(entry);
     expect(asked).toHaveLength(21);
     for (const one of asked) expect(one).toMatchObject({ receiver: `n${one.host}`, peers });
+  });
+
+  test("from a node that closes at the same time is passed on to a node that stays", () => {
+    const node = joined([1, 2]).set({ view: [1, 2], behaviour: only(1, "silent", {}) });
+    node.command({ type: "leave" }).askedBy(1, { departures: [departure(1)] });
+    const { asked } = node.set({ view: [1, 2, 3] }).run(1000);
+    expect(asked.slice(2)).toMatchObject([{ receiver: "n2", peers: [entry(2), entry(3)] }]);
   });
 
   test("goes to the overlay, without the peers that are known to be gone", () => {

@@ -376,19 +376,14 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       ageMs: 0,
     };
     known.departures.add([own], context.now);
-    // The latest nodes to join come first, because a rollout closes the older nodes.
-    const peers = [...known.joining, ...known.inView, ...known.askers, ...known.remembered].filter(
-      (peer) => !known.isGone(peer),
-    );
     // A seed whose answer is still in flight already expects this node.
     const listed = table.all.filter(
       (seed) => seed.askedAt > -Infinity && ["answered", "untried"].includes(table.outcomeOf(seed)),
     );
-    const told = refusal.isHalted ? [] : [...table.liveContacts, ...peers, ...listed];
+    const told = refusal.isHalted ? [] : [...table.liveContacts, ...known.running, ...listed];
     this.#leave = new Leave(this.#inquiries, known);
     this.#leave.tell(
       told.map(({ address }) => address).filter((one) => one !== self.address),
-      peers,
       context,
     );
   }
