@@ -110,7 +110,7 @@ export function gossipFamilies(gossip: GossipFigures): readonly Family[] {
     gauge("hearsay_gossip_known_peers", "Peers whose addresses are known.", stats.knownPeers),
     gauge(
       "hearsay_gossip_silent_seeds",
-      "Seeds and listed instances that have answered before, have not closed, and are now silent.",
+      "Dialed instances of a complete list, and seeds that have answered before, that are silent and have not closed.",
       stats.silentSeeds,
     ),
     counter("hearsay_gossip_published_total", "Messages published.", stats.published),

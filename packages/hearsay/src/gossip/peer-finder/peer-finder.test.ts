@@ -370,6 +370,19 @@ describe("a node with peers", () => {
     expect(node.contacts).toHaveLength(1);
   });
 
+  test.for([
+    ["discovery", 1],
+    ["some instances", 0],
+    ["seeds", 0],
+  ] as const)(
+    "with %s counts %i addresses that have never answered, while they are listed",
+    ([source, count]) => {
+      const node = new ScriptedFinder(source, [1, 2], only(1, {}, "silent"));
+      expect(node.run(10_000).machine.silentSeeds).toBe(count);
+      expect(node.set({ list: [1] }).run(70_000).machine.silentSeeds).toBe(0);
+    },
+  );
+
   test("does not join another node at an address that is no longer listed", () => {
     const node = joined().set({
       list: [0],
@@ -392,7 +405,7 @@ describe("a node with peers", () => {
       0,
     ],
   ])("counts a silent seed that has answered before, and then %s", ([, change, count]) => {
-    const node = discovering([1, 3], only(1, {}, "timedOut")).run(10_000);
+    const node = new ScriptedFinder("seeds", [1, 3], only(1, {}, "timedOut")).run(10_000);
     node.set({ view: [2], missesProbes: true, behaviour: only(2, {}, "timedOut") });
     expect(node.run(10_000).machine.silentSeeds).toBe(1);
     expect(node.set(change).run(70_000).machine.silentSeeds).toBe(count);

@@ -30,7 +30,7 @@ export interface Seed {
   reply: InquiryReply | undefined;
   /** The start of the latest inquiry. */
   askedAt: number;
-  /** Since when a contact has been silent. */
+  /** When a contact, or an instance of a complete list, became silent. */
   silentSince: Instant | undefined;
 }
 
@@ -39,6 +39,8 @@ export interface SeedTableOptions {
   readonly overlay: string;
   readonly known: KnownPeers;
   readonly source: "none" | "seeds" | "discovery";
+  /** See `Discovery.listsAll`. */
+  readonly listsAll: boolean;
   readonly streamsOnly: boolean;
 }
 
@@ -66,7 +68,7 @@ export class SeedTable {
     return this.contacts.filter((seed) => this.outcomeOf(seed) === "answered");
   }
 
-  /** The seeds that have been contacts, have not closed, and are silent. */
+  /** The contacts and the instances of a complete list that are silent, and have not closed. */
   get silent(): Seed[] {
     return this.all.filter(
       (one) => one.silentSince !== undefined && this.outcomeOf(one) === "silent",
@@ -128,7 +130,9 @@ export class SeedTable {
   ): result is InquiryReply {
     [seed.outcome, seed.reason] = this.#classify(result);
     if (seed.outcome === "silent") {
-      if (seed.reply !== undefined && this.#contacts.has(seed)) seed.silentSince ??= now;
+      // A static seed can be stale for good, whereas a complete list drops former instances.
+      const isContact = seed.reply !== undefined && this.#contacts.has(seed);
+      if (isContact || this.#options.listsAll) seed.silentSince ??= now;
       return false;
     }
     seed.silentSince = undefined;

@@ -201,6 +201,7 @@ export function makeGossipMachine(
     refusal,
     overlay: overlay.name,
     source: options.discovery !== undefined ? "discovery" : common.isStandalone ? "none" : "seeds",
+    listsAll: options.discovery?.listsAll === true,
     streamsOnly: composition.streamsOnly,
     retryMs: (searches, random) => seedDelayMs(options.seedRetryMs, searches, random),
     describe: (now) => ({ time: reliable.clock.stampAt(now), maps: relay.advertise() }),

@@ -89,7 +89,10 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly peers: number;
   /** The number of peers whose addresses the node holds in memory, including passive peers. */
   readonly knownPeers: number;
-  /** The number of seeds and listed instances that have answered before, have not closed, and are now silent. */
+  /**
+   * The number of listed addresses that this node has dialed, that have not closed, and that are now
+   * silent. Unless `discovery` lists all instances, an address counts only if it has answered before.
+   */
   readonly silentSeeds: number;
   /** The part of `totalBytesSent` for peers that are not known to share the node's `zone`; 0 without a zone. */
   readonly crossZoneBytesSent: number;

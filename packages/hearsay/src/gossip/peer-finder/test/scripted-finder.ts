@@ -59,7 +59,7 @@ export class ScriptedFinder {
   #reply: InquiryReply | undefined;
 
   constructor(
-    source: "seeds" | "discovery",
+    source: "seeds" | "discovery" | "some instances",
     list: number[],
     behaviour: (host: number) => Behaviour = () => ({}),
   ) {
@@ -90,7 +90,8 @@ export class ScriptedFinder {
       overlay: overlay.name,
       known: this.known,
       refusal: new RefusalOf05(overlay, 1400),
-      source,
+      source: source === "some instances" ? "discovery" : source,
+      listsAll: source === "discovery",
       streamsOnly: false,
       retryMs: (searches) => 1000 * Math.min(32, 2 ** (searches - 1)),
       describe: () => ({ time: 1, maps: [] }),
