@@ -94,6 +94,7 @@ export class Inbox {
     this.#fallback.bytesReceived += bytes.length - 1;
     this.datagram(this.#peers.addressOf(peer), bytes.subarray(1));
     this.#linkSender = NO_PEER;
+    this.#fallback.onPacket(peer);
   }
 
   /**

@@ -127,7 +127,7 @@ export class Outbox {
   sendAlone(tenant: number, to: Address, message: Message): void {
     this.#fallback.monitor?.onSent(tenant, this.#call.now);
     const packet = new Packet(new Outgoing(this.#registry.typeOf(tenant, message), message));
-    this.#emit(to, NO_PEER, packet, false);
+    this.#emit(to, NO_PEER, packet, false, this.#fallback.monitor?.isOverlay(tenant));
   }
 
   /** A datagram of updates alone, if there are any for this peer. */
@@ -179,11 +179,11 @@ export class Outbox {
     if (!isLone) this.#reportSpent();
   }
 
-  #emit(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void {
+  #emit(to: Address, peer: PeerId, packet: Packet, checksum: boolean, isOverlay = false): void {
     this.packetsSent++;
     this.bytesSent += packet.size;
     const bytesOnLinks = this.#fallback.bytesSent;
-    this.#fallback.send(to, peer, packet, checksum);
+    this.#fallback.send(to, peer, packet, checksum, isOverlay);
     // The streams meter a packet that goes on a link.
     if (this.#fallback.bytesSent === bytesOnLinks) this.#meter?.(to, packet.size);
   }

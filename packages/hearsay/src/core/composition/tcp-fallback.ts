@@ -14,7 +14,8 @@
  *
  * Tenants do not notice, because a packet may be lost either way. Links are dialed on demand,
  * shared with tenants, and released after an idle minute. At the limit of links, the least recently
- * used one is released.
+ * used one is released. A gossip node has a lower limit, because its links must not grow with the
+ * cluster, and releases the link of a probe after a quick reply.
  *
  * A dead connection accepts packets and delivers none. So `peerDown`, or a second `packetsLost`,
  * drops a silent link, and the next packet dials again.
@@ -28,6 +29,7 @@ import {
   NEVER,
   NO_CHANNELS,
   NO_PEER,
+  RESPONSE_MS,
   STREAMS_ONLY,
 } from "../kernel/index.ts";
 import type { Address, Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
@@ -48,6 +50,10 @@ export const TCP_FALLBACK = -1;
  * sockets open.
  */
 const IDLE_MS = MINUTE_MS;
+/** The links that a gossip node keeps for packets. A view of rumors has 30 peers. */
+const MAX_GOSSIP_LINKS = 48;
+/** With more links in all, a gossip node does not wait for the dialer to close an evicted link. */
+const CROWDED_LINKS = 64;
 /**
  * Packets that wait for one link to open. Later packets are dropped (`ferryFull`), because
  * protocols tolerate packet loss and old packets are of little use.
@@ -56,6 +62,8 @@ const MAX_WAITING = 32;
 
 interface FallbackLink {
   usedAt: Instant;
+  /** Whether this node has sent only the overlay's probes on the link, the first at `usedAt`. */
+  isForProbe: boolean;
   /** Frames that go out when the link is up. */
   readonly waiting: Uint8Array[];
 }
@@ -103,7 +111,7 @@ export class TcpFallback {
   }
 
   /** Sends a packet as a datagram or on a link. `peer` may be `NO_PEER`. */
-  send(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void {
+  send(to: Address, peer: PeerId, packet: Packet, checksum: boolean, isProbe: boolean): void {
     const linkPeer = this.#linkPeerFor(to, peer);
     if (linkPeer === NO_PEER && !this.#streamsOnly) {
       return this.#call.host.datagram(to, peer, packet, checksum);
@@ -114,7 +122,20 @@ export class TcpFallback {
     if (isTest && !this.#streamsOnly) this.#call.host.datagram(to, peer, packet, checksum);
     this.bytesSent += packet.size;
     if (linkPeer === NO_PEER) this.#call.drop("noDatagrams");
-    else this.#sendOnLink(linkPeer, packet);
+    else this.#sendOnLink(linkPeer, packet, isProbe && linkPeer !== this.#requester);
+  }
+
+  /** The tenants have handled a packet from this link. All nodes send to the same few seeds. */
+  onPacket(peer: PeerId): void {
+    if (this.monitor === undefined || !this.#links.isUp(peer)) return;
+    const link = this.used.get(peer);
+    if (link !== undefined) {
+      // On a slow network, a request to join would time out if it had to dial again.
+      if (link.isForProbe && this.#call.now < later(link.usedAt, RESPONSE_MS)) this.#release(peer);
+    } else if (!this.#links.isDialed(peer)) {
+      this.#touch(peer, { usedAt: this.#call.now, isForProbe: false, waiting: [] });
+      this.#hold(peer);
+    }
   }
 
   handleSignal(signal: NodeSignal): void {
@@ -148,6 +169,8 @@ export class TcpFallback {
   linkDown(peer: PeerId): void {
     const waiting = this.used.get(peer)?.waiting.splice(0) ?? [];
     for (const _ of waiting) this.#call.drop("noLink");
+    // The closed links of probes must not displace the open links of a seed.
+    if (this.monitor !== undefined && this.used.delete(peer)) this.#reschedule();
   }
 
   timeout(): void {
@@ -194,17 +217,16 @@ export class TcpFallback {
     return this.#streamsOnly || this.#peers.understands(peer, STREAMS_ONLY);
   }
 
-  #sendOnLink(peer: PeerId, packet: Packet): void {
+  #sendOnLink(peer: PeerId, packet: Packet, isProbe: boolean): void {
     const frame = frameOf(1 + packet.size, (target, at) => {
       target[at] = PACKET_FRAME;
       packet.encodeInto(target, at + 1);
     });
     const known = this.used.get(peer);
-    const link = known ?? { usedAt: this.#call.now, waiting: [] };
-    link.usedAt = this.#call.now;
-    this.used.delete(peer);
-    this.used.set(peer, link);
-    this.#reschedule();
+    const link = known ?? { usedAt: this.#call.now, isForProbe: isProbe, waiting: [] };
+    link.isForProbe &&= isProbe;
+    // Probes must not keep a link open that other packets no longer need.
+    if (known === undefined || !isProbe) this.#touch(peer, link);
     const isUp = this.#links.isUp(peer);
     if (!isUp && link.waiting.length >= MAX_WAITING) return this.#call.drop("ferryFull");
     if (!isUp) link.waiting.push(frame);
@@ -212,12 +234,23 @@ export class TcpFallback {
     if (isUp) this.#links.sendFramed(peer, frame, false, peer === this.#requester);
   }
 
+  #touch(peer: PeerId, link: FallbackLink): void {
+    link.usedAt = this.#call.now;
+    this.used.delete(peer);
+    this.used.set(peer, link);
+    this.#reschedule();
+  }
+
   #hold(peer: PeerId): void {
+    const links = this.#links;
     for (const other of this.used.keys()) {
-      if (!this.#links.isFull || other === peer) break;
+      const isSurplus = this.monitor !== undefined && this.used.size > MAX_GOSSIP_LINKS;
+      if (!(isSurplus || links.isFull) || other === peer) break;
       this.#release(other);
+      const isCrowded = isSurplus && links.size > CROWDED_LINKS;
+      if (isCrowded && links.isOnlyFor(TCP_FALLBACK, other)) links.close(other);
     }
-    this.#links.hold(TCP_FALLBACK, peer);
+    links.hold(TCP_FALLBACK, peer);
   }
 
   #release(peer: PeerId): void {

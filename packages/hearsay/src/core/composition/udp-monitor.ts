@@ -21,8 +21,12 @@ export class UdpMonitor {
     this.#overlay = overlay;
   }
 
+  isOverlay(tenant: number): boolean {
+    return tenant === this.#overlay;
+  }
+
   onSent(tenant: number, now: Instant): void {
-    if (tenant !== this.#overlay) return;
+    if (!this.isOverlay(tenant)) return;
     if (this.unanswered++ === 0) this.silentSince = now;
     this.isBlocked = this.unanswered > UNANSWERED && now - this.silentSince >= SILENCE_MS;
   }
