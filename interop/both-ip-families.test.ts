@@ -2,10 +2,11 @@
  * Nodes whose seeds or lists have a name with an IPv4 and an IPv6 address, on real hosts with and
  * without IPv6.
  */
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import type { TestContext } from "vitest";
@@ -100,5 +101,47 @@ describe.skipIf(lacksNamespaces)("a name with both IP families", () => {
       { name: "four", bind: "10.77.0.1:7000", seeds: ["one.test:7000"] },
     ];
     expect(await run(context, "IPv6", [pair])).toEqual([expect.stringMatching(/^joined/u)]);
+  });
+});
+
+/** Prints the addresses of its peers when it is ready and has a peer, and keeps running. */
+const LISTED_GOSSIP = `
+import { setTimeout as sleep } from "node:timers/promises";
+import { createGossip } from "hearsay/gossip";
+const { listed, bind } = JSON.parse(process.argv[1]);
+const gossip = createGossip({ secret: false, discovery: listed, bind });
+await gossip.start();
+await gossip.ready();
+while (gossip.peers().length === 0) await sleep(50);
+console.log(gossip.peers().map(({ address }) => address).join());
+`;
+
+describe.skipIf(lacksNamespaces)("gossip nodes on hosts with both IP families", () => {
+  const [four, six] = [
+    ["10.77.0.1:7946", "10.77.0.2:7946"],
+    ["[fd77::1]:7946", "[fd77::2]:7946"],
+  ];
+
+  // Nodes of 0.7 listen on 0.0.0.0, so a node must not prefer IPv6 if the list has IPv4.
+  test.for([
+    { list: "IPv6", listed: six, expected: six, binds: [] },
+    { list: "IPv4", listed: four, expected: four, binds: ["0.0.0.0:7946"] },
+    { list: "both", listed: [...six, ...four], expected: four, binds: ["0.0.0.0:7946"] },
+  ])("join through a list of $list", async ({ listed, expected, binds }, { onTestFinished }) => {
+    const network = new Namespaces(2);
+    onTestFinished(() => network.remove());
+    const peers = [0, 1].map(async (at) => {
+      const script = `ip address add fd77::${at + 1}/64 dev eth0 nodad && exec "$@"`;
+      const options = JSON.stringify({ listed, bind: binds[at] });
+      const node = [process.execPath, "--input-type=module", "--eval", LISTED_GOSSIP, options];
+      const [program, ...args] = network.within(at)("sh", "-c", script, "sh", ...node);
+      const child = spawn(program, args, {
+        cwd: import.meta.dirname,
+        stdio: ["ignore", "pipe", "inherit"],
+      });
+      onTestFinished(() => void child.kill("SIGKILL"));
+      return (await createInterface(child.stdout)[Symbol.asyncIterator]().next()).value as unknown;
+    });
+    expect(await Promise.all(peers)).toEqual(expected.toReversed());
   });
 });

@@ -182,7 +182,7 @@ export interface Ports {
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
   /** Why the host has chosen the node's `discovery`, and the trouble if that cannot find all instances. @internal */
   readonly choice?: {
-    readonly reason: string;
+    readonly reason?: string;
     readonly doubt?: HearsayError | undefined;
     /**
      * Whether `advertise` is only the host's guess, which the node may replace with a better

@@ -32,6 +32,19 @@ export function withNetworkDefaults<Options extends NetworkOptions>(
   return { ...options, bind, ...(!isDefault && { composition: { ...composition, packetBytes } }) };
 }
 
+/** A node with discovery listens on both families, because the list may have either. */
+export function addressesOf(
+  { bind, advertise, transport }: NetworkOptions,
+  { ip, prefersIpv6 }: { readonly ip?: string | undefined; readonly prefersIpv6?: boolean } = {},
+): Pick<NetworkOptions, "bind" | "advertise"> {
+  if (bind !== undefined || transport !== undefined) return {};
+  const [four, six] = [outerAddress(4), outerAddress(6)];
+  const named = ip !== undefined && parseIp(ip) !== undefined ? toAddress(ip, 0) : undefined;
+  const own = advertise ?? named ?? (prefersIpv6 === true ? (six ?? four) : (four ?? six));
+  const isDual = six !== undefined || own?.startsWith?.("[") === true;
+  return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
+}
+
 /** A program that has not asked for IPv6 listens on it only if it could not work otherwise. */
 function needsIpv6({ seeds, advertise }: NetworkOptions): boolean {
   if (advertise !== undefined) return ipOf(advertise)?.length === 16;

@@ -8,7 +8,7 @@ import { GossipNode } from "../api/gossip.ts";
 import type { GossipOptions } from "../api/gossip-options.ts";
 import { withProvider } from "../api/gossip-discovery.ts";
 import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
-import { withNetworkDefaults } from "../../../runtime/platform/network-defaults.ts";
+import { addressesOf, withNetworkDefaults } from "../../../runtime/platform/network-defaults.ts";
 import { socketPorts } from "../../../runtime/platform/ports.ts";
 import { warnOfWeakSecret } from "../../../runtime/platform/weak-secret.ts";
 import type { SimulatedGossip } from "../api/simulated-gossip.ts";
@@ -23,10 +23,11 @@ export function makeProcessGossip<Tenants extends readonly Tenant[]>(
     Symbol.for("hearsay.simulator"),
   );
   if (simulated !== undefined) return simulated.createGossip(options);
-  const complete = withNetworkDefaults(
-    withProvider(options, (text) => providerFromText(text, "discovery", "")),
-  );
-  const gossip = new GossipNode(complete, socketPorts());
+  const given = withProvider(options, (text) => providerFromText(text, "discovery", ""));
+  const complete = withNetworkDefaults({ ...given, ...(given.discovery && addressesOf(given)) });
+  // The list decides which family the node advertises, unless the program has chosen an address.
+  const choice = { isAddressGuessed: given.advertise === undefined };
+  const gossip = new GossipNode(complete, { ...socketPorts(), choice });
   warnOfWeakSecret(options);
   return gossip;
 }

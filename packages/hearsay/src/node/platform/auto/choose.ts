@@ -11,7 +11,6 @@ import crypto from "node:crypto";
 import { dirname } from "node:path";
 import { HearsayError, parseIp } from "../../../core/kernel/index.ts";
 import type { Discovery } from "../../../core/kernel/index.ts";
-import { DEFAULT_PORT } from "../../../runtime/options/network-options.ts";
 import { MAKE_SECRET, secretsIn } from "../../../runtime/options/secret.ts";
 import { providerOf } from "../../../runtime/options/discovery-options.ts";
 import type { DiscoveryOption } from "../../../runtime/options/discovery-options.ts";
@@ -20,10 +19,10 @@ import type { Ports } from "../../../runtime/host/clock.ts";
 import { localDiscovery } from "../../../runtime/platform/discovery/local.ts";
 import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
 import { keyOfSecret } from "../../../runtime/platform/secret-key.ts";
-import { toAddress } from "../../../runtime/platform/socket-address.ts";
 import { applicationFolder, linksTo } from "./application.ts";
 import type { Launch } from "./application.ts";
-import { isLoopback, outerAddress } from "../../../runtime/platform/network.ts";
+import { isLoopback } from "../../../runtime/platform/network.ts";
+import { addressesOf } from "../../../runtime/platform/network-defaults.ts";
 import { watchSettings } from "./platform-settings.ts";
 import { platformOf } from "./platforms.ts";
 import type { Platform } from "./platforms.ts";
@@ -135,19 +134,6 @@ function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
 function folderOf(launch: Launch): string {
   const main = launch.env["pm_exec_path"] || launch.script;
   return probe(() => applicationFolder(launch)) ?? (main ? dirname(main) : launch.cwd);
-}
-
-/** Listens on both families, and announces one. */
-function addressesOf(
-  { bind, advertise, transport }: Given,
-  { ip, prefersIpv6 }: Platform,
-): Pick<NodeOptions, "bind" | "advertise"> {
-  if (bind !== undefined || transport !== undefined) return {};
-  const [four, six] = [outerAddress(4), outerAddress(6)];
-  const named = ip !== undefined && parseIp(ip) !== undefined ? toAddress(ip, 0) : undefined;
-  const own = advertise ?? named ?? (prefersIpv6 === true ? (six ?? four) : (four ?? six));
-  const isDual = six !== undefined || own?.startsWith?.("[") === true;
-  return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
 }
 
 /** @param localHint the setting that keeps the node on this machine */
