@@ -56,7 +56,7 @@ export class MapReports {
     if ((offMs === 0) === (this.clockOffMs === 0)) return;
     this.clockOffMs = offMs;
     if (offMs === 0) return;
-    const message = `this machine's clock is ${describeOffset(offMs)} the other nodes, so its maps use their time instead. Synchronize the clocks`;
+    const message = `this machine's clock is ${describeOffset(offMs)} the other nodes, so its maps use their time from now on. Writes before map.ready() may carry the wrong time: they can expire too early or too late, and lose against older values. Synchronize the clocks`;
     this.#trouble(new HearsayError("ERR_CLOCK", message, { received: offMs }));
   }
 
