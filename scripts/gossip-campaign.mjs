@@ -3,6 +3,7 @@
  *
  *     npm run campaign:gossip -- 1..2000
  *     npm run campaign:gossip -- 17 52 --print          also prints the failing histories
+ *     npm run campaign:gossip -- 138 --wide             runs the wide plan of a seed
  *     npm run campaign:gossip -- 252 --basic            runs the basic plan of a seed
  *     npm run campaign:gossip -- 1..200 --create-node   runs the aged scenes on `createNode`
  * @see docs/campaigns.md
@@ -10,6 +11,7 @@
  */
 import { parseArgs } from "node:util";
 import { checkGossip } from "../packages/simulator/src/test/gossip-campaign/checkers.ts";
+import { planFullGossip } from "../packages/simulator/src/test/gossip-campaign/full-plan.ts";
 import { planGossip } from "../packages/simulator/src/test/gossip-campaign/plan.ts";
 import { describeGossip } from "../packages/simulator/src/test/gossip-campaign/report.ts";
 import { runGossip } from "../packages/simulator/src/test/gossip-campaign/run.ts";
@@ -20,6 +22,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     print: { type: "boolean" },
+    wide: { type: "boolean" },
     basic: { type: "boolean" },
     "create-node": { type: "boolean" },
   },
@@ -28,7 +31,8 @@ const { values, positionals } = parseArgs({
 const examined = new Map();
 await runSeeds(positionals, async (seed) => {
   const api = values["create-node"] ? "createNode" : "createGossip";
-  const plan = values.basic || api === "createNode" ? planGossip(seed, api) : planWideGossip(seed);
+  const planOf = values.wide ? planWideGossip : planFullGossip;
+  const plan = values.basic || api === "createNode" ? planGossip(seed, api) : planOf(seed);
   const history = await runGossip(plan);
   const violations = Object.entries(checkGossip(history, examined));
   for (const violation of violations) {

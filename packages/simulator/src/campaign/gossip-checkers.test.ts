@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 import { checkGossip } from "../test/gossip-campaign/checkers.ts";
 import type { GossipChecker } from "../test/gossip-campaign/checkers.ts";
+import { needsSeed } from "../test/gossip-campaign/faults.ts";
 import { GossipHistory } from "../test/gossip-campaign/history.ts";
 import type { Fault, LossReport, Run, SeenCall, SeenMap } from "../test/gossip-campaign/history.ts";
 import { planGossip } from "../test/gossip-campaign/plan.ts";
@@ -18,13 +19,13 @@ class Scene extends GossipHistory {
   readonly c = this.start("c", 200_000);
 
   constructor(setup: Partial<GossipPlan>) {
-    super({ ...planGossip(1), options: {}, usesMaps: false, ...setup });
+    super({ ...planGossip(1), options: {}, latencyMs: [1, 10], usesMaps: false, ...setup });
     for (const id of [0, 1, 2]) {
       const atMs = 100_000 + 2000 * id;
       const call: SeenCall = { method: "publish", calledMs: atMs, settledMs: atMs };
       this.job.calls.push(call);
       this.publications.push({ id, publisher: this.job, bytes: 16, call });
-      for (const run of this.runs) run.receipts.push({ id, origin: "job", bytes: 16 });
+      for (const run of this.runs) run.receipts.push({ id, atMs, origin: "job", bytes: 16 });
     }
   }
 
@@ -38,7 +39,14 @@ class Scene extends GossipHistory {
       closeMs: Infinity,
       exitMs: Infinity,
     };
-    const seen = { calls: [], receipts: [], reports: [], troubles: [], wasKilled: false };
+    const seen = {
+      calls: [],
+      receipts: [],
+      reports: [],
+      troubles: [],
+      silentSeeds: [],
+      wasKilled: false,
+    };
     const run = { name, wantsHistory: true, topics: ["news"], ...times, ...seen };
     this.runs.push(run);
     return run;
@@ -86,8 +94,8 @@ class Scene extends GossipHistory {
     return this.fault("kill", exitMs, exitMs);
   }
 
-  trouble(run: Run, code: string | undefined, atMs = 105_000): this {
-    run.troubles.push({ atMs, code, message: "" });
+  trouble(run: Run, code: string | undefined, atMs = 105_000, message = ""): this {
+    run.troubles.push({ atMs, code, message });
     return this;
   }
 
@@ -116,7 +124,8 @@ class Scene extends GossipHistory {
   read(run: Run, id: number | undefined, more: Partial<SeenMap> = {}): this {
     const ready: SeenCall = { method: "map.ready", calledMs: run.startMs, settledMs: run.readyMs };
     const atEnd = new Map([["k", id]]);
-    this.maps.push({ run, name: "m", ready, changes: [...atEnd], atEnd, ...more });
+    const seenMs = this.writes[id ?? 0]?.call.calledMs ?? 0;
+    this.maps.push({ run, name: "m", ready, changes: [["k", id, seenMs]], atEnd, ...more });
     this.readMs = 300_000;
     return this;
   }
@@ -153,6 +162,50 @@ class Scene extends GossipHistory {
     return this.exit(this.c, 300_000).trouble(this.a, "ERR_TIMEOUT", 500_000);
   }
 
+  /** `a` publishes at 150 s, when no node starts or exits. `b` receives the message after this time. */
+  deliver(tookMs: number): this {
+    const call: SeenCall = { method: "publish", calledMs: 150_000, settledMs: 150_000 };
+    this.publications.push({ id: 3, publisher: this.a, bytes: 16, call });
+    for (const run of [this.a, this.b, this.c])
+      run.receipts.push({ id: 3, atMs: 150_000 + tookMs, origin: "a", bytes: 16 });
+    return this;
+  }
+
+  /** The same for a write. */
+  replicate(tookMs: number): this {
+    Object.assign(this.write(this.a).writes[0]!.call, { calledMs: 150_000, settledMs: 150_000 });
+    return this.read(this.b, 0, { changes: [["k", 0, 150_000 + tookMs]] });
+  }
+
+  /** `a` has this count of silent seeds. */
+  scrape(count: number, atMs = 500_000): this {
+    this.a.silentSeeds.push({ atMs, count });
+    return this;
+  }
+
+  /** The address of `b` is silent from its exit. */
+  silence(): this {
+    this.b.silentMs = this.b.exitMs;
+    return this;
+  }
+
+  /** `a` closes as the last node, 100 s after `b`, and reports a timeout. */
+  lastTimesOut(): this {
+    this.exit(this.b, 300_000).exit(this.c, 300_000);
+    Object.assign(this.a, { closeMs: 400_000, exitMs: 408_000 });
+    return this.trouble(this.a, "ERR_TIMEOUT", 408_000);
+  }
+
+  /** The last two messages reached only `b`, which crashes after the job's exit. */
+  crashWithCopy(atMs: number): this {
+    return this.lose(this.a, this.c).kill(this.b, atMs);
+  }
+
+  /** `c` is ready without a write of `a`, and reports this map as partial. */
+  reportPartial(map: string, atMs: number, ...side: Run[]): this {
+    return this.emptyInPartition(...side).trouble(this.c, "ERR_SEPARATED", atMs, `"${map}" may be`);
+  }
+
   aggregate(wrong: object): void {
     for (const [i, run] of this.survivors.entries())
       run.aggregate = { value: i + 1, count: 3, mean: 2, max: 3, ...wrong };
@@ -168,6 +221,8 @@ const SMALL_LOG = { options: { repair: { maxCount: 2 } } };
 const FEW_ORIGINS = { options: { repair: { maxOrigins: 0 } } };
 const NODE = { api: "createNode" } as const;
 const MAPS = { usesMaps: true };
+const TREE = { options: { protocol: "plumtree" } } as const;
+const LISTED = { discovery: { pageSize: 50, lagMs: 30_000 } };
 const UNCERTAIN = { origin: "", uncertain: true };
 
 type Case = [GossipChecker | "nothing", string, (scene: Scene) => unknown, Partial<GossipPlan>?];
@@ -175,8 +230,16 @@ type Case = [GossipChecker | "nothing", string, (scene: Scene) => unknown, Parti
 test.each<Case>([
   ["nothing", "a complete delivery", () => {}],
   ["repeated", "a duplicate", ({ a }) => a.receipts.push(...a.receipts)],
-  ["altered", "another origin", ({ a }) => (a.receipts[0] = { id: 0, origin: "b", bytes: 16 })],
-  ["altered", "other contents", ({ a }) => (a.receipts[0] = { id: 0, origin: "job", bytes: -1 })],
+  [
+    "altered",
+    "another origin",
+    ({ a }) => (a.receipts[0] = { id: 0, atMs: 100_000, origin: "b", bytes: 16 }),
+  ],
+  [
+    "altered",
+    "other contents",
+    ({ a }) => (a.receipts[0] = { id: 0, atMs: 100_000, origin: "job", bytes: -1 }),
+  ],
   [
     "reordered",
     "a reversal at createNode",
@@ -205,7 +268,7 @@ test.each<Case>([
     "a low count of a gap after the start",
     (s) => {
       const run = s.latecomer();
-      run.receipts.push({ id: 0, origin: "job", bytes: 16 });
+      run.receipts.push({ id: 0, atMs: 100_000, origin: "job", bytes: 16 });
       s.report(run, 1);
     },
     SMALL_LOG,
@@ -252,7 +315,34 @@ test.each<Case>([
       s.write(s.job).exit(s.a, 99_500).exit(s.b, 99_500).read(s.start("d", 104_100), undefined),
     SMALL_LOG,
   ],
-  ["nothing", "a loss with a killed peer", (s) => s.vanish().kill(s.b, 106_000)],
+  ["nothing", "a loss with a killed peer that had the copy", (s) => s.crashWithCopy(106_000)],
+  ["vanished", "a loss with a killed peer that had no copy", (s) => s.vanish().kill(s.b, 106_000)],
+  ["vanished", "a loss with a peer that had time to spread it", (s) => s.crashWithCopy(110_000)],
+  [
+    "vanished",
+    "a loss with a crash behind a partition",
+    (s) => s.vanish().kill(s.latecomer(), 106_000).fault("partition", 0, 110_000, s.a, s.job),
+    SMALL_LOG,
+  ],
+  [
+    "writeVanished",
+    "a lost write that a killed peer never saw",
+    (s) => s.write(s.job).read(s.a, undefined).read(s.b, undefined).kill(s.b, 106_000),
+  ],
+  [
+    "nothing",
+    "a lost write that a killed peer may have relayed",
+    (s) => s.write(s.job).read(s.a, undefined).kill(s.b, 106_000),
+  ],
+  [
+    "vanished",
+    "a loss beside a restarted seed that has not joined yet",
+    (s) => {
+      const seed = Object.assign(s.start("a", 100_000), { listedMs: 100_000, readyMs: 110_000 });
+      s.vanish().exit(s.a, 99_500).exit(s.b, 99_500).fault("partition", 100_000, 106_000, seed);
+    },
+    SMALL_LOG,
+  ],
   [
     "nothing",
     "a loss that close() reported during a fault",
@@ -301,7 +391,7 @@ test.each<Case>([
     "the delivery of a rejected message",
     (s) => {
       s.reject("ERR_QUEUE_FULL").fault("partition", 0, 110_000);
-      s.a.receipts.push({ id: 3, origin: "job", bytes: 16 });
+      s.a.receipts.push({ id: 3, atMs: 103_000, origin: "job", bytes: 16 });
     },
   ],
   ["nothing", "a later write that wins", (s) => s.write(s.a).write(s.b).read(s.a, 1).read(s.b, 1)],
@@ -346,7 +436,7 @@ test.each<Case>([
   [
     "nothing",
     "ERR_JOIN in a partition",
-    (s) => s.trouble(s.a, "ERR_JOIN").fault("partition", 0, 110_000),
+    (s) => s.trouble(s.a, "ERR_JOIN").fault("partition", 0, 110_000, s.a),
   ],
   [
     "errors",
@@ -481,6 +571,146 @@ test.each<Case>([
     "a timeout with too few peers for the copies",
     (s) => s.write(s.a).copies(3, "ERR_TIMEOUT"),
   ],
+  ...(["partition", "pause", "slow link"] as const).flatMap((kind): Case[] => [
+    [
+      "errors",
+      `a timeout beside a seed that no ${kind} hides`,
+      (s) => s.trouble(s.job, "ERR_TIMEOUT").fault(kind, 90_000, 110_000, s.b),
+    ],
+    [
+      "nothing",
+      `a timeout if a ${kind} hides all seeds`,
+      (s) => s.trouble(s.job, "ERR_TIMEOUT").fault(kind, 90_000, 110_000, s.a, s.b),
+    ],
+  ]),
+  [
+    "errors",
+    "a timeout half a minute after a partition",
+    (s) => s.trouble(s.job, "ERR_TIMEOUT").fault("partition", 0, 74_000, s.a, s.b),
+  ],
+  [
+    "nothing",
+    "a last close() beside the silent address of a closed seed",
+    (s) => s.lastTimesOut().silence(),
+  ],
+  ["errors", "the same if the address refuses connections", (s) => s.lastTimesOut()],
+  [
+    "errors",
+    "the same if the address is no longer listed",
+    (s) => s.lastTimesOut().silence(),
+    LISTED,
+  ],
+  [
+    "errors",
+    "the same if another node runs",
+    (s) => s.lastTimesOut().silence().start("d", 350_000),
+    SMALL_LOG,
+  ],
+  [
+    "readyEarly",
+    "an empty copy long after newcomers have merged",
+    (s) => {
+      const ready: SeenCall = { method: "map.ready", calledMs: 330_000, settledMs: 330_000 };
+      Object.assign(s.emptyInPartition(s.c, s.newSeed()).maps[0]!, { ready });
+    },
+  ],
+  [
+    "readyEarly",
+    "an empty copy beside an old seed and a seed that is not ready",
+    (s) => {
+      const seed = Object.assign(s.newSeed(), {
+        startMs: 199_000,
+        listedMs: 199_000,
+        readyMs: 210_000,
+      });
+      s.write(s.a).read(s.c, 0, { atReady: new Map() }).pause(seed, 199_000, 209_000);
+    },
+  ],
+  ["nothing", "a partial copy that is reported", (s) => s.reportPartial("m", 200_010, s.c)],
+  ["readyEarly", "the report of another map", (s) => s.reportPartial("other", 200_010, s.c)],
+  ["readyEarly", "a report after ready()", (s) => s.reportPartial("m", 210_000, s.c)],
+  [
+    "errors",
+    "a partial copy after a crash beside a seed",
+    (s) => s.write(s.a).kill(s.b, 200_000).trouble(s.c, "ERR_SEPARATED", 201_000),
+  ],
+  [
+    "nothing",
+    "a partial copy of a new map after a crash",
+    (s) => s.write(s.b).kill(s.b, 100_000).trouble(s.job, "ERR_SEPARATED", 101_000),
+  ],
+  ["nothing", "a message within a few latencies", (s) => s.deliver(200), TREE],
+  ["late", "a message that only repair brings", (s) => s.deliver(500), TREE],
+  ["nothing", "a rumor that takes some cycles", (s) => s.deliver(2000)],
+  ["late", "a slower rumor", (s) => s.deliver(4000)],
+  [
+    "nothing",
+    "a slow message while a node joins",
+    (s) =>
+      s
+        .deliver(9000)
+        .start("d", 149_000)
+        .receipts.push(...s.a.receipts),
+    TREE,
+  ],
+  ["nothing", "a message soon after a pause", (s) => s.deliver(20_000).pause(s.b, 0, 160_000)],
+  ["late", "a message long after a pause", (s) => s.deliver(30_000).pause(s.b, 0, 160_000)],
+  [
+    "late",
+    "a message that misses a node until its exit",
+    (s) => (s.lose(s.b).exit(s.b, 300_000).job.exitMs = s.job.closeMs = 200_000),
+  ],
+  ["nothing", "a write within a few latencies", (s) => s.replicate(200), TREE],
+  ["writeLate", "a write that only repair brings", (s) => s.replicate(500), TREE],
+  [
+    "nothing",
+    "an alarm in a partition",
+    (s) => s.scrape(1).fault("partition", 300_000, 600_000, s.b),
+  ],
+  [
+    "silentSplit",
+    "no alarm in a partition",
+    (s) => s.scrape(0).fault("partition", 300_000, 600_000, s.b),
+  ],
+  ["nothing", "no alarm yet", (s) => s.scrape(0).fault("partition", 400_000, 600_000, s.b)],
+  [
+    "nothing",
+    "no alarm for a static seed that never answered",
+    (s) => s.scrape(0).fault("partition", 0, 600_000, s.b),
+  ],
+  [
+    "silentSplit",
+    "the same with discovery",
+    (s) => s.scrape(0).fault("partition", 0, 600_000, s.b),
+    LISTED,
+  ],
+  [
+    "falseSplit",
+    "an alarm long after a partition",
+    (s) => s.scrape(1).fault("partition", 0, 300_000, s.b),
+  ],
+  [
+    "falseSplit",
+    "an alarm for a seed that has closed",
+    (s) => s.scrape(1).exit(s.b, 300_000).silence(),
+  ],
+  [
+    "nothing",
+    "an alarm for a seed that has crashed",
+    (s) => s.scrape(1).kill(s.b, 300_000).silence(),
+  ],
+  [
+    "nothing",
+    "an alarm while the list lags",
+    (s) => s.scrape(1, 400_000).exit(s.b, 300_000).silence(),
+    LISTED,
+  ],
+  [
+    "falseSplit",
+    "an alarm after the list has caught up",
+    (s) => s.scrape(1).kill(s.b, 300_000).silence(),
+    LISTED,
+  ],
   ["nothing", "a correct aggregate", (s) => s.aggregate({})],
   ["aggregate", "a wrong count", (s) => s.aggregate({ count: 4 })],
   ["aggregate", "a wrong mean", (s) => s.aggregate({ mean: 2.1 })],
@@ -504,4 +734,15 @@ test("a checker counts only the obligations that no fault excuses", () => {
   const scene = new Scene({});
   expect(examinedIn(scene)).toMatchObject({ lost: 6, vanished: 6, history: 3 });
   expect(examinedIn(scene.kill(scene.b, 106_000))).toMatchObject({ lost: 3, vanished: 0 });
+});
+
+test("the campaign starts a last seed only if the survivors have no other way to meet", () => {
+  const withoutSeeds = (...newcomers: "c"[]) => {
+    const s = new Scene({});
+    s.exit(s.a, 300_000).exit(s.b, 300_000);
+    return s.fault("no seed", 300_000, Infinity, ...newcomers.map((name) => s[name]));
+  };
+  expect(needsSeed(withoutSeeds())).toBe(false);
+  expect(needsSeed(withoutSeeds("c"))).toBe(true);
+  expect(needsSeed(withoutSeeds().fault("partition", 310_000, 320_000))).toBe(true);
 });

@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 import { seeds } from "../../../../scripts/gate.mjs";
 import { checkGossip } from "../test/gossip-campaign/checkers.ts";
+import { planFullGossip } from "../test/gossip-campaign/full-plan.ts";
 import { exceededLimits } from "../test/gossip-campaign/limits.ts";
 import { planGossip, STEP_KINDS } from "../test/gossip-campaign/plan.ts";
 import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
@@ -26,6 +27,10 @@ const ONCE_FAILED_WIDE = [
   138, 272, 273, 351, 485, 547, 10_905, 20_524, 30_045, 117_998_142, 117_998_203,
 ];
 const ONCE_FAILED_WITH_WRONG_CLOCKS = [13, 512, 580, 117_998_635];
+/** With these full plans, the checkers find that `close()` of 0.7 loses data beside a restarted seed. */
+const FAILED_ON_0_7 = [410_001];
+/** These full plans reach their two scenes, and fail if the tree of a map drops writes. */
+const FIXED_FULL = [410_025];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
   const { discovery, size, staleEntries, formerAddresses, steps } = plan;
@@ -62,9 +67,12 @@ async function runAll(plans: GossipPlan[]): Promise<string[]> {
 /** The fixed seeds come first, so that the first batch reaches everything. */
 const PLANS = [
   ...seeds(0, 0, [...ONCE_FAILED, ...ONCE_FAILED_WITH_MAPS]).map((seed) => planGossip(seed)),
-  ...seeds(40, 1000, [...FIXED_WIDE, ...ONCE_FAILED_WIDE, ...ONCE_FAILED_WITH_WRONG_CLOCKS])
+  ...seeds(0, 0, [...FIXED_WIDE, ...ONCE_FAILED_WIDE, ...ONCE_FAILED_WITH_WRONG_CLOCKS]).map(
+    (seed) => planWideGossip(seed),
+  ),
+  ...seeds(35, 1000, [...FIXED_FULL, ...FAILED_ON_0_7])
     .toReversed()
-    .map(planWideGossip),
+    .map(planFullGossip),
 ];
 /** A test's timeout is meant for a hang, and a thousand seeds in one test would come close to it. */
 const BATCH = 200;

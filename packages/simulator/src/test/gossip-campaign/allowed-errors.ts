@@ -5,16 +5,18 @@
 import { mayReportClock } from "../clock-errors.ts";
 import {
   faultsAround,
+  faultsDelaying,
+  floodedMs,
   hasSteadySeed,
   isRunningThroughout,
   mayHaveBeenAlone,
+  SEEDS_AT_ONCE,
+  seedsWithinReach,
   SPREAD_MS,
 } from "./faults.ts";
 import type { Fault, GossipHistory, Run, SeenCall, SeenError } from "./history.ts";
 import { isWithinLimits } from "./limits.ts";
 
-/** A node tries this many addresses at a time. */
-const SEEDS_AT_ONCE = 8;
 /** The longest wait that ends with a report: that of `publish()`. */
 const WAIT_MS = 60_000;
 
@@ -64,7 +66,12 @@ function* causesOf(history: GossipHistory, run: Run, { code, atMs }: SeenError):
   const waitMs = code === "ERR_JOIN" ? SPREAD_MS : WAIT_MS;
   const fromMs = isOfClose ? run.closeMs : Math.max(run.startMs, atMs - waitMs);
   const isAlone = companions(history, run, fromMs, atMs).length === 0;
-  for (const { kind, side } of faultsAround(history, fromMs, atMs)) {
+  // A fault elsewhere is no excuse for a run that could reach a seed all the time.
+  const isExposed =
+    history.plan.api === "createNode" ||
+    seedsWithinReach(history, run, fromMs, atMs).length === 0 ||
+    (code === "ERR_SEPARATED" && hasUnspreadWrite(history, fromMs, atMs));
+  for (const { kind, side } of isExposed ? faultsDelaying(history, fromMs, atMs) : []) {
     if (kind !== "no seed" || !isOfClose || side.has(run)) yield kind;
   }
   if (!hasSteadySeed(history, run, fromMs, atMs)) yield "no other seed";
@@ -73,6 +80,15 @@ function* causesOf(history: GossipHistory, run: Run, { code, atMs }: SeenError):
   if (isOfClose && isAlone && hasSilentSeed(history, run, atMs)) yield "silent seed";
   if (mayReportClock(history.clockSteps, atMs)) yield "clock step";
   if (!isWithinLimits(history)) yield "exceeded limit";
+}
+
+/** Whether a map may have existed only at some nodes, because its first write had not spread. */
+function hasUnspreadWrite(history: GossipHistory, fromMs: number, toMs: number): boolean {
+  const writes = history.writes.filter(({ call }) => call.calledMs <= toMs);
+  const spread = writes.filter(
+    ({ writer, call }) => floodedMs(history, Math.max(call.calledMs, writer.readyMs)) <= fromMs,
+  );
+  return writes.some(({ map }) => !spread.some((write) => write.map === map));
 }
 
 /** The other runs that were ready throughout a period. */

@@ -2,6 +2,7 @@
  * The guarantees of docs/gossip.md and of topics in docs/messaging.md, as functions of a history.
  * @module
  */
+import { ALARM_CHECKERS } from "./alarm-checkers.ts";
 import { mayReject, mayReport } from "./allowed-errors.ts";
 import {
   faultsAround,
@@ -13,8 +14,10 @@ import {
   wasHandedOver,
   wereSeparated,
 } from "./faults.ts";
+import type { Copy } from "./faults.ts";
 import { nameOf } from "./history.ts";
 import type { Checker, GossipHistory, Publication, Run } from "./history.ts";
+import { LATENESS_CHECKERS } from "./lateness-checkers.ts";
 import { exceededLogLimits, isWithinLimits } from "./limits.ts";
 import { STATE_CHECKERS } from "./state-checkers.ts";
 import type { StateChecker } from "./state-checkers.ts";
@@ -69,8 +72,8 @@ const CHECKERS = {
 
   *vanished(history) {
     const surviving = survivingMessages(history);
-    const handedOver = history.accepted.filter(({ publisher, call }) =>
-      wasHandedOver(history, publisher, call.calledMs),
+    const handedOver = history.accepted.filter((message) =>
+      wasHandedOver(history, message.publisher, copyOf(message)),
     );
     const owed = new Set([...surviving, ...handedOver]);
     for (const run of history.survivors) {
@@ -178,12 +181,19 @@ const CHECKERS = {
   },
 } satisfies Record<string, Checker>;
 
-export type GossipChecker = keyof typeof CHECKERS | StateChecker;
+export type GossipChecker =
+  | keyof typeof CHECKERS
+  | StateChecker
+  | keyof typeof LATENESS_CHECKERS
+  | keyof typeof ALARM_CHECKERS;
 
 const CHECKERS_OF = {
-  createGossip: Object.entries<Checker>({ ...CHECKERS, ...STATE_CHECKERS }).filter(
-    ([name]) => name !== "reordered",
-  ),
+  createGossip: Object.entries<Checker>({
+    ...CHECKERS,
+    ...STATE_CHECKERS,
+    ...LATENESS_CHECKERS,
+    ...ALARM_CHECKERS,
+  }).filter(([name]) => name !== "reordered"),
   createNode: Object.entries<Checker>(CHECKERS).filter(
     ([name]) => name !== "history" && name !== "silentWait",
   ),
@@ -207,6 +217,15 @@ export function checkGossip(
     examined.set(name, count);
   }
   return violations;
+}
+
+/** A run can hold a message from before its start, or the record of a lost one, without delivering it. */
+function copyOf({ id, call }: Publication): Copy {
+  return {
+    fromMs: call.calledMs,
+    mayBeAt: (run) =>
+      call.calledMs <= run.readyMs || run.reports.length > 0 || receivedBy(run).has(id),
+  };
 }
 
 function countSinceStart({ startMs }: Run, messages: Publication[]): number {

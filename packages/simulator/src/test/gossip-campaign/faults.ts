@@ -2,7 +2,7 @@
  * What the injected faults mean for the nodes: when they were disturbed, and whom they could reach.
  * @module
  */
-import type { Fault, GossipHistory, Run } from "./history.ts";
+import type { Fault, GossipHistory, Run, SeenCall } from "./history.ts";
 
 /** Several rounds of repair, which is time enough for a connected cluster to spread a message. */
 export const SPREAD_MS = 15_000;
@@ -10,6 +10,8 @@ export const SPREAD_MS = 15_000;
 const MERGE_MS = 75_000;
 /** Without faults, a write of a node that has joined is everywhere after this time. */
 const FLOOD_MS = 2000;
+/** A node tries this many addresses at a time. */
+export const SEEDS_AT_ONCE = 8;
 /** With discovery, a node is the first if no other instance is listed for this long. */
 const EMPTY_LIST_MS = 5000;
 /** It is also the first if all listed instances refuse connections for this long. */
@@ -44,8 +46,65 @@ function recoveredMs(fault: Fault): number {
 }
 
 /** The faults that were active in a period, or from which the cluster was still recovering. */
-export function faultsAround({ faults }: GossipHistory, fromMs: number, toMs = fromMs): Fault[] {
+export function faultsAround(
+  { faults }: Pick<GossipHistory, "faults">,
+  fromMs: number,
+  toMs = fromMs,
+): Fault[] {
   return faults.filter((fault) => fault.fromMs <= toMs && fromMs <= recoveredMs(fault));
+}
+
+/** Whether a fault lay on the path between two runs. */
+function disturbs({ kind, side }: Fault, one: Run, other: Run): boolean {
+  if (kind === "loss" || kind === "kill") return kind === "loss";
+  if (kind === "partition" || kind === "no seed") return side.has(one) !== side.has(other);
+  return [...side].some(({ name }) => name === one.name || name === other.name);
+}
+
+/** The faults that can still delay a call. A node that needs a peer does not wait for a merge. */
+export function faultsDelaying(history: GossipHistory, fromMs: number, toMs: number): Fault[] {
+  return faultsAround(history, fromMs, toMs).filter(
+    (fault) => fault.kind === "no seed" || fromMs <= fault.toMs + SPREAD_MS,
+  );
+}
+
+/** The seeds that were ready throughout a period, and from which no fault separated a run. */
+export function seedsWithinReach(
+  history: GossipHistory,
+  run: Run,
+  fromMs: number,
+  toMs: number,
+): Run[] {
+  const faults = faultsDelaying(history, fromMs, toMs);
+  const { discovery, staleEntries } = history.plan;
+  const others = history.runs.filter((seed) => seed !== run && seed.listedMs <= toMs);
+  const isHidden = (seed: Run): boolean => faults.some((fault) => disturbs(fault, run, seed));
+  // Silent addresses can fill the page, or the sample of the list, that the run tries first.
+  const obstacles = others.filter(
+    (seed) =>
+      fromMs <= seed.exitMs + (discovery?.lagMs ?? Infinity) &&
+      (isHidden(seed) || seed.exitMs <= toMs),
+  );
+  const addresses = new Set(obstacles.map(({ name }) => name)).size + staleEntries;
+  if (addresses >= Math.min(SEEDS_AT_ONCE, discovery?.pageSize ?? Infinity)) return [];
+  return others.filter(
+    (seed) =>
+      Math.max(seed.listedMs, seed.readyMs) <= fromMs &&
+      isRunningThroughout(seed, fromMs, toMs) &&
+      !isHidden(seed),
+  );
+}
+
+/** Whether no seed is left, and some survivors have no other way to meet. */
+export function needsSeed(history: GossipHistory): boolean {
+  const { survivors, faults, plan } = history;
+  if (survivors.some(isSeed)) return false;
+  const outage = faults.findLast(({ kind }) => kind === "no seed");
+  if (outage === undefined || plan.api === "createNode") return true;
+  return (
+    survivors.some((run) => outage.side.has(run)) ||
+    faultsAround(history, outage.fromMs, Infinity).some((fault) => fault !== outage)
+  );
 }
 
 /** Whether the first peer of a run may have had another time than the rest of the cluster. */
@@ -56,20 +115,20 @@ export function mayHaveMetWrongClock(history: GossipHistory, run: Run): boolean 
 }
 
 /** When every node has a write that one node had at `fromMs`. */
-export function floodedMs(history: GossipHistory, fromMs: number): number {
+export function floodedMs(history: Pick<GossipHistory, "faults">, fromMs: number): number {
   const isCalm = faultsAround(history, fromMs, fromMs + FLOOD_MS).length === 0;
   return isCalm ? fromMs + FLOOD_MS : spreadMs(history, fromMs);
 }
 
 /** When the cluster has had time to spread a message that one node had at `fromMs`. */
-function spreadMs({ faults }: GossipHistory, fromMs: number): number {
+export function spreadMs({ faults }: Pick<GossipHistory, "faults">, fromMs: number): number {
   return faults.reduce(
     (ms, fault) => (fault.fromMs <= ms ? Math.max(ms, recoveredMs(fault)) : ms),
     fromMs + SPREAD_MS,
   );
 }
 
-/** The nodes that joined before a run closed, unless a partition or a pause hid them throughout the run. */
+/** The nodes that joined or were listed before a run closed, unless a partition or a pause hid them throughout the run. */
 function possiblePeers(history: GossipHistory, run: Run): Run[] {
   const splits = faultsAround(history, run.startMs).filter(
     (fault) => isSplit(fault) && run.closeMs <= recoveredMs(fault),
@@ -81,7 +140,7 @@ function possiblePeers(history: GossipHistory, run: Run): Run[] {
     (other) =>
       other !== run &&
       pauses.every(({ side }) => !side.has(other)) &&
-      other.readyMs <= run.exitMs &&
+      (other.readyMs <= run.exitMs || other.listedMs <= run.closeMs) &&
       other.startMs < run.exitMs &&
       // A run that has never joined knows only its seeds.
       (run.readyMs < Infinity || isSeed(other)) &&
@@ -109,15 +168,23 @@ export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number)
   return Array.from({ length: 55 }, (_, second) => atMs - second * 1000).every(isAloneAt);
 }
 
-/** Whether the sender closed without a report, and nothing can have destroyed the copies that its peers got since `fromMs`. */
-export function wasHandedOver(history: GossipHistory, sender: Run, fromMs: number): boolean {
+/** A message or a write whose copies a crash can destroy. */
+export interface Copy {
+  /** When its first copy was made. */
+  readonly fromMs: number;
+  /** False if what the run has seen shows that the run had no copy. */
+  mayBeAt(run: Run): boolean;
+}
+
+/** Whether the sender closed without a report, and nothing can have destroyed the copies at its peers. */
+export function wasHandedOver(history: GossipHistory, sender: Run, copy: Copy): boolean {
   return (
-    sender.exitMs < Infinity && !exitedBadly(sender) && havePeersSurvived(history, sender, fromMs)
+    sender.exitMs < Infinity && !exitedBadly(sender) && havePeersSurvived(history, sender, copy)
   );
 }
 
-/** Whether the peers of a run that has exited had time to spread what they got since `fromMs`. */
-export function havePeersSurvived(history: GossipHistory, sender: Run, fromMs: number): boolean {
+/** Whether the peers of a run that has exited had time to spread their copies. */
+export function havePeersSurvived(history: GossipHistory, sender: Run, copy: Copy): boolean {
   const safeMs = spreadMs(history, sender.exitMs);
   const peers = possiblePeers(history, sender);
   // A node whose peers are all gone does not wait, even if one of them restarts a moment later.
@@ -129,7 +196,19 @@ export function havePeersSurvived(history: GossipHistory, sender: Run, fromMs: n
   if (peers.length === 0 && mayBeFirst(history, sender)) return false;
   if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
   return !history.runs.some(
-    (run) => run !== sender && exitedBadly(run) && fromMs <= run.exitMs && run.exitMs <= safeMs,
+    (run) => run !== sender && mayHaveDestroyed(history, run, sender, copy),
+  );
+}
+
+/** Whether a run may have had the only copy when it crashed, or when its own hand-over failed. */
+function mayHaveDestroyed(history: GossipHistory, run: Run, sender: Run, copy: Copy): boolean {
+  if (!exitedBadly(run) || run.exitMs < copy.fromMs) return false;
+  const endMs = Math.min(run.closeMs, run.exitMs);
+  const earlier = { faults: history.faults.filter(({ fromMs }) => fromMs < endMs) };
+  return (
+    endMs <= floodedMs(earlier, sender.exitMs) &&
+    !wereSeparated(history, sender, run, copy.fromMs, run.exitMs) &&
+    copy.mayBeAt(run)
   );
 }
 
@@ -170,8 +249,11 @@ export function mayHaveLostAllCopies(history: GossipHistory, fromMs: number): bo
   );
 }
 
-/** Whether a run may have belonged to a cluster of newcomers until `toMs`, which cannot know the older maps. */
-export function mayHaveJoinedNewcomers(history: GossipHistory, run: Run, toMs: number): boolean {
+/** Whether a run may have belonged to a cluster of newcomers during a call, which cannot know the older maps. */
+export function mayHaveJoinedNewcomers(history: GossipHistory, run: Run, call: SeenCall): boolean {
+  const toMs = call.settledMs;
+  // By then, the newcomers have merged with the older nodes.
+  if (spreadMs(history, run.readyMs) <= call.calledMs) return false;
   const founders = history.runs.filter(
     (other) =>
       other.startMs <= Math.min(toMs, floodedMs(history, run.readyMs)) &&
@@ -179,8 +261,10 @@ export function mayHaveJoinedNewcomers(history: GossipHistory, run: Run, toMs: n
       !wereSeparated(history, run, other, run.startMs, toMs) &&
       startedCutOff(history, other),
   );
-  if (founders.some((other) => other !== run && wasListed(history, other, toMs))) return true;
-  if (!founders.includes(run)) return false;
+  const listed = founders.filter((other) => other !== run && wasListed(history, other, toMs));
+  // A run that can reach an established seed founds no cluster, but can join one that is ready.
+  if (!founders.includes(run)) return listed.some(({ readyMs }) => readyMs <= toMs);
+  if (listed.length > 0) return true;
   return (wasListed(history, run, toMs) && founders.length > 1) || mayBeFirst(history, run);
 }
 

@@ -36,6 +36,7 @@ export interface Publication {
 }
 
 export interface Receipt {
+  readonly atMs: number;
   readonly id: number;
   readonly origin: string;
   /** The size of the payload, or -1 if its contents do not match its id. */
@@ -72,7 +73,7 @@ export interface SeenMap {
   readonly name: string;
   readonly ready: SeenCall;
   /** The contents when the map was opened, followed by what its watcher saw. */
-  readonly changes: [key: string, id: number | undefined][];
+  readonly changes: [key: string, id: number | undefined, atMs: number][];
   atReady?: Contents;
   atClose?: Contents;
   atEnd?: Contents;
@@ -90,6 +91,8 @@ export interface Run {
   readonly receipts: Receipt[];
   readonly reports: LossReport[];
   readonly troubles: SeenError[];
+  /** Periodic readings of `stats().silentSeeds`. */
+  readonly silentSeeds: { readonly atMs: number; readonly count: number }[];
   /** When `topic.ready()` resolved. */
   readyMs: number;
   /** When `close()` was called. */
@@ -107,7 +110,7 @@ export interface Fault {
   readonly kind: "partition" | "no seed" | "pause" | "kill" | "loss" | "slow link";
   readonly fromMs: number;
   toMs: number;
-  /** The runs on one side of a partition, the paused run, or the runs that started without a seed node. */
+  /** The runs on one side of a partition, the paused or slow run, or the runs that started without a seed node. */
   readonly side: Set<Run>;
 }
 

@@ -47,6 +47,7 @@ export class GossipInstance {
   readonly #history: GossipHistory;
   readonly #node: TopicNode;
   readonly #news: Topic<Uint8Array>;
+  readonly #gossip: ReturnType<Surroundings["createGossip"]> | undefined;
 
   constructor(
     surroundings: Surroundings,
@@ -70,6 +71,7 @@ export class GossipInstance {
       receipts: [],
       reports: [],
       troubles: [],
+      silentSeeds: [],
       readyMs: Infinity,
       closeMs: Infinity,
       exitMs: Infinity,
@@ -80,6 +82,7 @@ export class GossipInstance {
     const { api, zones } = history.plan;
     const zone = zones && (ownZone ?? zones[history.runs.length % zones.length]);
     const gossip = api === "createGossip" ? surroundings.createGossip(name, zone) : undefined;
+    this.#gossip = gossip;
     this.#node = gossip ?? nodeOf(surroundings, history.plan, name);
     this.state = gossip && new SharedState(gossip, history, this);
     this.#node.on("trouble", ({ error }) => this.run.troubles.push(this.#seen("trouble", error)));
@@ -119,6 +122,14 @@ export class GossipInstance {
     }
   }
 
+  /** Reads the metric of the alert for splits, as a monitoring system does. */
+  scrape(): void {
+    if (this.#gossip === undefined || !this.isRunning) return;
+    const [{ silentSeeds }, count] = [this.run, this.#gossip.stats().silentSeeds];
+    if (count !== (silentSeeds.at(-1)?.count ?? 0)) this.log(`counts ${count} silent seeds`);
+    silentSeeds.push({ atMs: this.#cluster.now(), count });
+  }
+
   async close(): Promise<void> {
     this.log("closes");
     this.state?.readAtClose();
@@ -142,7 +153,12 @@ export class GossipInstance {
     const topic = this.#node.topic(name, { encoding: bytesEncoding, history: wantsHistory });
     const machineOf = (origin = ""): string => this.#surroundings.machines.get(origin) ?? origin;
     topic.subscribe(
-      ({ origin, value }) => receipts.push({ origin: machineOf(origin), ...readPayload(value) }),
+      ({ origin, value }) =>
+        receipts.push({
+          atMs: this.#cluster.now(),
+          origin: machineOf(origin),
+          ...readPayload(value),
+        }),
       {
         onMissed: (missed) => {
           const [origin, count] = [machineOf(missed.origin), missed.count];
@@ -154,6 +170,10 @@ export class GossipInstance {
       },
     );
     return topic;
+  }
+
+  now(): number {
+    return this.#cluster.now();
   }
 
   call(method: SeenCall["method"]): SeenCall {

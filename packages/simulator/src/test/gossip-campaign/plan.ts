@@ -20,12 +20,15 @@ export const SCENES = [
 ] as const;
 /** Scenes of wide plans with `hasWrongClocks`. */
 export const CLOCK_SCENES = ["wrong host", "wrong clock"] as const;
+/** Scenes of full plans. */
+export const LONG_SCENES = ["busy map", "lasting split"] as const;
 export const STEP_KINDS: readonly StepKind[] = [
   ...TRAFFIC,
   ...CHURN,
   ...FAULTS,
   ...SCENES,
   ...CLOCK_SCENES,
+  ...LONG_SCENES,
 ];
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** In this random stream, the seeds that once failed with topics draw neither maps nor aggregates. */
@@ -40,7 +43,9 @@ export type StepKind = (
   | typeof FAULTS
   | typeof SCENES
   | typeof CLOCK_SCENES
+  | typeof LONG_SCENES
 )[number];
+export type Protocol = (typeof PROTOCOLS)[number];
 type Draw = <T>(items: readonly T[]) => T;
 
 export interface GossipStep {
@@ -90,13 +95,21 @@ export interface GossipPlan {
   readonly steps: readonly GossipStep[];
 }
 
+/** Consecutive seeds use the protocols in turn. */
+export function protocolOf(seed: number): Protocol {
+  return PROTOCOLS[seed % PROTOCOLS.length] as Protocol;
+}
+
 /** The basic plan of a seed. For `createNode`, it has only the aged scenes: past runs, short jobs and partitions. */
-export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"): GossipPlan {
+export function planGossip(
+  seed: number,
+  api: GossipPlan["api"] = "createGossip",
+  protocol: Protocol = protocolOf(seed),
+): GossipPlan {
   const rng = new Sfc32(seed, 84);
   const pick: Draw = (items) => items[rng.below(items.length)] as (typeof items)[number];
   const oneIn = (n: number): boolean => rng.below(n) === 0;
   const isGossip = api === "createGossip";
-  const protocol = PROTOCOLS[seed % PROTOCOLS.length] as (typeof PROTOCOLS)[number];
   // The modulus is odd, so that the old clusters use every protocol in turn.
   const isOld = seed % 45 === 0;
   // A node forgets a publisher only after a minute, so these histories have long pauses between steps.

@@ -5,8 +5,9 @@
 import { around, way } from "../../network/place.ts";
 import type { VirtualCluster } from "../../programs/index.ts";
 import { errorAt } from "../clock-errors.ts";
+import { mayAlarmForGood } from "./alarm-checkers.ts";
 import { checkGossip } from "./checkers.ts";
-import { faultsAround, isSeed } from "./faults.ts";
+import { faultsAround, isSeed, needsSeed } from "./faults.ts";
 import { GossipHistory } from "./history.ts";
 import type { Fault } from "./history.ts";
 import { GossipInstance } from "./instance.ts";
@@ -21,6 +22,7 @@ const TASKS_MS = 360_000;
 const SETTLE_MS = 180_000;
 /** Time for late duplicates and false reports. */
 const AFTERMATH_MS = 30_000;
+const SCRAPE_MS = 10_000;
 const HOUR_MS = 3_600_000;
 
 export function runGossip(plan: GossipPlan, release?: Release): Promise<GossipHistory> {
@@ -64,6 +66,7 @@ class Operator {
     const { size, pastRuns, steps, splitStartMs } = this.#plan;
     const names = Array.from({ length: size }, (_, i) => `n${i}`);
     await this.#surroundings.prepare(names);
+    this.#scrape();
     const first = names.map((name) => this.#create(name, true));
     const split = splitStartMs > 0 ? this.#partition("n1", splitStartMs) : undefined;
     await Promise.all([split, ...first.map((node) => this.#start(node))]);
@@ -84,13 +87,19 @@ class Operator {
         .finally(() => this.#tasks--);
     }
     await this.#until(() => this.#tasks === 0, TASKS_MS, 500);
-    const hasSeed = (): boolean => this.#history.survivors.some(isSeed);
-    while (!hasSeed() || this.#available.size < 2) await this.#join();
+    while (this.#available.size < 2 || needsSeed(this.#history)) await this.#join();
     if (this.#plan.hasWrongClocks) for (const node of this.#available) this.#setClock(node, 0);
     this.#log("the cluster settles");
+    // Without a last message, a split after the last step would leave no trace.
+    void this.#pick([...this.#available])?.publishMessages(1);
     await this.#until(() => this.#isSettled(), SETTLE_MS, 5000);
     await this.#cluster.sleep(AFTERMATH_MS);
     this.#readState();
+  }
+
+  #scrape(): void {
+    for (const node of this.#machines.values()) node.scrape();
+    this.#cluster.setTimeout(() => this.#scrape(), SCRAPE_MS);
   }
 
   #readState(): void {
@@ -100,6 +109,8 @@ class Operator {
 
   #isSettled(): boolean {
     this.#readState();
+    const isAlarmed = this.#history.survivors.some(({ silentSeeds }) => silentSeeds.at(-1)?.count);
+    if (isAlarmed && !mayAlarmForGood(this.#history)) return false;
     const { lost, vanished, history, diverged, stale, aggregate } = checkGossip(this.#history);
     const isJoined = this.#history.survivors.every(({ readyMs }) => readyMs < Infinity);
     return (
@@ -130,6 +141,9 @@ class Operator {
         return this.#kill(node);
       },
       pause: (node, forMs) => this.#pause(node, forMs),
+      partition: async (far, near, forMs) => {
+        if (!this.#active("partition")) await this.#separate(far, near, forMs);
+      },
       until: (condition, { everyMs }) => this.#until(condition, 60_000, everyMs),
     });
   }
@@ -182,7 +196,9 @@ class Operator {
         if (this.#active(kind)) return undefined;
         const limit = (bits?: number): void => links.setBandwidth(bits, around(name));
         limit(this.#chance() ? 256_000 : 8_000_000);
-        return this.#last(this.#begin(kind, name), forMs, limit);
+        const fault = this.#begin(kind, name);
+        fault.side.add(node.run);
+        return this.#last(fault, forMs, limit);
       }
       case "step clock": {
         if (this.#active("partition") ?? this.#active("no seed")) return undefined;
@@ -293,8 +309,12 @@ class Operator {
   #partition(name: string, forMs: number): Promise<void> {
     // `createNode` guarantees nothing to a job that reaches no seed, so each side gets a seed.
     const cutOff = this.#plan.api === "createNode" ? "n1" : name;
+    return this.#separate(cutOff, cutOff === "n0" ? "n1" : "n0", forMs);
+  }
+
+  #separate(far: string, near: string, forMs: number): Promise<void> {
     this.#sides.clear();
-    this.#sides.set(cutOff, true).set(cutOff === "n0" ? "n1" : "n0", false);
+    this.#sides.set(far, true).set(near, false);
     const fault = this.#begin("partition");
     this.#placeMachines([...this.#machines.keys()].filter((each) => !this.#isFree(each)));
     return this.#last(fault, forMs, () => this.#cluster.repair());

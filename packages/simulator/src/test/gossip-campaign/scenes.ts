@@ -1,18 +1,21 @@
 /**
- * The scenes of wide plans, in which a node has to decide whether it is the first or the last, or
- * which clock is right.
+ * The scenes of wide and full plans, in which a node has to decide whether it is the first or the last, which
+ * clock is right, or whether its cluster is split.
  * Faults of earlier steps continue during a scene.
  * @module
  */
 import type { VirtualCluster } from "../../programs/index.ts";
 import { isSeed } from "./faults.ts";
 import type { GossipInstance } from "./instance.ts";
-import { CLOCK_SCENES, SCENES } from "./plan.ts";
+import { CLOCK_SCENES, LONG_SCENES, SCENES } from "./plan.ts";
 import type { GossipPlan, StepKind } from "./plan.ts";
 
-export type Scene = (typeof SCENES | typeof CLOCK_SCENES)[number];
+export type Scene = (typeof SCENES | typeof CLOCK_SCENES | typeof LONG_SCENES)[number];
 
 const CLOCK_ERRORS_MS = [4000, 8000, 35_000, 55_000, 600_000, 3_600_000, 3_600_000, 3_600_000];
+/** A closing node outlasts the first two outages, and must report the last one. */
+const OUTAGES_MS = [0, 1000, 4000, 12_000];
+const LASTING_SPLIT_MS = 200_000;
 
 interface Stage {
   readonly cluster: VirtualCluster;
@@ -26,6 +29,8 @@ interface Stage {
   close(node: GossipInstance): Promise<void>;
   kill(node: GossipInstance): Promise<void>;
   pause(node: GossipInstance, forMs: number): Promise<void>;
+  /** Separates two machines, and gives the others a random side. Does nothing during a partition. */
+  partition(far: string, near: string, forMs: number): Promise<void>;
   /** Gives up silently after a minute. */
   until(condition: () => boolean, options: { everyMs: number }): Promise<void>;
 }
@@ -76,16 +81,36 @@ const PLAYS: Record<Scene, Play> = {
     await Promise.all([pause(successor, 2000), close(last)]);
   },
 
-  /** A node publishes and closes just after its only peer has restarted. */
-  async "seed returns"({ cluster, nodes, join, close, kill }, seed, other) {
+  /** A node publishes and closes just after its only peer has restarted, often behind a short outage. */
+  async "seed returns"({ cluster, nodes, join, close, kill, partition }, seed, other) {
     await Promise.all(nodes.filter((node) => node !== seed && node !== other).map(close));
     await cluster.sleep("5s");
-    await kill(seed);
-    await cluster.sleep(300);
+    await (cluster.random() < 1 / 3 ? kill(seed) : close(seed));
+    await cluster.sleep(cluster.random() < 0.5 ? 300 : 3000);
+    const outageMs = OUTAGES_MS[Math.floor(cluster.random() * OUTAGES_MS.length)];
+    const outage = outageMs && partition(seed.run.name, other.run.name, outageMs);
     await join(seed.run.name);
     await cluster.sleep(200);
     await other.publish(1);
-    await close(other);
+    await Promise.all([close(other), outage]);
+  },
+
+  /** Two nodes write so often that their writes follow the tree, while all nodes watch. */
+  async "busy map"({ cluster, nodes }, seed, other) {
+    for (const node of nodes) node.state?.load();
+    await cluster.sleep("6s");
+    for (let i = 0; i < 24; i++) {
+      await (i % 2 === 0 ? seed : other).state?.keep();
+      await cluster.sleep(40);
+    }
+    await cluster.sleep("2s");
+  },
+
+  /** With discovery, a deployment replaces all nodes, so no node has ever met the other side. */
+  async "lasting split"(stage, seed, other) {
+    const split = stage.partition(seed.run.name, other.run.name, LASTING_SPLIT_MS);
+    if (stage.plan.discovery) await PLAYS.rollout(stage, seed, other);
+    await split;
   },
 
   async "crash after copies"({ kill }, _, writer) {
@@ -123,7 +148,7 @@ function drawClockError(cluster: VirtualCluster): number {
 }
 
 export function isScene(kind: StepKind): kind is Scene {
-  return [...SCENES, ...CLOCK_SCENES].some((scene) => scene === kind);
+  return [...SCENES, ...CLOCK_SCENES, ...LONG_SCENES].some((scene) => scene === kind);
 }
 
 /** Returns false if the scene is not possible now. */

@@ -18,6 +18,7 @@ type Value = readonly [id: number, padding: string];
 
 interface Recorder {
   readonly run: Run;
+  now(): number;
   call(method: SeenCall["method"]): SeenCall;
   settle(call: SeenCall, result: Promise<unknown>): Promise<boolean>;
   log(text: string): void;
@@ -120,10 +121,11 @@ export class SharedState {
     const recorder = this.#recorder;
     const map = this.#gossip.map<Value>(name);
     const ready = recorder.call("map.ready");
-    const seen: SeenMap = { run: recorder.run, name, ready, changes: [...contentsOf(map)] };
+    const seen: SeenMap = { run: recorder.run, name, ready, changes: [] };
+    for (const [key, id] of contentsOf(map)) seen.changes.push([key, id, recorder.now()]);
     this.#maps.set(name, { map, seen });
     this.#history.maps.push(seen);
-    map.watch(({ key, value }) => seen.changes.push([key, value?.[0]]));
+    map.watch(({ key, value }) => seen.changes.push([key, value?.[0], recorder.now()]));
     const readCopy = (): void => {
       seen.atReady = contentsOf(map);
       recorder.log(`has ${name} ready with ${map.size} keys`);

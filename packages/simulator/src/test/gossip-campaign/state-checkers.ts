@@ -9,9 +9,11 @@ import {
   havePeersSurvived,
   mayHaveJoinedNewcomers,
   mayHaveLostAllCopies,
+  seedsWithinReach,
   wasHandedOver,
   wereSeparated,
 } from "./faults.ts";
+import type { Copy } from "./faults.ts";
 import { nameOf } from "./history.ts";
 import type { Checker, Contents, GossipHistory, Run, SeenMap, Write } from "./history.ts";
 import { MapTime } from "./map-time.ts";
@@ -101,7 +103,10 @@ export const STATE_CHECKERS: Record<StateChecker, Checker> = {
   *watched(history) {
     for (const map of survivingMaps(history)) {
       yield map.atEnd?.size ?? 0;
-      for (const key of differingKeys(new Map(map.changes), map.atEnd))
+      for (const key of differingKeys(
+        new Map(map.changes.map(([name, id]) => [name, id])),
+        map.atEnd,
+      ))
         yield `${describe(map, key)}, but its watcher saw otherwise`;
     }
   },
@@ -131,7 +136,7 @@ export const STATE_CHECKERS: Record<StateChecker, Checker> = {
         yield `${nameOf(writer)} had ${copies.count} copies of #${id} confirmed, but could reach ${length} nodes`;
       if (
         writer.wasKilled &&
-        havePeersSurvived(history, writer, calledMs) &&
+        havePeersSurvived(history, writer, copyOf(history, write, calledMs)) &&
         !mayHaveLostAllCopies(history, writer.exitMs)
       )
         owed.push(write);
@@ -144,9 +149,8 @@ export const STATE_CHECKERS: Record<StateChecker, Checker> = {
     const owed = [...new Set([...survivingWrites(history), ...handedOverWrites(history)])];
     for (const map of history.maps) {
       const { run, ready } = map;
-      if (map.atReady === undefined || mayHaveJoinedNewcomers(history, run, ready.settledMs))
-        continue;
-      if (run.troubles.some(({ code }) => code === "ERR_SEPARATED")) continue;
+      if (map.atReady === undefined || mayHaveJoinedNewcomers(history, run, ready)) continue;
+      if (mayBePartial(history, map)) continue;
       const earlier = owed.filter(({ writer, call }) => {
         const sentMs = Math.max(call.settledMs, Math.min(writer.readyMs, writer.exitMs));
         return floodedMs(history, sentMs) <= ready.calledMs;
@@ -237,16 +241,42 @@ function survivingWrites(history: GossipHistory): Write[] {
 
 /** The writes that a node had made, or could read, when it closed without a report. */
 function handedOverWrites(history: GossipHistory): Write[] {
-  const isSafe = (run: Run, fromMs: number): boolean =>
-    wasHandedOver(history, run, fromMs) && !mayHaveLostAllCopies(history, run.exitMs);
-  const held = new Set(
-    history.maps.flatMap(({ run, atClose }) =>
-      atClose && isSafe(run, run.closeMs) ? [...atClose.values()] : [],
-    ),
-  );
+  const isSafe = (run: Run, write: Write, fromMs: number): boolean =>
+    wasHandedOver(history, run, copyOf(history, write, fromMs)) &&
+    !mayHaveLostAllCopies(history, run.exitMs);
   return history.writes.filter(
-    ({ id, writer, call }) => !call.error && (held.has(id) || isSafe(writer, call.calledMs)),
+    (write) =>
+      !write.call.error &&
+      (isSafe(write.writer, write, write.call.calledMs) ||
+        history.maps.some(
+          ({ run, atClose }) =>
+            atClose?.get(write.key) === write.id && isSafe(run, write, run.closeMs),
+        )),
   );
+}
+
+/** A watcher sees each value that its node holds, unless the value has expired or was overwritten. */
+function copyOf({ maps, writes }: GossipHistory, write: Write, fromMs: number): Copy {
+  const mayBeAt = (run: Run): boolean => {
+    const map = maps.find((each) => each.run === run && each.name === write.map);
+    if (map === undefined || write.lifeMs < Infinity || run.closeMs < Infinity) return true;
+    return (
+      map.changes.some(([, id]) => id === write.id) ||
+      writes.some((other) => other !== write && other.map === write.map && other.key === write.key)
+    );
+  };
+  return { fromMs, mayBeAt };
+}
+
+/** Whether a run has reported in time that this map is partial, and no seed could have completed it. */
+function mayBePartial(history: GossipHistory, { run, name, ready }: SeenMap): boolean {
+  const report = run.troubles.find(
+    ({ code, message, atMs }) =>
+      code === "ERR_SEPARATED" && message.includes(`"${name}"`) && atMs <= ready.settledMs,
+  );
+  if (report === undefined) return false;
+  const fromMs = Math.min(ready.calledMs, report.atMs);
+  return seedsWithinReach(history, run, fromMs, ready.settledMs).length === 0;
 }
 
 function differingKeys(one: Contents = new Map(), other: Contents = new Map()): string[] {

@@ -5,14 +5,14 @@
  * @module
  */
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
-import { CLOCK_SCENES, planGossip, SCENES } from "./plan.ts";
-import type { GossipPlan, GossipStep } from "./plan.ts";
+import { CLOCK_SCENES, planGossip, protocolOf, SCENES } from "./plan.ts";
+import type { GossipPlan, GossipStep, Protocol } from "./plan.ts";
 
 /** In this random stream, the seeds that once failed without wrong clocks draw none. */
 const CLOCK_STREAM = 666;
 
-export function planWideGossip(seed: number): GossipPlan {
-  const plan = planDeployment(seed);
+export function planWideGossip(seed: number, protocol: Protocol = protocolOf(seed)): GossipPlan {
+  const plan = planDeployment(seed, protocol);
   const rng = new Sfc32(seed, CLOCK_STREAM);
   if (rng.below(3) > 0) return plan;
   const steps = [...plan.steps];
@@ -26,12 +26,13 @@ export function planWideGossip(seed: number): GossipPlan {
   return { ...plan, size, steps, usesMaps: true, hasWrongClocks: true };
 }
 
-function planDeployment(seed: number): GossipPlan {
-  const basic = planGossip(seed);
+function planDeployment(seed: number, protocol: Protocol): GossipPlan {
+  const basic = planGossip(seed, "createGossip", protocol);
   const rng = new Sfc32(seed, 99);
   const pick = <const T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
   const oneIn = (n: number): boolean => rng.below(n) === 0;
-  const isLarge = oneIn(5) && basic.options.protocol === "plumtree";
+  // Large clusters are expensive, so their share does not grow with the share of Plumtree.
+  const isLarge = oneIn(5) && protocolOf(seed) === "plumtree";
   const size = isLarge ? 20 + rng.below(21) : basic.size;
   const source = pick(["one seed", "two seeds", "many seeds", "discovery", "discovery"]);
   const hasList = source === "many seeds" || source === "discovery";
