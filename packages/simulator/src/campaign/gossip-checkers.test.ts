@@ -315,6 +315,8 @@ test.each<Case>([
       s.write(s.job).exit(s.a, 99_500).exit(s.b, 99_500).read(s.start("d", 104_100), undefined),
     SMALL_LOG,
   ],
+  ["nothing", "a loss if the last peer exits during close(), before its successor is ready", (s) => s.write(s.job).exit(s.a, 99_500).exit(s.b, 104_500).read(s.start("d", 104_600), undefined), SMALL_LOG],
+  ["vanished", "a loss if the successor is ready earlier", (s) => s.vanish().exit(s.a, 99_500).exit(s.b, 104_500).start("d", 103_900), SMALL_LOG],
   ["nothing", "a loss with a killed peer that had the copy", (s) => s.crashWithCopy(106_000)],
   ["vanished", "a loss with a killed peer that had no copy", (s) => s.vanish().kill(s.b, 106_000)],
   ["vanished", "a loss with a peer that had time to spread it", (s) => s.crashWithCopy(110_000)],

@@ -188,11 +188,15 @@ export function havePeersSurvived(history: GossipHistory, sender: Run, copy: Cop
   const safeMs = spreadMs(history, sender.exitMs);
   const peers = possiblePeers(history, sender);
   // A node whose peers are all gone does not wait, even if one of them restarts a moment later.
-  const { readyMs, closeMs } = sender;
-  const isAbsent = (run: Run): boolean =>
-    run.exitMs < closeMs || closeMs < (isSeed(run) ? run.startMs : run.readyMs);
-  if (!sender.wasKilled && readyMs < closeMs && peers.length > 0 && peers.every(isAbsent))
-    return false;
+  const { readyMs, closeMs, exitMs } = sender;
+  const enteredMs = (run: Run): number => (isSeed(run) ? run.startMs : run.readyMs);
+  const wasAlone =
+    peers.every((run) => run.exitMs < closeMs || closeMs < enteredMs(run)) ||
+    peers.some(
+      ({ exitMs: ms }) =>
+        closeMs <= ms && ms <= exitMs && peers.every((run) => run.exitMs <= ms || ms <= enteredMs(run)),
+    );
+  if (!sender.wasKilled && readyMs < closeMs && peers.length > 0 && wasAlone) return false;
   if (peers.length === 0 && mayBeFirst(history, sender)) return false;
   if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
   return !history.runs.some(
