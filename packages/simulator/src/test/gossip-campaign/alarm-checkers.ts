@@ -9,6 +9,8 @@ import type { Checker, Fault, GossipHistory, Run } from "./history.ts";
 
 /** The time in which the count follows a change. The shipped alert waits for five minutes. */
 const ALARM_MS = 120_000;
+/** A closing process can reset an inquiry, which counts until the next inquiry 15 s later. */
+const RESET_MS = 30_000;
 
 export const ALARM_CHECKERS: Record<"silentSplit" | "falseSplit", Checker> = {
   *silentSplit(history) {
@@ -74,7 +76,10 @@ function mayAlarm(history: GossipHistory, fromMs: number, toMs: number): boolean
       fault.fromMs <= toMs &&
       fromMs <= fault.toMs,
   );
-  return isDisturbed || hasSilentEntry(history, fromMs, toMs);
+  const mayHaveReset = history.runs.some(
+    (run) => isSeed(run) && run.closeMs <= toMs && toMs <= run.exitMs + RESET_MS,
+  );
+  return isDisturbed || mayHaveReset || hasSilentEntry(history, fromMs, toMs);
 }
 
 /** Whether an address that counts was listed and silent at some time in a period. */

@@ -194,7 +194,9 @@ export function havePeersSurvived(history: GossipHistory, sender: Run, copy: Cop
     peers.every((run) => run.exitMs < closeMs || closeMs < enteredMs(run)) ||
     peers.some(
       ({ exitMs: ms }) =>
-        closeMs <= ms && ms <= exitMs && peers.every((run) => run.exitMs <= ms || ms <= enteredMs(run)),
+        closeMs <= ms &&
+        ms <= exitMs &&
+        peers.every((run) => run.exitMs <= ms || ms <= enteredMs(run)),
     );
   if (!sender.wasKilled && readyMs < closeMs && peers.length > 0 && wasAlone) return false;
   if (peers.length === 0 && mayBeFirst(history, sender)) return false;
