@@ -641,7 +641,15 @@ test.each<Case>([
   ],
   ["nothing", "a partial copy that is reported", (s) => s.reportPartial("m", 200_010, s.c)],
   ["readyEarly", "the report of another map", (s) => s.reportPartial("other", 200_010, s.c)],
-  ["readyEarly", "a report after ready()", (s) => s.reportPartial("m", 210_000, s.c)],
+  [
+    "readyEarly",
+    "a report after ready()",
+    (s) => {
+      // The report needs a cause, which a second map gives.
+      const { writes } = s.reportPartial("m", 210_000, s.c).write(s.a);
+      Object.assign(writes[1]!, { map: "other" });
+    },
+  ],
   [
     "errors",
     "a partial copy after a crash beside a seed",
@@ -726,6 +734,29 @@ test.each<Case>([
   ],
   ["nothing", "an alarm just after a seed has closed", (s) => s.scrape(1).exit(s.b, 480_000)],
   ["falseSplit", "the same a minute later", (s) => s.scrape(1).exit(s.b, 440_000)],
+  [
+    "writeVanished",
+    "a loss in a rollout whose nodes all close gracefully",
+    (s) =>
+      s.write(s.job).exit(s.a, 108_000).exit(s.b, 110_000).read(s.start("d", 106_000), undefined),
+    SMALL_LOG,
+  ],
+  [
+    "nothing",
+    "the same without a successor",
+    (s) => s.write(s.job).exit(s.a, 108_000).exit(s.b, 110_000).read(s.c, undefined),
+    SMALL_LOG,
+  ],
+  [
+    "readyEarly",
+    "an empty copy beside a new seed that has joined an old seed",
+    (s) => s.emptyInPartition(s.a, s.c, s.newSeed()).exit(s.a, 195_000).read(s.b, 0),
+  ],
+  [
+    "errors",
+    "a partial copy of a map that is ready",
+    (s) => s.reportPartial("m", 210_000, s.c).maps[0]!.atReady!.set("k", 0),
+  ],
   ["nothing", "a correct aggregate", (s) => s.aggregate({})],
   ["aggregate", "a wrong count", (s) => s.aggregate({ count: 4 })],
   ["aggregate", "a wrong mean", (s) => s.aggregate({ mean: 2.1 })],

@@ -39,7 +39,8 @@ const ALLOWED_CODES = {
 type Cause = keyof typeof ALLOWED_CODES;
 
 export function mayReport(history: GossipHistory, run: Run, trouble: SeenError): boolean {
-  const { code = "" } = trouble;
+  const { code = "", atMs } = trouble;
+  if (code === "ERR_SEPARATED" && !mayLackMap(history, run, atMs)) return false;
   return [...causesOf(history, run, trouble)].some((cause) => ALLOWED_CODES[cause].includes(code));
 }
 
@@ -80,6 +81,15 @@ function* causesOf(history: GossipHistory, run: Run, { code, atMs }: SeenError):
   if (isOfClose && isAlone && hasSilentSeed(history, run, atMs)) yield "silent seed";
   if (mayReportClock(history.clockSteps, atMs)) yield "clock step";
   if (!isWithinLimits(history)) yield "exceeded limit";
+}
+
+/** Whether another run has written to a map that this run may not have loaded yet. */
+function mayLackMap({ writes, maps }: GossipHistory, run: Run, atMs: number): boolean {
+  const isLoaded = (name: string): boolean =>
+    maps.some((map) => map.run === run && map.name === name && map.ready.settledMs < atMs);
+  return writes.some(
+    ({ writer, call, map }) => writer !== run && call.calledMs <= atMs && !isLoaded(map),
+  );
 }
 
 /** Whether a map may have existed only at some nodes, because its first write had not spread. */

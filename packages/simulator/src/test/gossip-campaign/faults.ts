@@ -10,6 +10,8 @@ export const SPREAD_MS = 15_000;
 const MERGE_MS = 75_000;
 /** Without faults, a write of a node that has joined is everywhere after this time. */
 const FLOOD_MS = 2000;
+/** A node that has confirmed a message must hand it over until the message is this old. */
+const OWED_MS = 60_000;
 /** A node tries this many addresses at a time. */
 export const SEEDS_AT_ONCE = 8;
 /** With discovery, a node is the first if no other instance is listed for this long. */
@@ -76,16 +78,17 @@ export function seedsWithinReach(
   toMs: number,
 ): Run[] {
   const faults = faultsDelaying(history, fromMs, toMs);
-  const { discovery, staleEntries } = history.plan;
+  const { discovery, staleEntries, formerAddresses } = history.plan;
   const others = history.runs.filter((seed) => seed !== run && seed.listedMs <= toMs);
   const isHidden = (seed: Run): boolean => faults.some((fault) => disturbs(fault, run, seed));
   // Silent addresses can fill the page, or the sample of the list, that the run tries first.
   const obstacles = others.filter(
     (seed) =>
       fromMs <= seed.exitMs + (discovery?.lagMs ?? Infinity) &&
-      (isHidden(seed) || seed.exitMs <= toMs),
+      (isHidden(seed) || seed.silentMs <= toMs),
   );
-  const addresses = new Set(obstacles.map(({ name }) => name)).size + staleEntries;
+  const stale = formerAddresses === "refusing" ? 0 : staleEntries;
+  const addresses = new Set(obstacles.map(({ name }) => name)).size + stale;
   if (addresses >= Math.min(SEEDS_AT_ONCE, discovery?.pageSize ?? Infinity)) return [];
   return others.filter(
     (seed) =>
@@ -200,7 +203,12 @@ export function havePeersSurvived(history: GossipHistory, sender: Run, copy: Cop
     );
   if (!sender.wasKilled && readyMs < closeMs && peers.length > 0 && wasAlone) return false;
   if (peers.length === 0 && mayBeFirst(history, sender)) return false;
-  if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
+  const lastMs = Math.max(...peers.map((peer) => peer.exitMs));
+  const last = peers.find((peer) => peer.exitMs === lastMs);
+  // Peers that exit before the copies have spread must hand them over in turn, as in a rollout.
+  const haveAllExited = last !== undefined && lastMs < Infinity && lastMs <= safeMs;
+  const mustPassOn = exitMs < lastMs && lastMs < copy.fromMs + OWED_MS;
+  if (haveAllExited && !(mustPassOn && wasHandedOver(history, last, copy))) return false;
   return !history.runs.some(
     (run) => run !== sender && mayHaveDestroyed(history, run, sender, copy),
   );
@@ -260,12 +268,13 @@ export function mayHaveJoinedNewcomers(history: GossipHistory, run: Run, call: S
   const toMs = call.settledMs;
   // By then, the newcomers have merged with the older nodes.
   if (spreadMs(history, run.readyMs) <= call.calledMs) return false;
+  const established = establishedSeeds(history);
   const founders = history.runs.filter(
     (other) =>
       other.startMs <= Math.min(toMs, floodedMs(history, run.readyMs)) &&
       run.startMs <= spreadMs(history, Math.min(other.readyMs, other.exitMs)) &&
       !wereSeparated(history, run, other, run.startMs, toMs) &&
-      startedCutOff(history, other),
+      startedCutOff(history, other, established),
   );
   const listed = founders.filter((other) => other !== run && wasListed(history, other, toMs));
   // A run that can reach an established seed founds no cluster, but can join one that is ready.
@@ -274,17 +283,27 @@ export function mayHaveJoinedNewcomers(history: GossipHistory, run: Run, call: S
   return (wasListed(history, run, toMs) && founders.length > 1) || mayBeFirst(history, run);
 }
 
+/** From when each seed has belonged to the older cluster: from its join, or else from the merge. */
+function establishedSeeds(history: GossipHistory): Map<Run, number> {
+  const established = new Map<Run, number>();
+  for (const seed of history.runs.filter(isSeed)) {
+    const isCutOff = startedCutOff(history, seed, established);
+    established.set(seed, isCutOff ? floodedMs(history, seed.readyMs) : seed.readyMs);
+  }
+  return established;
+}
+
 /** Whether faults hid every established seed from a run while it started. */
-function startedCutOff(history: GossipHistory, run: Run): boolean {
+function startedCutOff(history: GossipHistory, run: Run, established: Map<Run, number>): boolean {
   const toMs = Math.min(run.readyMs, run.exitMs);
   const faults = faultsAround(history, run.startMs, toMs).filter(
     (fault) => isSplit(fault) || fault.kind === "pause",
   );
-  const isWithinReach = (seed: Run): boolean =>
-    Math.max(seed.listedMs, floodedMs(history, seed.readyMs)) <= run.startMs &&
+  const isWithinReach = ([seed, sinceMs]: [Run, number]): boolean =>
+    Math.max(seed.listedMs, sinceMs) <= run.startMs &&
     isRunningThroughout(seed, run.startMs, toMs) &&
     faults.every(({ kind, side }) => kind === "no seed" || side.has(seed) === side.has(run));
-  return faults.length > 0 && !history.runs.some(isWithinReach);
+  return faults.length > 0 && ![...established].some(isWithinReach);
 }
 
 /** Whether a partition lay between two runs throughout a period. */

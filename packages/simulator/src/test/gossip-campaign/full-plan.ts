@@ -1,6 +1,6 @@
 /**
  * The plan that the campaign runs: a wide plan that mostly uses the default protocol, with scenes
- * that load the tree of a map or keep a partition open. It draws from a random stream of its own,
+ * that load the tree of a map, keep a partition open, or close all seeds. It draws from a random stream of its own,
  * so the wide plan of a seed that once failed stays the same.
  * @module
  */
@@ -14,7 +14,7 @@ export function planFullGossip(seed: number): GossipPlan {
   const plan = planWideGossip(seed, rng.below(3) > 0 ? "plumtree" : protocolOf(seed));
   const steps = [...plan.steps];
   const insert = (kind: StepKind, at = rng.below(steps.length)): void => {
-    steps.splice(at, 0, { ...(steps[at] as GossipStep), kind, afterMs: 3000 });
+    steps.splice(at, 0, { ...(steps[0] as GossipStep), kind, afterMs: 3000 });
   };
   // Minutes of aggregates or of a large cluster would cost as much as many other seeds.
   if (rng.below(4) === 0 && plan.size <= 10 && !plan.usesAggregates) insert("lasting split");
@@ -22,5 +22,6 @@ export function planFullGossip(seed: number): GossipPlan {
   // Lateness has its tight bound only without faults, so half of these scenes come first.
   if (plan.usesMaps && plan.options.protocol === "plumtree")
     insert("busy map", rng.below(2) * rng.below(steps.length));
+  if (plan.seedCount + 2 <= plan.size && rng.below(2) === 0) insert("seeds close", steps.length);
   return { ...plan, steps };
 }

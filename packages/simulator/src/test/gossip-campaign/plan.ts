@@ -21,14 +21,14 @@ export const SCENES = [
 /** Scenes of wide plans with `hasWrongClocks`. */
 export const CLOCK_SCENES = ["wrong host", "wrong clock"] as const;
 /** Scenes of full plans. */
-export const LONG_SCENES = ["busy map", "lasting split"] as const;
+export const FULL_SCENES = ["busy map", "lasting split", "seeds close"] as const;
 export const STEP_KINDS: readonly StepKind[] = [
   ...TRAFFIC,
   ...CHURN,
   ...FAULTS,
   ...SCENES,
   ...CLOCK_SCENES,
-  ...LONG_SCENES,
+  ...FULL_SCENES,
 ];
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** In this random stream, the seeds that once failed with topics draw neither maps nor aggregates. */
@@ -43,7 +43,7 @@ export type StepKind = (
   | typeof FAULTS
   | typeof SCENES
   | typeof CLOCK_SCENES
-  | typeof LONG_SCENES
+  | typeof FULL_SCENES
 )[number];
 export type Protocol = (typeof PROTOCOLS)[number];
 type Draw = <T>(items: readonly T[]) => T;

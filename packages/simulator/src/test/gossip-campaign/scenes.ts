@@ -7,10 +7,10 @@
 import type { VirtualCluster } from "../../programs/index.ts";
 import { isSeed } from "./faults.ts";
 import type { GossipInstance } from "./instance.ts";
-import { CLOCK_SCENES, LONG_SCENES, SCENES } from "./plan.ts";
+import { CLOCK_SCENES, FULL_SCENES, SCENES } from "./plan.ts";
 import type { GossipPlan, StepKind } from "./plan.ts";
 
-export type Scene = (typeof SCENES | typeof CLOCK_SCENES | typeof LONG_SCENES)[number];
+export type Scene = (typeof SCENES | typeof CLOCK_SCENES | typeof FULL_SCENES)[number];
 
 const CLOCK_ERRORS_MS = [4000, 8000, 35_000, 55_000, 600_000, 3_600_000, 3_600_000, 3_600_000];
 /** A closing node outlasts the first two outages, and must report the last one. */
@@ -113,6 +113,11 @@ const PLAYS: Record<Scene, Play> = {
     await split;
   },
 
+  /** The other nodes must stay connected without a seed, which would heal a split. */
+  async "seeds close"({ nodes, close }) {
+    await Promise.all(nodes.filter(({ run }) => isSeed(run)).map(close));
+  },
+
   async "crash after copies"({ kill }, _, writer) {
     await writer.state?.keep(1);
     await kill(writer);
@@ -148,7 +153,7 @@ function drawClockError(cluster: VirtualCluster): number {
 }
 
 export function isScene(kind: StepKind): kind is Scene {
-  return [...SCENES, ...CLOCK_SCENES, ...LONG_SCENES].some((scene) => scene === kind);
+  return [...SCENES, ...CLOCK_SCENES, ...FULL_SCENES].some((scene) => scene === kind);
 }
 
 /** Returns false if the scene is not possible now. */
