@@ -28,7 +28,7 @@ const ONCE_FAILED_WIDE = [
 ];
 const ONCE_FAILED_WITH_WRONG_CLOCKS = [13, 512, 580, 117_998_635];
 /** With these full plans, the checkers find that `close()` of 0.7 loses data beside a restarted seed. */
-const FAILED_ON_0_7 = [410_001];
+const FAILED_ON_0_7 = [410_001, 410_093];
 /** These full plans reach their own scenes, and fail if the tree of a map drops writes. */
 const FIXED_FULL = [410_025];
 

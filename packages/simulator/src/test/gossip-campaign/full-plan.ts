@@ -22,6 +22,6 @@ export function planFullGossip(seed: number): GossipPlan {
   // Lateness has its tight bound only without faults, so half of these scenes come first.
   if (plan.usesMaps && plan.options.protocol === "plumtree")
     insert("busy map", rng.below(2) * rng.below(steps.length));
-  if (plan.seedCount + 2 <= plan.size && rng.below(2) === 0) insert("seeds close", steps.length);
+  if (plan.seedCount <= 2 && rng.below(2) === 0) insert("seeds close", steps.length);
   return { ...plan, steps };
 }

@@ -114,7 +114,9 @@ const PLAYS: Record<Scene, Play> = {
   },
 
   /** The other nodes must stay connected without a seed, which would heal a split. */
-  async "seeds close"({ nodes, close }) {
+  async "seeds close"({ cluster, nodes, join, close }) {
+    await Promise.all(["late0", "late1"].map((name) => join(name)));
+    await cluster.sleep(cluster.random() < 0.5 ? "1s" : "20s");
     await Promise.all(nodes.filter(({ run }) => isSeed(run)).map(close));
   },
 
