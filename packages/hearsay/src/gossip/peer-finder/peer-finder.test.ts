@@ -383,6 +383,16 @@ describe("a node with peers", () => {
     },
   );
 
+  test("in a large cluster looks up at once when a long silence ends", () => {
+    const node = new ScriptedFinder("discovery", hosts(16), (host) =>
+      host > 8 ? "silent" : { phase: PHASE.searched },
+    );
+    expect(node.run(60 * MINUTE_MS).machine.silentSeeds).toBe(8);
+    while (node.set({ events: [] }).run(MINUTE_MS).timesOf("lookUp").length === 0);
+    node.run(MINUTE_MS).set({ behaviour: all({}), events: [] });
+    expect(node.run(30_000).timesOf("lookUp")).toHaveLength(1);
+  });
+
   test("does not join another node at an address that is no longer listed", () => {
     const node = joined().set({
       list: [0],

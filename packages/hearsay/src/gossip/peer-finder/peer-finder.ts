@@ -103,7 +103,11 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       table,
       inquiries: this.#inquiries,
       onAnswer: (...answer) => this.#onAnswer(...answer),
-      onReplaced: (seed) => this.#onReplaced((seed.reply ?? seed).address),
+      onReplaced: (seed, wasSilent) => {
+        this.#onReplaced((seed.reply ?? seed).address);
+        // A partition may have healed, and only a lookup lets this node join the other side.
+        if (wasSilent) this.#pause?.shorten("joined", MINUTE_MS);
+      },
     });
   }
 

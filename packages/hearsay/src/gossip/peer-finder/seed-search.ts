@@ -55,7 +55,7 @@ interface SeedSearchOptions extends SeedTableOptions {
     askedAt: Instant,
     context: FinderContext,
   ) => void;
-  readonly onReplaced: (seed: Seed) => void;
+  readonly onReplaced: (seed: Seed, wasSilent: boolean) => void;
 }
 
 export class SeedSearch {
@@ -176,8 +176,9 @@ export class SeedSearch {
       if (hasFailed && start.now < seed.askedAt) return;
       this.#pending.delete(seed);
       this.#leaders.delete(seed);
+      const wasSilent = seed.silentSince !== undefined;
       if (!table.record(seed, result, context.now)) return;
-      if (!isListed && result.name !== name) return onReplaced(seed);
+      if (!isListed && result.name !== name) return onReplaced(seed, wasSilent);
       if (result.phase !== PHASE.ready && result.run < run) this.#leaders.add(seed);
       if (result.phase === PHASE.ready && this.round) this.round.hasMetReady = true;
       onAnswer(seed, result, start.now, context);
