@@ -31,6 +31,8 @@ const ONCE_FAILED_WITH_WRONG_CLOCKS = [13, 512, 580, 117_998_635];
 const FAILED_ON_0_7 = [410_001, 410_093];
 /** These full plans reach their own scenes, and fail if the tree of a map drops writes. */
 const FIXED_FULL = [410_025];
+/** These seeds failed with their full plans. */
+const ONCE_FAILED_FULL = [410_231];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
   const { discovery, size, staleEntries, formerAddresses, steps } = plan;
@@ -70,7 +72,7 @@ const PLANS = [
   ...seeds(0, 0, [...FIXED_WIDE, ...ONCE_FAILED_WIDE, ...ONCE_FAILED_WITH_WRONG_CLOCKS]).map(
     (seed) => planWideGossip(seed),
   ),
-  ...seeds(35, 1000, [...FIXED_FULL, ...FAILED_ON_0_7])
+  ...seeds(35, 1000, [...FIXED_FULL, ...FAILED_ON_0_7, ...ONCE_FAILED_FULL])
     .toReversed()
     .map(planFullGossip),
 ];

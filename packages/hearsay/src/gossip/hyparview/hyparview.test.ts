@@ -8,16 +8,9 @@ import {
   RecordedEffects,
   Sfc32,
 } from "../../core/kernel/index.ts";
-import type {
-  ChannelSet,
-  Instant,
-  PeerId,
-  TenantEffect,
-  TenantInput,
-} from "../../core/kernel/index.ts";
+import type { ChannelSet, Instant, PeerId, TenantEffect } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 import type { HyParViewConfig } from "./config.ts";
-import type { HyParViewCommand } from "./hyparview.ts";
 import { HyParView } from "./hyparview.ts";
 import { HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
 import type { HyParViewMessage } from "./wire.ts";
@@ -47,7 +40,7 @@ class Bench {
   }
 
   /** Hands in an input; returns what was asked for, links and signals aside. */
-  put(input: TenantInput<HyParViewMessage, HyParViewCommand>): string[] {
+  put(input: Parameters<HyParView["handle"]>[0]): string[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
     this.peers.sweep();
     return this.#effects.take().flatMap((effect) => this.#describe(effect));
@@ -411,4 +404,12 @@ test("every message reads as it was written", () => {
 test("impossible options are refused by name", () => {
   expect(() => new Bench({ activeSize: 0 })).toThrow(/activeSize/);
   expect(() => new Bench({ passiveWalk: 7 })).toThrow(/passiveWalk/);
+});
+
+test("a node links to a peer that its closing neighbour has introduced", () => {
+  const bench = withNeighbours("a");
+  const peers = [entry("self"), entry("a"), entry("b")];
+  expect(bench.put({ type: "command", command: { type: "introduced", peers } })).toEqual([
+    "link b",
+  ]);
 });

@@ -249,7 +249,12 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   }
 
   handle(
-    input: TenantInput<HyParViewMessage, HyParViewCommand | WakeCommand>,
+    input: TenantInput<
+      HyParViewMessage,
+      | HyParViewCommand
+      | WakeCommand
+      | { readonly type: "introduced"; readonly peers: readonly PeerEntry[] }
+    >,
     now: Instant,
     rng: Rng,
     effects: Effects,
@@ -287,11 +292,12 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       case "command":
         if (input.command.type === "wake" && this.isAwake) return;
         this.#wake(now, rng);
-        if (input.command.type === "wake") this.#fillActiveView(now, rng, effects);
-        else {
+        // A closing gossip node names its peers, because it may be their only connection.
+        if (input.command.type === "introduced") this.#mergePassive(input.command.peers, [], rng);
+        if (input.command.type === "join") {
           this.contacts.set(input.command.contacts, now, rng, effects);
           this.#join(now, rng, effects);
-        }
+        } else this.#fillActiveView(now, rng, effects);
         break;
       case "start":
         if (this.isAwake) this.#startTimers(now, rng);

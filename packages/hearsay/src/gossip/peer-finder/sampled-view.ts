@@ -1,7 +1,6 @@
 /**
- * Peer sampling as the overlay of a gossip node. It has no links, and so it needs two things that
- * HyParView does not: a signal to `PeerFinder` that the view has changed, and the peers that a
- * closing node hands over.
+ * Peer sampling as the overlay of a gossip node. It has no events about neighbours, so it signals to
+ * `PeerFinder` that the view has changed. It also merges the peers that a closing node hands over.
  * @module
  */
 import type { Instant, Rng, TenantEffects, TenantInput } from "../../core/kernel/index.ts";

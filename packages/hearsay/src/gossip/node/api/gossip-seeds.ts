@@ -17,7 +17,6 @@ import type { MapRelayCommand } from "../../map-relay/index.ts";
 import type { Contact, PeerEntry } from "../../overlay/index.ts";
 import { ATTEMPT_MS, MAX_GOSSIP_SEEDS } from "../../peer-finder/index.ts";
 import type { Inquired, FinderCommand, FinderEvent, SeedFailure } from "../../peer-finder/index.ts";
-import { PEER_SAMPLING } from "../../peer-sampling/index.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import {
   describeFailure,
@@ -86,8 +85,7 @@ export class GossipSeeds {
       case "contacts":
         return this.setContacts(event.contacts);
       case "introduced":
-        if (overlay.name === PEER_SAMPLING) driver.command(overlay.name, event);
-        return;
+        return driver.command(overlay.name, event);
       case "changed":
         return this.command({ type: "review" });
       case "unanswered":
