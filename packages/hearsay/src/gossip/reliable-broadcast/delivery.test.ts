@@ -53,6 +53,13 @@ describe("a node's own message", () => {
     expect(node.rows()).toEqual([rowOf("self", [1, 1], START + 500)]);
   });
 
+  test("waits for a ready seed, because a starting seed may have only its host's time", () => {
+    const node = new ScriptedNode({ isJoining: true });
+    node.publish();
+    expect(node.seedAnswers(START + 100, node.now, false).spread).toEqual([]);
+    expect(node.seedAnswers(START + 500).spread).toMatchObject([{ stamp: START + 500 }]);
+  });
+
   test("takes the cluster's time from a summary too, but not from a peer's message", () => {
     const node = new ScriptedNode({ isJoining: true });
     node.publish();

@@ -89,8 +89,13 @@ export type ReliableCommand =
   | { readonly type: "confirm"; readonly isFlush: boolean }
   /** No `publish` follows. The event `handedOver` says that the node can exit. */
   | { readonly type: "close" }
-  /** A seed has answered with the time of its cluster clock. */
-  | { readonly type: "seedAnswered"; readonly time: number; readonly askedAt: Instant };
+  /** A seed has answered with the time of its cluster clock. A seed that is not ready may have only its host's time. */
+  | {
+      readonly type: "seedAnswered";
+      readonly time: number;
+      readonly askedAt: Instant;
+      readonly isReady: boolean;
+    };
 
 type Inner = Broadcaster & { delegate(sequencer: Sequencer): void };
 type Arrival = FetchedPublication & Stamped;
@@ -252,7 +257,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         this.#comparisons.endAll();
         return this.#handOver.hurry(true, context);
       case "seedAnswered":
-        return this.#meet(command.time, context, command.askedAt);
+        this.#observe(command.time, context, command.askedAt);
+        return command.isReady ? this.#meet(0, context) : undefined;
       default:
         assertNever(command);
     }
@@ -287,6 +293,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       case "differences":
         return this.#comparisons.onDifferences(message, peer, context);
       case "fetch":
+        // A message keeps its stamp once it has left this node.
+        this.#meet(0, context);
         return this.#uploads.onFetch(message, peer, context);
       case "fetched":
         for (const one of message.messages) this.#onFetched(one, one.hops + 1, context);
@@ -370,14 +378,18 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   }
 
   /** The node is in touch with its cluster, whose clock may be ahead of this host's. */
-  #meet(time: number, context: RepairContext, askedAt = context.now): void {
-    const jump = this.clock.observe(time, context.now, askedAt);
+  #meet(time: number, context: RepairContext): void {
+    this.#observe(time, context, context.now);
     if (!this.isIsolated) return;
     this.isIsolated = false;
-    this.log.own.postpone(jump);
     for (const entry of this.log.own.entries()) {
       if (context.now - entry.since < IN_FLIGHT_MS) this.#spread(entry, context);
     }
+  }
+
+  #observe(time: number, { now }: RepairContext, askedAt: Instant): void {
+    const jump = this.clock.observe(time, now, askedAt);
+    if (this.isIsolated) this.log.own.postpone(jump);
   }
 
   /** Replaces the inner protocol's own numbering and detection of duplicates by the log. */

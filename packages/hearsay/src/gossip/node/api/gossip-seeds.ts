@@ -15,7 +15,7 @@ import {
 import type { Address } from "../../../core/kernel/index.ts";
 import type { MapRelayCommand } from "../../map-relay/index.ts";
 import type { Contact, PeerEntry } from "../../overlay/index.ts";
-import { ATTEMPT_MS, MAX_GOSSIP_SEEDS } from "../../peer-finder/index.ts";
+import { ATTEMPT_MS, MAX_GOSSIP_SEEDS, PHASE } from "../../peer-finder/index.ts";
 import type { Inquired, FinderCommand, FinderEvent, SeedFailure } from "../../peer-finder/index.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import {
@@ -76,7 +76,8 @@ export class GossipSeeds {
           .then((page) => this.command({ type: "listed", ...page }));
       case "answered": {
         const { seed, reply, askedAt } = event;
-        commandBroadcast(this.#node, { type: "seedAnswered", time: reply.time, askedAt });
+        const isReady = reply.phase === PHASE.ready;
+        commandBroadcast(this.#node, { type: "seedAnswered", time: reply.time, askedAt, isReady });
         const expected: MapRelayCommand = { type: "expect", stores: reply.maps };
         if (maps !== undefined) driver.command(maps.name, expected);
         if (!this.#isAwaitingJoin) this.#awaitJoin(seed, reply).catch(noop);

@@ -199,8 +199,8 @@ export class ScriptedNode {
 
   // What the network and the peers do.
 
-  seedAnswers(time: number, askedAt: number = this.now): Outputs {
-    return this.command({ type: "seedAnswered", time, askedAt: askedAt as Instant });
+  seedAnswers(time: number, askedAt: number = this.now, isReady = true): Outputs {
+    return this.command({ type: "seedAnswered", time, askedAt: askedAt as Instant, isReady });
   }
 
   linkUp(name: string): Outputs {
