@@ -204,6 +204,14 @@ test("a silent seed that has closed delays a flush, but not a node that keeps ru
   expect(node.run(200).isAlone).toBe(true);
 });
 
+test("a late reply of a closed run says nothing about the run that a closing node has asked since", () => {
+  const node = joined().set({ behaviour: all("silent") });
+  node.askedBy(1, { departures: [departure(1)] });
+  node.run(100).command({ type: "close" }).run(100);
+  expect(node.asked).toHaveLength(2);
+  expect(node.answersLate().run(100).isAlone).toBe(false);
+});
+
 test("a closing node that names no map does not answer as ready", () => {
   expect(joined().command({ type: "close" }).askedBy(9).phase).toBe(PHASE.searching);
 });

@@ -169,11 +169,12 @@ export class SeedSearch {
   /** @param isListed whether a new list names the address, so that any run there is trusted */
   ask(seed: Seed, isListed: boolean, start: FinderContext): void {
     const name = seed.reply?.name;
-    const { table, inquiries, run, onAnswer, onReplaced } = this.#options;
+    const { table, inquiries, known, run, onAnswer, onReplaced } = this.#options;
     seed.askedAt = start.now;
     inquiries.ask({ to: seed.address, isJoin: isListed }, start, (result, context) => {
-      const hasFailed = typeof result === "string";
-      if (hasFailed && start.now < seed.askedAt) return;
+      // A later inquiry may reach a new run, about which a failure or a closed run says nothing.
+      const isPast = typeof result === "string" || known.departures.has(result.run);
+      if (isPast && start.now < seed.askedAt) return;
       this.#pending.delete(seed);
       this.#leaders.delete(seed);
       const wasSilent = seed.silentSince !== undefined;

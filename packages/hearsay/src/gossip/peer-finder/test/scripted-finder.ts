@@ -53,6 +53,7 @@ export class ScriptedFinder {
   now = 0 as Instant;
   readonly #rng = new Sfc32(1);
   readonly #dialed = new Map<ExchangeId, number>();
+  readonly #unanswered: ExchangeId[] = [];
   readonly #inputs: TenantInput<Message, FinderCommand>[] = [
     { type: "start", channels: NO_CHANNELS },
   ];
@@ -129,6 +130,13 @@ export class ScriptedFinder {
     return this.run(0).#reply!;
   }
 
+  /** The reply to the first inquiry that has met silence arrives only now. */
+  answersLate(): this {
+    const exchange = this.#unanswered.shift()!;
+    this.#answer(exchange, this.#dialed.get(exchange)!, {});
+    return this.run(0);
+  }
+
   run(ms: number): this {
     const end = (this.now + ms) as Instant;
     while (this.#inputs.length > 0 || this.machine.deadline <= end) {
@@ -176,10 +184,14 @@ export class ScriptedFinder {
       return void (this.#reply = REPLY.decode(bytes, REPLY.prefix.length, bytes.length));
     this.asked.push({ ...INQUIRY.decode(bytes, INQUIRY.prefix.length, bytes.length), host });
     const result = this.behaviour(host);
-    if (result === "silent") return;
+    if (result === "silent") return void this.#unanswered.push(exchange);
     if (result === "paused") return void this.#inputs.push({ type: "opened", exchange });
     if (typeof result === "string")
       return void this.#inputs.push({ type: "failed", exchange, reason: result });
+    this.#answer(exchange, host, result);
+  }
+
+  #answer(exchange: ExchangeId, host: number, result: Partial<InquiryReply>): void {
     const usual = {
       overlay: "overlay",
       hasAll: false,
