@@ -118,7 +118,7 @@ function withNeighbours(names: string, config: Partial<HyParViewConfig> = {}): B
   return bench;
 }
 
-const join = (...names: string[]): TenantInput<HyParViewMessage, HyParViewCommand> => ({
+const join = (...names: string[]): Parameters<HyParView["handle"]>[0] => ({
   type: "command",
   command: { type: "join", contacts: names.map(entry) },
 });
