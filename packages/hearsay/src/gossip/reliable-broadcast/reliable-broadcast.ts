@@ -311,17 +311,28 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
 
   #onTimeout(context: RepairContext): void {
     const { now, rng } = context;
-    const { view, repair } = this.#options;
+    const { repair } = this.#options;
     if (now >= this.roundAt) {
       this.roundAt = later(now, repair.intervalMs);
       this.answers = 0;
-      for (const peer of this.quiet?.begins(now) === false ? [] : view.sample(1, NO_PEER, rng)) {
+      for (const peer of this.quiet?.begins(now) === false ? [] : this.#peerOfRound(rng)) {
         this.#summaries.begin(peer, now - IN_FLIGHT_MS, context);
       }
       if (++this.roundsWithoutSummary > ROUNDS_UNTIL_SEED) this.#compareWithSeed(context);
     }
     if (now >= this.sweepAt) this.#sweep(context);
     else if (now >= this.#handOver.deadline) this.#handOver.search(context);
+  }
+
+  /** A view without links keeps closed nodes for a while, and a round with them repairs nothing. */
+  #peerOfRound(rng: Rng): PeerId[] {
+    const { view, peers, known } = this.#options;
+    const mayRun = (peer: PeerId): boolean => !known.isGone(entryOf(peer, peers));
+    const chosen = view.sample(1, NO_PEER, rng);
+    if (chosen.every(mayRun)) return chosen;
+    const other = view.sample(view.size, NO_PEER, rng).find(mayRun);
+    // A node with an explicit name may have returned.
+    return other === undefined ? chosen : [other];
   }
 
   /** Short jobs can fill a view without links, so that its random peers have nearly all exited. */

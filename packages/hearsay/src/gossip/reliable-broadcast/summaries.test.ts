@@ -218,3 +218,17 @@ describe("if only the forgotten messages differ", () => {
     expect(agedNode().receive({ ...agedNode().summary(), old: undefined }).all).toEqual([]);
   });
 });
+
+test.for([
+  [["a", "b"], ["c"]],
+  [["a", "b", "c"], ["a"]],
+] as const)("if %j are gone, the rounds go to %j", ([gone, expected]) => {
+  const node = new ScriptedNode({ view: ["a", "b", "c"], hasDatagrams: true });
+  for (const name of gone)
+    node.known.onDialFailed({ name, address: node.addressOf(name) }, "refused", { notify() {} });
+  const receivers = node
+    .runUntil(node.now + 60_000)
+    .sent("summary")
+    .map(({ to }) => to);
+  expect(new Set(receivers)).toEqual(new Set(expected));
+});
