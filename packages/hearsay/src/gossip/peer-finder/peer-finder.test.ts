@@ -401,6 +401,12 @@ describe("a node with peers", () => {
     expect(node.run(30_000).timesOf("lookUp")).toHaveLength(1);
   });
 
+  test("does not count the silence of a closed run after a new run has appeared there", () => {
+    const node = survivor().run(20_000);
+    node.askedBy(1, { run: 77 });
+    expect(node.machine.silentSeeds).toBe(0);
+  });
+
   test("does not join another node at an address that is no longer listed", () => {
     const node = joined().set({
       list: [0],

@@ -327,6 +327,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const { silent, liveContacts } = this.#table;
     this.#watchAt = now + CONVERGENCE_MS;
     known.trim(this.#seedAddresses, now);
+    this.#table.forgetSilenceOfClosed();
     if (!this.isReady) return;
     const missed = known.remembered.filter(({ isSilent }) => isSilent === true);
     const suspects = liveContacts.filter(({ reply }) =>

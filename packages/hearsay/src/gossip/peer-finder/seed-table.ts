@@ -101,6 +101,14 @@ export class SeedTable {
     }
   }
 
+  /** The silence of a closed run must not count when a new run there cancels the departure. */
+  forgetSilenceOfClosed(): void {
+    for (const seed of this.#seeds.values()) {
+      if (seed.silentSince !== undefined && this.outcomeOf(seed) === "closed")
+        seed.silentSince = undefined;
+    }
+  }
+
   outcomeOf(seed: Seed): Outcome {
     const { outcome, reply } = seed;
     if (outcome === "answered")
