@@ -734,6 +734,7 @@ test.each<Case>([
   ],
   ["nothing", "an alarm just after a seed has closed", (s) => s.scrape(1).exit(s.b, 480_000)],
   ["falseSplit", "the same a minute later", (s) => s.scrape(1).exit(s.b, 440_000)],
+  ["nothing", "the same at a silent address", (s) => s.scrape(1).exit(s.b, 440_000).silence()],
   [
     "writeVanished",
     "a loss in a rollout whose nodes all close gracefully",

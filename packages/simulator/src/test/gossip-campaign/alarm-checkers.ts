@@ -76,10 +76,12 @@ function mayAlarm(history: GossipHistory, fromMs: number, toMs: number): boolean
       fault.fromMs <= toMs &&
       fromMs <= fault.toMs,
   );
-  const mayHaveReset = history.runs.some(
-    (run) => isSeed(run) && run.closeMs <= toMs && toMs <= run.exitMs + RESET_MS,
+  // A seed cannot tell every node of its departure. The others ask their peers when it is silent.
+  const countsMs = (run: Run): number => (run.silentMs <= toMs ? ALARM_MS : RESET_MS);
+  const hasJustClosed = history.runs.some(
+    (run) => isSeed(run) && run.closeMs <= toMs && toMs <= run.exitMs + countsMs(run),
   );
-  return isDisturbed || mayHaveReset || hasSilentEntry(history, fromMs, toMs);
+  return isDisturbed || hasJustClosed || hasSilentEntry(history, fromMs, toMs);
 }
 
 /** Whether an address that counts was listed and silent at some time in a period. */
