@@ -8,7 +8,6 @@ export type { InquireCommand, Inquired } from "./wire.ts";
 export { KnownPeers } from "./known-peers.ts";
 export { MemberNodes } from "./member-nodes.ts";
 export { PeerFinder } from "./peer-finder.ts";
-export { SampledView } from "./sampled-view.ts";
 export { ATTEMPT_MS, ENOUGH_INSTANCES, RARE_LOOKUP_MS } from "./seed-search.ts";
 export { MAX_GOSSIP_SEEDS } from "./seed-table.ts";
 export { PHASE } from "./wire.ts";

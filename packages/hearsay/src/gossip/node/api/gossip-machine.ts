@@ -51,7 +51,7 @@ import {
 } from "../../hyparview/index.ts";
 import { GOSSIP_SAMPLING, resolvePeerSamplingConfig } from "../../peer-sampling/index.ts";
 import { seedDelayMs } from "../../bootstrap/api/seeds.ts";
-import { KnownPeers, MemberNodes, PeerFinder, SampledView } from "../../peer-finder/index.ts";
+import { KnownPeers, MemberNodes, PeerFinder } from "../../peer-finder/index.ts";
 import { RefusalOf05 } from "../../overlay/index.ts";
 import type { HyParViewConfig } from "../../hyparview/index.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
@@ -68,6 +68,7 @@ import type { MapsConfig } from "../../maps/protocol/index.ts";
 import { resolveGossipMaps } from "./gossip-map-options.ts";
 import { ApplicationPeers } from "./application-peers.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
+import { SampledView } from "./sampled-view.ts";
 import { unmetNeeds } from "./tenant-needs.ts";
 
 /** The header of `NamedSenders`, without the name. */

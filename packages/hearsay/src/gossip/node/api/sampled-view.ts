@@ -3,12 +3,12 @@
  * `PeerFinder` that the view has changed. It also merges the peers that a closing node hands over.
  * @module
  */
-import type { Instant, Rng, TenantEffects, TenantInput } from "../../core/kernel/index.ts";
-import type { PeerEntry } from "../overlay/index.ts";
-import { PeerSampling } from "../peer-sampling/index.ts";
-import type { PeerSamplingCommand, PeerSamplingInit } from "../peer-sampling/index.ts";
-import type { PeerSamplingMessage } from "../peer-sampling/wire.ts";
-import type { KnownPeers } from "./known-peers.ts";
+import type { Instant, Rng, TenantEffects, TenantInput } from "../../../core/kernel/index.ts";
+import type { PeerEntry } from "../../overlay/index.ts";
+import { PeerSampling } from "../../peer-sampling/index.ts";
+import type { PeerSamplingCommand, PeerSamplingInit } from "../../peer-sampling/index.ts";
+import type { PeerSamplingMessage } from "../../peer-sampling/wire.ts";
+import type { KnownPeers } from "../../peer-finder/index.ts";
 
 /** The event `introduced` of `PeerFinder`. */
 interface Introduced {
