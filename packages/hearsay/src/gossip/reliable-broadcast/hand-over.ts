@@ -28,6 +28,7 @@ import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";
 import { clipped, highestOf } from "./number-ranges.ts";
 import type { Obligations } from "./obligations.ts";
+import type { SummaryExchange } from "./summaries.ts";
 import { Page, ROW, rowOf } from "./wire.ts";
 import type { Receipt, PublisherRow } from "./wire.ts";
 
@@ -63,6 +64,7 @@ export class HandOverSearch {
   readonly #options: HandOverOptions;
   readonly #obligations: Obligations;
   readonly #losses: Losses;
+  readonly #summaries: SummaryExchange;
   /** The application waits for the confirmation of the messages up to this number. */
   private awaited = 0;
   /** The same for a flush, after which the application may stop the node. */
@@ -76,11 +78,13 @@ export class HandOverSearch {
     options: HandOverOptions,
     obligations: Obligations,
     losses: Losses,
+    summaries: SummaryExchange,
   ) {
     this.#shared = shared;
     this.#options = options;
     this.#obligations = obligations;
     this.#losses = losses;
+    this.#summaries = summaries;
   }
 
   isRunning(peer: PeerId): boolean {
@@ -195,9 +199,17 @@ export class HandOverSearch {
     return highestOf(own.settled) > confirmed;
   }
 
-  #finish({ effects }: RepairContext): void {
+  #finish(context: RepairContext): void {
+    const { peers } = this.#shared;
+    // A node that owes no message makes no offer. It does not wait for its tally to be taken.
+    const heirs = this.#summaries.settleTally() ? this.#options.known.running : [];
+    for (const [name, address] of new Map(heirs.map((one) => [one.name, one.address]))) {
+      const peer = peers.intern(name, address);
+      this.#summaries.bequeath(peer, context);
+      peers.release(peer);
+    }
     this.#obligations.phase = "closed";
-    effects.notify({ type: "handedOver" });
+    context.effects.notify({ type: "handedOver" });
   }
 
   #offerLazily(context: RepairContext): void {
@@ -248,6 +260,7 @@ export class HandOverSearch {
     }
     if (isClosing) for (const row of this.#obligations.rows()) if (!page.add(row)) break;
     if (page.items.length === 0) return void this.attempts.delete(peer);
+    if (isClosing && this.#summaries.settleTally()) this.#summaries.bequeath(peer, context);
 
     const ticket = ++this.tickets;
     Object.assign(attempt, {

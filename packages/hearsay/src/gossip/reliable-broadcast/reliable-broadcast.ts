@@ -173,7 +173,13 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       this.#obligations,
       options.overlay !== undefined,
     );
-    this.#handOver = new HandOverSearch(shared, options, this.#obligations, this.#losses);
+    this.#handOver = new HandOverSearch(
+      shared,
+      options,
+      this.#obligations,
+      this.#losses,
+      this.#summaries,
+    );
     this.#innerEffects = new LeasingEffects(
       (event) => this.#onInnerEvent(event),
       (peer) => links.open(peer, this.#context.now, this.#context.effects),

@@ -232,3 +232,49 @@ test.for([
     .map(({ to }) => to);
   expect(new Set(receivers)).toEqual(new Set(expected));
 });
+
+describe("the tally outlives the nodes that have forgotten the messages:", () => {
+  const tallyOf = ({ horizon, old }: SummaryMessage) => ({ horizon, old });
+  const TALLY = tallyOf(agedNode().summary());
+
+  /** A node that has started after the horizon, and has had one summary of an aged node. */
+  function successor(): ScriptedNode {
+    const node = new ScriptedNode({ isJoining: true });
+    node.seedAnswers(START + 6000);
+    node.receive(agedNode().summary());
+    return node;
+  }
+
+  test.for([false, true])(
+    "a closing node sends it before an offer (datagrams: %s)",
+    (hasDatagrams) => {
+      const node = agedNode([1], { hasDatagrams });
+      node.publish();
+      expect(node.close().all).toMatchObject([
+        { type: "sendLinked", message: { type: "summary", ...TALLY } },
+        { type: "sendLinked", message: { type: "offer" } },
+      ]);
+    },
+  );
+
+  test("a node that owes nothing sends it to all its peers, and does not wait", () => {
+    const outputs = agedNode([1], { remembered: ["far"], linked: [], hasDatagrams: true }).close();
+    expect(outputs.sent("summary").map(tallyOf)).toEqual([TALLY, TALLY]);
+    expect(outputs.eventTypes).toEqual(["handedOver"]);
+    expect(new ScriptedNode().close().sent("summary")).toEqual([]);
+  });
+
+  test("a newcomer takes it only when it agrees with a peer that has forgotten less", () => {
+    const [node, cutOff] = [successor(), new ScriptedNode()];
+    cutOff.runUntil(60_000);
+    expect(node.summary().horizon).toBe(0);
+    const first = node.receive(cutOff.summary(), "b");
+    const second = node.receive(cutOff.receive(first.only("summary")).only("summary"), "b");
+    expect([first.missed, second.missed]).toEqual([[], []]);
+    expect(cutOff.receive(second.only("summary")).missed).toEqual(["some of anyone"]);
+  });
+
+  test("a newcomer that closes passes it on", () => {
+    expect(tallyOf(successor().close().only("summary"))).toEqual(TALLY);
+  });
+});

@@ -8,6 +8,7 @@
  */
 import { OUTAGE_MS } from "../../core/kernel/index.ts";
 import type { PeerId } from "../../core/kernel/index.ts";
+import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import type { Comparisons, Period } from "./comparison.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";
@@ -25,6 +26,8 @@ export class SummaryExchange {
   readonly #isLinked: boolean;
   /** The earliest start of the peers whose messages this node has had, because it may outlive them. */
   private inheritedStart: number = Infinity;
+  /** The summary with the latest horizon before this node's start. Its sender may have exited. */
+  private legacy: SummaryMessage | undefined;
 
   constructor(
     shared: RepairState,
@@ -46,10 +49,27 @@ export class SummaryExchange {
     this.#send(peer, this.#summaryOf(period, context), context);
   }
 
+  /** Completes the tally of a closing node. Returns whether the node has one to pass on. */
+  settleTally(): boolean {
+    this.#adoptLegacy();
+    return this.#shared.log.horizon > 0;
+  }
+
+  /** A closing node passes on its tally, without which a cut-off node may never learn of a loss. */
+  bequeath(peer: PeerId, context: RepairContext): void {
+    const { clock, links } = this.#shared;
+    const summary = this.#summaryOf(this.#periodUntil(clock.stampAt(context.now)), context);
+    // On a link, the summary arrives before the offer whose receipt lets this node exit.
+    if (links.isUp(peer)) context.effects.sendLinked(peer, summary);
+    else if (!this.#isLinked) context.effects.send(peer, summary);
+  }
+
   onSummary(theirs: SummaryMessage, peer: PeerId, context: RepairContext): void {
     const { log, clock } = this.#shared;
     const { horizon, cutoff } = theirs;
     this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
+    const isLatest = horizon > log.horizon && horizon >= (this.legacy?.horizon ?? 0);
+    if (isLatest && horizon < clock.startStamp && theirs.old !== undefined) this.legacy = theirs;
     // Only the node that remembers more can compare.
     if (horizon < log.horizon)
       return this.#send(peer, this.#summaryOf(this.#periodUntil(cutoff), context), context);
@@ -65,7 +85,22 @@ export class SummaryExchange {
       return;
     }
     this.#obligations.expire(Math.min(cutoff, clock.stampAt(context.now - OUTAGE_MS)));
+    if (horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy())
+      return this.begin(peer, context.now - IN_FLIGHT_MS, context);
     if (old !== undefined) this.#compareOld(old, theirs, peer, context);
+  }
+
+  /** Returns whether the tally has grown. It is taken late, because a horizon hides history. */
+  #adoptLegacy(): boolean {
+    const { log } = this.#shared;
+    const { legacy } = this;
+    this.legacy = undefined;
+    if (legacy?.old === undefined || legacy.horizon <= log.horizon) return false;
+    const { old } = log.summary(legacy.horizon, legacy.cutoff);
+    if (old === undefined || compareTallies(old, legacy.old) >= 0) return false;
+    log.adopt(legacy.horizon, minus(legacy.old, old));
+    log.dropEarlierTallies();
+    return true;
   }
 
   /**
