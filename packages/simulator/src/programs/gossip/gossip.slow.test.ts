@@ -194,6 +194,18 @@ test(
   }),
 );
 
+test(
+  "close() names both its maps and its messages if no peer confirms either",
+  simulated(async (cluster) => {
+    const [a, b] = await form(cluster, 2);
+    cluster.partition([a], [b]);
+    await b.gossip.map("flags").set("k", 1);
+    await b.news.publish(1);
+    await b.gossip.close();
+    expect(b.troubles.at(-1)?.message).toMatch(/this node's maps.*the messages that/);
+  }),
+);
+
 test.each(["push", "pull", "pushpull"] as const)(
   "with %s, a datagram for its earlier run does not let a node without peers close silently",
   async (protocol) => {

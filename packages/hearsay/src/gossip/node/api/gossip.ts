@@ -507,18 +507,18 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const { closeTimeoutMs } = this.#options;
     const startedAt = clock.now();
     this.#running?.seeds.command({ type: "close" });
-    let unconfirmed = "this node's maps, so the maps or their latest writes";
-    const maps = this.#maps.handOver().then(() => {
-      unconfirmed = "the messages that this node has published or taken over, so they";
-    });
+    const ofMaps = "this node's maps, so the maps or their latest writes";
+    const ofMessages = "the messages that this node has published or taken over, so they";
+    const unconfirmed = new Set([ofMaps, ofMessages]);
+    const maps = this.#maps.handOver().then(() => void unconfirmed.delete(ofMaps));
     // Maps go first: two closing nodes must not each refuse what the other still has to hand over.
     const halfTime = { clock, at: later(startedAt, closeTimeoutMs / 2), onTimeout: noop };
-    const messages = Promise.all([
-      this.#topics.end(CLOSED),
-      within(maps, { deadline: halfTime }),
-    ]).then(() => this.#running?.publications.handOver());
+    const messages = Promise.all([this.#topics.end(CLOSED), within(maps, { deadline: halfTime })])
+      .then(() => this.#running?.publications.handOver())
+      .then(() => unconfirmed.delete(ofMessages));
     const onTimeout = (): void => {
-      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed ${unconfirmed} may be lost. Check the seeds, or raise closeTimeoutMs`;
+      const what = [...unconfirmed].join(" may be lost. No peer has confirmed ");
+      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed ${what} may be lost. Check the seeds, or raise closeTimeoutMs`;
       this.#warn(new HearsayError("ERR_TIMEOUT", message));
     };
     const deadline = { clock, at: later(startedAt, closeTimeoutMs), onTimeout };
