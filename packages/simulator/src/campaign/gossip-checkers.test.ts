@@ -58,6 +58,13 @@ class Scene extends GossipHistory {
     return this;
   }
 
+  /** The job publishes its messages at once. */
+  burst(): this {
+    for (const { call } of this.publications)
+      Object.assign(call, { calledMs: 104_000, settledMs: 104_000 });
+    return this;
+  }
+
   vanish(): this {
     return this.lose(this.a, this.b, this.c);
   }
@@ -217,6 +224,7 @@ class Scene extends GossipHistory {
   }
 }
 
+const TINY_QUEUE = { options: { plumtree: { maxMissing: 1 } } };
 const SMALL_LOG = { options: { repair: { maxCount: 2 } } };
 const FEW_ORIGINS = { options: { repair: { maxOrigins: 0 } } };
 const NODE = { api: "createNode" } as const;
@@ -331,6 +339,15 @@ test.each<Case>([
   ["nothing", "a loss with a killed peer that had the copy", (s) => s.crashWithCopy(106_000)],
   ["vanished", "a loss with a killed peer that had no copy", (s) => s.vanish().kill(s.b, 106_000)],
   ["vanished", "a loss with a peer that had time to spread it", (s) => s.crashWithCopy(110_000)],
+  ["nothing", "the same after an overflow", (s) => s.burst().crashWithCopy(110_000), TINY_QUEUE],
+  ["vanished", "the same after repair", (s) => s.burst().crashWithCopy(130_000), TINY_QUEUE],
+  [
+    "nothing",
+    "a loss with a closing peer that was killed",
+    (s) => {
+      s.vanish().kill(s.b, 106_000).b.closeMs = 101_000;
+    },
+  ],
   [
     "vanished",
     "a loss with a crash behind a partition",

@@ -24,7 +24,7 @@ const ONCE_FAILED_WITH_MAPS = [
 /** Together with the seeds above, these wide plans reach everything, whichever other seeds run. */
 const FIXED_WIDE = [7, 14, 18, 20, 25, 39, 52, 143];
 const ONCE_FAILED_WIDE = [
-  138, 272, 273, 351, 485, 547, 10_905, 20_524, 30_045, 117_998_142, 117_998_203,
+  138, 272, 273, 351, 485, 547, 10_905, 20_524, 30_045, 400_135, 117_998_142, 117_998_203,
 ];
 const ONCE_FAILED_WITH_WRONG_CLOCKS = [13, 512, 580, 117_998_635];
 /** With these full plans, the checkers find that `close()` of 0.7 loses data beside a restarted seed. */
@@ -32,7 +32,7 @@ const FAILED_ON_0_7 = [410_001, 410_093];
 /** These full plans reach their own scenes, and fail if the tree of a map drops writes. */
 const FIXED_FULL = [410_025];
 /** These seeds failed with their full plans. */
-const ONCE_FAILED_FULL = [410_231, 410_333, 420_529, 420_696, 420_820];
+const ONCE_FAILED_FULL = [410_231, 410_333, 420_103, 420_315, 420_529, 420_696, 420_758, 420_820];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
   const { discovery, size, staleEntries, formerAddresses, steps } = plan;

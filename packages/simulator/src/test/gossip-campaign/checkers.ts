@@ -18,7 +18,7 @@ import type { Copy } from "./faults.ts";
 import { nameOf } from "./history.ts";
 import type { Checker, GossipHistory, Publication, Run } from "./history.ts";
 import { LATENESS_CHECKERS } from "./lateness-checkers.ts";
-import { exceededLogLimits, isWithinLimits } from "./limits.ts";
+import { exceededLimits, exceededLogLimits, isWithinLimits } from "./limits.ts";
 import { STATE_CHECKERS } from "./state-checkers.ts";
 import type { StateChecker } from "./state-checkers.ts";
 
@@ -72,8 +72,12 @@ const CHECKERS = {
 
   *vanished(history) {
     const surviving = survivingMessages(history);
+    const { maxMissing, maxHot } = exceededLimits(history);
     const handedOver = history.accepted.filter((message) =>
-      wasHandedOver(history, message.publisher, copyOf(message)),
+      wasHandedOver(history, message.publisher, {
+        ...copyOf(message),
+        mayNeedRepair: maxMissing || maxHot,
+      }),
     );
     const owed = new Set([...surviving, ...handedOver]);
     for (const run of history.survivors) {
@@ -219,12 +223,18 @@ export function checkGossip(
   return violations;
 }
 
-/** A run can hold a message from before its start, or the record of a lost one, without delivering it. */
+/**
+ * A run can hold a message from before its start, or the record of a lost one, without delivering it.
+ * It also takes messages over during `close()`, when its subscriptions have ended.
+ */
 function copyOf({ id, call }: Publication): Copy {
   return {
     fromMs: call.calledMs,
     mayBeAt: (run) =>
-      call.calledMs <= run.readyMs || run.reports.length > 0 || receivedBy(run).has(id),
+      call.calledMs <= run.readyMs ||
+      run.closeMs < run.exitMs ||
+      run.reports.length > 0 ||
+      receivedBy(run).has(id),
   };
 }
 

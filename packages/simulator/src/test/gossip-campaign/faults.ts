@@ -175,6 +175,8 @@ export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number)
 export interface Copy {
   /** When its first copy was made. */
   readonly fromMs: number;
+  /** Whether a full queue may have dropped it from the broadcast, so that only repair spreads it. */
+  readonly mayNeedRepair?: boolean | undefined;
   /** False if what the run has seen shows that the run had no copy. */
   mayBeAt(run: Run): boolean;
 }
@@ -220,7 +222,7 @@ function mayHaveDestroyed(history: GossipHistory, run: Run, sender: Run, copy: C
   const endMs = Math.min(run.closeMs, run.exitMs);
   const earlier = { faults: history.faults.filter(({ fromMs }) => fromMs < endMs) };
   return (
-    endMs <= floodedMs(earlier, sender.exitMs) &&
+    endMs <= (copy.mayNeedRepair ? spreadMs : floodedMs)(earlier, sender.exitMs) &&
     !wereSeparated(history, sender, run, copy.fromMs, run.exitMs) &&
     copy.mayBeAt(run)
   );
