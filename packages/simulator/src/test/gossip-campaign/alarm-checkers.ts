@@ -53,6 +53,7 @@ function mustAlarm(history: GossipHistory, partition: Fault, atMs: number): bool
   const steady = runs.filter((run) => isRunningThroughout(run, fromMs, atMs));
   // A static list can be stale for good, so only a seed that has answered the node counts.
   const haveMet = (run: Run, seed: Run): boolean =>
+    seed.startMs <= run.startMs &&
     seed.readyMs <= run.startMs + 1000 &&
     run.readyMs < partition.fromMs &&
     seed.readyMs < partition.fromMs &&
