@@ -267,11 +267,21 @@ describe("the tally outlives the nodes that have forgotten the messages:", () =>
   test("a newcomer takes it only when it agrees with a peer that has forgotten less", () => {
     const [node, cutOff] = [successor(), new ScriptedNode()];
     cutOff.runUntil(60_000);
+    node.runUntil(10_000);
     expect(node.summary().horizon).toBe(0);
     const first = node.receive(cutOff.summary(), "b");
     const second = node.receive(cutOff.receive(first.only("summary")).only("summary"), "b");
     expect([first.missed, second.missed]).toEqual([[], []]);
     expect(cutOff.receive(second.only("summary")).missed).toEqual(["some of anyone"]);
+  });
+
+  test("a newcomer does not take it while the sender can still correct it", () => {
+    const [node, peer] = [successor(), new ScriptedNode()];
+    peer.runUntil(60_000);
+    node.runUntil(10_000);
+    node.receive(agedNode().summary());
+    node.receive(peer.summary(), "b");
+    expect(node.summary().horizon).toBe(0);
   });
 
   test("a newcomer that closes passes it on", () => {

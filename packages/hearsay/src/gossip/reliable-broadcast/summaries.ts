@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { OUTAGE_MS } from "../../core/kernel/index.ts";
+import { CONVERGENCE_MS, OUTAGE_MS } from "../../core/kernel/index.ts";
 import type { PeerId } from "../../core/kernel/index.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import type { Comparisons, Period } from "./comparison.ts";
@@ -16,6 +16,12 @@ import type { Obligations } from "./obligations.ts";
 import { compareTallies, minus } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 import type { SummaryMessage } from "./wire.ts";
+
+/**
+ * The time in which running peers replace a kept summary: five rounds of repair. A tally can count
+ * the earlier messages of a resumed publisher, which this node has in a record, until a comparison.
+ */
+const LEGACY_WAIT_MS = 2 * CONVERGENCE_MS;
 
 export class SummaryExchange {
   readonly #shared: RepairState;
@@ -28,6 +34,7 @@ export class SummaryExchange {
   private inheritedStart: number = Infinity;
   /** The summary with the latest horizon before this node's start. Its sender may have exited. */
   private legacy: SummaryMessage | undefined;
+  private legacyAt: number = -Infinity;
 
   constructor(
     shared: RepairState,
@@ -69,7 +76,10 @@ export class SummaryExchange {
     const { horizon, cutoff } = theirs;
     this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
     const isLatest = horizon > log.horizon && horizon >= (this.legacy?.horizon ?? 0);
-    if (isLatest && horizon < clock.startStamp && theirs.old !== undefined) this.legacy = theirs;
+    if (isLatest && horizon < clock.startStamp && theirs.old !== undefined) {
+      this.legacy = theirs;
+      this.legacyAt = context.now;
+    }
     // Only the node that remembers more can compare.
     if (horizon < log.horizon)
       return this.#send(peer, this.#summaryOf(this.#periodUntil(cutoff), context), context);
@@ -85,7 +95,8 @@ export class SummaryExchange {
       return;
     }
     this.#obligations.expire(Math.min(cutoff, clock.stampAt(context.now - OUTAGE_MS)));
-    if (horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy())
+    const isLegacyDue = context.now - this.legacyAt >= LEGACY_WAIT_MS;
+    if (isLegacyDue && horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy())
       return this.begin(peer, context.now - IN_FLIGHT_MS, context);
     if (old !== undefined) this.#compareOld(old, theirs, peer, context);
   }
