@@ -33,7 +33,7 @@ const FAILED_ON_0_7 = [410_001, 410_093];
 const FIXED_FULL = [410_025];
 /** These seeds failed with their full plans. */
 const ONCE_FAILED_FULL = [
-  410_231, 410_333, 420_103, 420_315, 420_529, 420_696, 420_758, 420_820, 421_058,
+  410_231, 410_333, 420_103, 420_315, 420_529, 420_696, 420_758, 420_820, 421_058, 430_689, 430_830,
 ];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {

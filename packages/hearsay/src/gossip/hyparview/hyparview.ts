@@ -107,6 +107,8 @@ export interface HyParViewOptions {
    * @default 0 @internal
    */
   readonly skippedShuffles?: number;
+  /** Whether a lost peer is known to have exited. @internal */
+  readonly isGone?: (peer: PeerEntry) => boolean;
   /** Creates the bias of a gossip node with a zone. @internal */
   readonly bias?: (overlay: BiasedOverlay) => ZoneBias;
 }
@@ -204,6 +206,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       this.#self,
       peers,
       options.rejoinMs ?? (swapsWithMembers ? 0 : undefined),
+      options.isGone,
     );
     this.referrals = new Referrals(this.#self);
     const leads = (peer: PeerId): boolean => self.name < peers.nameOf(peer);

@@ -17,3 +17,19 @@ test("a node stops probing a contact that is its own second address", () => {
   contacts.onTimeout(true, contacts.deadline, rng, effects);
   expect(effects.take()).toMatchObject([{ type: "sendTo", address: other }]);
 });
+
+test.for([1, 8])(
+  "%i silent peers stay among the lost peers, however many others close",
+  (count) => {
+    const entry = (name: string, i: number) => ({
+      name,
+      address: parseAddress(`10.0.0.1:${1 + i}`),
+    });
+    const isGone = ({ name }: { name: string }) => name === "closed";
+    const contacts = new Contacts(entry("self", 999), new PeerTable(), 5000, isGone);
+    const rng = new Sfc32(1);
+    for (let i = 0; i < 100; i++)
+      contacts.lose(entry(i >= 50 && i < 50 + count ? "silent" : "closed", i), 0 as Instant, rng);
+    expect(contacts.remembered.filter((peer) => !isGone(peer))).toHaveLength(count);
+  },
+);

@@ -45,7 +45,7 @@ type Effects = TenantEffects<ContactMessage>;
 
 /** Contacts that an overlay remembers. Further contacts are ignored. One live contact is enough. */
 const MAX_CONTACTS = 16;
-/** Lost peers that an overlay keeps probing. Beyond the limit, a random one is forgotten. */
+/** Lost peers that an overlay keeps probing. Beyond the limit, a peer that is known to be gone is forgotten, or else a random one. */
 const MAX_LOST_PEERS = 8;
 /** A contact was unreachable if it needs this many probes, so one lost datagram changes nothing. */
 const UNREACHABLE_PROBES = 3;
@@ -58,6 +58,7 @@ export class Contacts {
   readonly #self: ZonedEntry;
   readonly #peers: Peers;
   readonly #rejoinMs: number;
+  readonly #isGone: (peer: PeerEntry) => boolean;
   /** The contacts that were given with a name. */
   named: readonly PeerEntry[] = [];
   private contacts: Target[] = [];
@@ -66,11 +67,17 @@ export class Contacts {
   private retryAt: Instant = NEVER;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ name, address, zone }: ZonedEntry, peers: Peers, rejoinMs = 5000) {
+  constructor(
+    { name, address, zone }: ZonedEntry,
+    peers: Peers,
+    rejoinMs = 5000,
+    isGone: (peer: PeerEntry) => boolean = () => false,
+  ) {
     checkInteger("rejoinMs", rejoinMs, 0, DAY_MS);
     this.#self = { name, address, zone };
     this.#peers = peers;
     this.#rejoinMs = rejoinMs;
+    this.#isGone = isGone;
   }
 
   get deadline(): Instant {
@@ -117,7 +124,13 @@ export class Contacts {
     }
     this.forgetLost(address);
     const { length } = this.lost;
-    const place = length < MAX_LOST_PEERS ? length : rng.below(length);
+    let place = length < MAX_LOST_PEERS ? length : rng.below(length);
+    // A node that forgot a silent peer would take itself for the last node when the others close.
+    if (place < length && !this.#isGone(this.lost[place] as PeerEntry)) {
+      const gone = this.lost.findIndex((one) => this.#isGone(one as PeerEntry));
+      if (gone < 0 && this.#isGone({ name, address })) return;
+      if (gone >= 0) place = gone;
+    }
     this.lost[place] = { name, address, expects: name, number: undefined, unanswered: 0 };
     this.#schedule(now);
   }

@@ -73,6 +73,8 @@ export interface PeerSamplingInit {
    * @default 5000
    */
   readonly rejoinMs?: number;
+  /** Whether a lost peer is known to have exited. @internal */
+  readonly isGone?: (peer: PeerEntry) => boolean;
 }
 
 /**
@@ -139,11 +141,11 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   private isJoining = false;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ self, peers, config, rejoinMs }: PeerSamplingInit) {
+  constructor({ self, peers, config, rejoinMs, isGone }: PeerSamplingInit) {
     this.#self = { name: self.name, address: self.address, age: 0 };
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);
-    this.contacts = new Contacts(self, peers, rejoinMs);
+    this.contacts = new Contacts(self, peers, rejoinMs, isGone);
     this.referrals = new Referrals(self);
     this.view = new AgedView(this.#config, peers);
   }

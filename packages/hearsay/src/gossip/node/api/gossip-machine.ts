@@ -307,6 +307,7 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     peers,
     config: configs.hyparview,
     skippedShuffles: SKIPPED_SHUFFLES,
+    isGone: (peer): boolean => known.isGone(peer),
     ...(zone !== undefined && { bias: (views) => new ZoneBias(zone, views) }),
   });
   const plumtree: Plumtree = new Plumtree({

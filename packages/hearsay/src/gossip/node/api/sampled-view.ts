@@ -21,7 +21,7 @@ export class SampledView extends PeerSampling {
   readonly #known: () => KnownPeers;
 
   constructor(init: PeerSamplingInit, known: () => KnownPeers) {
-    super(init);
+    super({ ...init, isGone: (peer) => known().isGone(peer) });
     this.#self = init.self;
     this.#known = known;
   }
