@@ -49,7 +49,8 @@ const SOCKETS = [
   "packages/agent/src/{agent,client,commands,http,serf}/**/*",
   "packages/adapters/src/{effect-cluster,moleculer,node-cron,rate-limit,socket.io}/*",
   "packages/lab/src/{replay/replay,worlds/worlds}",
-  "checks/{examples,gate,guides,leftover-processes,own-network}",
+  "checks/gate/{gate,leftover-processes,own-network}",
+  "checks/packages/{examples,guides}",
 ].map((name) => `${name}.test.ts`);
 
 /** Folders of the adapters whose slow tests all run in virtual time. */
@@ -61,7 +62,7 @@ const PROCESSES = [
   `packages/adapters/src/!(${SIMULATED})/**/*`,
   "packages/hearsay/src/**/platform/**/*",
   "packages/hearsay/src/runtime/host/*",
-  "checks/catalogue",
+  "checks/packages/catalogue",
   "checks/promises/{nodes,snapshot-logs}",
 ].map((name) => `${name}.slow.test.ts`);
 

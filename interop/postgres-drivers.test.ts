@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { postgresSchema } from "hearsay/postgres";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { makeProject } from "../checks/frameworks/sets.mjs";
+import { makeProject } from "../checks/packages/frameworks/sets.mjs";
 import { MANUAL_POOL } from "./test/manual-pool.ts";
 import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
 import { PostgresServer } from "./test/postgres-server.mjs";

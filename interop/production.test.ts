@@ -1,4 +1,4 @@
-/** Runs the program of docs/production.md. checks/typed-examples.mjs compiles it. */
+/** Runs the program of docs/production.md. checks/packages/typed-examples.mjs compiles it. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { symlinkSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Modules that Vite evaluates again. `checks/installs/dev-servers.mjs` has the latest release of each development server. */
+/** Modules that Vite evaluates again. `checks/packages/installs/dev-servers.mjs` has the latest release of each development server. */
 import { execFile } from "node:child_process";
 import { mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 /**
- * Records which functions of the TypeScript sources this process calls, for `checks/uncalled.mjs`.
+ * Records which functions of the TypeScript sources this process calls, for `checks/rules/uncalled.mjs`.
  *
  * Vitest's own coverage needs its module runner, which would need a second and slower run of all
  * simulations. This recorder measures the run that takes place anyway.

@@ -61,7 +61,7 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
 if (isTagged) nameRepository();
 else setVersions();
 await step("The build", "npm", "run", "build");
-await step("The trial of the packs", process.execPath, "checks/installs/packs.mjs", packs);
+await step("The trial of the packs", process.execPath, "checks/packages/installs/packs.mjs", packs);
 if (!isTagged) commitAndTag();
 rmSync(join(root, PACKS), { recursive: true, force: true });
 cpSync(packs, join(root, PACKS), { recursive: true });

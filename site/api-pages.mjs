@@ -4,7 +4,7 @@
  */
 import { cpSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { root } from "../checks/sources.mjs";
+import { root } from "../checks/rules/sources.mjs";
 import { MODULES } from "./modules.mjs";
 
 const TIERS = {

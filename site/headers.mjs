@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { Comment, Converter, ReflectionKind } from "typedoc";
-import { headerOf } from "../checks/headers.mjs";
+import { headerOf } from "../checks/rules/headers.mjs";
 
 const NAMED =
   ReflectionKind.Class |

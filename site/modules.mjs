@@ -2,8 +2,8 @@
  * The modules of the API reference, the stable ones first, each with the names that it documents. Needs a build.
  * @module
  */
-import { entryPointsOf, homesOf } from "../checks/api-report.mjs";
-import { root } from "../checks/sources.mjs";
+import { entryPointsOf, homesOf } from "../checks/rules/api-report.mjs";
+import { root } from "../checks/rules/sources.mjs";
 
 const entryPoints = entryPointsOf(root);
 const homes = homesOf(entryPoints);

@@ -19,7 +19,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { makeProject } from "../../checks/frameworks/sets.mjs";
+import { makeProject } from "../../checks/packages/frameworks/sets.mjs";
 import { startRedis } from "../harness/beside-redis.mjs";
 import { milliseconds, option } from "../harness/children.mjs";
 import { digits, printMachine, quantile, spread, table } from "../harness/measure.mjs";

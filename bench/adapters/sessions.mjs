@@ -10,7 +10,7 @@
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { makeProject } from "../../checks/frameworks/sets.mjs";
+import { makeProject } from "../../checks/packages/frameworks/sets.mjs";
 import { startRedis } from "../harness/beside-redis.mjs";
 import { milliseconds, option } from "../harness/children.mjs";
 import { reportGoal } from "../harness/goals.mjs";

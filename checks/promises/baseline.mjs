@@ -7,13 +7,13 @@ import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from "node:f
 import { symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { manifestOf, pack, place, publishedFolders } from "../packages.mjs";
-import { describe, run } from "../programs.mjs";
-import { root } from "../sources.mjs";
+import { manifestOf, pack, place, publishedFolders } from "../packages/packages.mjs";
+import { describe, run } from "../gate/programs.mjs";
+import { root } from "../rules/sources.mjs";
 
 /**
- * @typedef {import("../report.mjs").Assertions} Assertions
- * @typedef {import("../packages.mjs").Manifest} Manifest
+ * @typedef {import("../gate/report.mjs").Assertions} Assertions
+ * @typedef {import("../packages/packages.mjs").Manifest} Manifest
  * @typedef {{ folder: string, manifests: readonly Manifest[] }} Project A folder with packages installed in it.
  * @typedef {{ name: string, old: Project, today: Project, work: string }} Comparison
  *   `name` is the previous release, and `old` has its packages installed; `today` has those of the working tree; `work` is an

@@ -6,8 +6,8 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { each } from "../programs.mjs";
-import { Assertions } from "../report.mjs";
+import { each } from "../gate/programs.mjs";
+import { Assertions } from "../gate/report.mjs";
 import { checkAdapters } from "./adapters.mjs";
 import { BASELINES, installOld, installToday, PREVIOUS } from "./baseline.mjs";
 import { checkCluster } from "./cluster.mjs";

@@ -5,7 +5,7 @@
  * still be accepted, as a hidden alias is: then the command is called with it.
  * @module
  */
-import { describe, each, run } from "../programs.mjs";
+import { describe, each, run } from "../gate/programs.mjs";
 import { commandOf } from "./baseline.mjs";
 import { entriesOf, readList, withVersions } from "./lists.mjs";
 

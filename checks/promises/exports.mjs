@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, run } from "../programs.mjs";
-import { root } from "../sources.mjs";
+import { describe, run } from "../gate/programs.mjs";
+import { root } from "../rules/sources.mjs";
 import { entriesOf, readList, withVersions } from "./lists.mjs";
 
 /** @typedef {import("./lists.mjs").List} List `exported.mjs` describes its aspects. */

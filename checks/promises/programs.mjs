@@ -5,8 +5,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isNightly } from "../../scripts/gate.mjs";
-import { checkExamples } from "../examples.mjs";
-import { root } from "../sources.mjs";
+import { checkExamples } from "../packages/examples.mjs";
+import { root } from "../rules/sources.mjs";
 import { BASELINES } from "./baseline.mjs";
 import { frozenFiles, writeFiles } from "./frozen.mjs";
 
@@ -42,7 +42,7 @@ function distinctPrograms() {
       const out = file.replace(PROGRAM, ".out");
       const output = corrected.get(out) ?? examples.get(out);
       const key = keyOf(program, output);
-      // `../examples.mjs` runs the programs that the repository still has.
+      // `../packages/examples.mjs` runs the programs that the repository still has.
       if (seen.has(key) || key === keyOf(todays(file), todays(out))) return [];
       seen.add(key);
       const files = new Map([[`${version}-${file}`, program]]);

@@ -6,7 +6,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { describe, each, run } from "../programs.mjs";
+import { describe, each, run } from "../gate/programs.mjs";
 import { BASELINES, commandOf, copyPrograms, runProgram } from "./baseline.mjs";
 import { frozenFiles, writeFiles } from "./frozen.mjs";
 

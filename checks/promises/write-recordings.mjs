@@ -6,7 +6,7 @@
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { describe, run } from "../programs.mjs";
+import { describe, run } from "../gate/programs.mjs";
 import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
 import { freeze } from "./frozen.mjs";
 import { RECORDINGS } from "./recordings.mjs";

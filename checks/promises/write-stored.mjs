@@ -4,7 +4,7 @@
  */
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, run } from "../programs.mjs";
+import { describe, run } from "../gate/programs.mjs";
 import { startAgent } from "./agent.mjs";
 import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
 import { until } from "./programs/shared.mjs";

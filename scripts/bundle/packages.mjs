@@ -21,7 +21,7 @@ const LIBRARIES = '/// <reference lib="es2020" />\n/// <reference lib="esnext.di
 /**
  * The library's shared files. Each also takes what its modules import, unless an earlier one has it. Every further file slows the
  * start of a node; the first three let a bundler drop the rest from a small program, and the next two are all that
- * `hearsay/gossip` adds to them (checks/build.slow.test.ts).
+ * `hearsay/gossip` adds to them (checks/packages/build.slow.test.ts).
  */
 const groups = [
   {

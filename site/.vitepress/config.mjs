@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitepress";
-import { slugOf } from "../../checks/slugs.mjs";
+import { slugOf } from "../../checks/rules/slugs.mjs";
 import { MODULES } from "../modules.mjs";
 import { fittingTables, TABLE_STYLE } from "./tables.mjs";
 

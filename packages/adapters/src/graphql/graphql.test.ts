@@ -1,4 +1,4 @@
-/** Both adapters for GraphQL, in virtual time. `checks/frameworks` runs them with real schemas and servers. */
+/** Both adapters for GraphQL, in virtual time. `checks/packages/frameworks` runs them with real schemas and servers. */
 import { withFilter } from "graphql-subscriptions";
 import type { PubSubEngine } from "graphql-subscriptions";
 import type { HearsayNode } from "hearsay";

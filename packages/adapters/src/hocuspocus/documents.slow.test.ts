@@ -1,4 +1,4 @@
-/** Documents, awareness and stores of Hocuspocus under faults, in virtual time. `checks/frameworks` runs real clients. */
+/** Documents, awareness and stores of Hocuspocus under faults, in virtual time. `checks/packages/frameworks` runs real clients. */
 import { afterEach, expect, test, vi } from "vitest";
 import { applyAwarenessUpdate, Awareness, encodeAwarenessUpdate } from "y-protocols/awareness";
 import * as Y from "yjs";

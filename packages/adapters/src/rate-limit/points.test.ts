@@ -1,4 +1,4 @@
-/** The steps for rate-limiter-flexible. The library itself is tested in checks/frameworks. */
+/** The steps for rate-limiter-flexible. The library itself is tested in checks/packages/frameworks. */
 import { expect, test } from "vitest";
 import { withThreeNodes } from "../test/cluster.ts";
 import { pointsOf } from "./node-points.ts";

@@ -4,7 +4,7 @@
  *     hearsay topics ──▶ index.ts declares all commands ──▶ the action of one runs ──▶ it loads the HTTP client, tables, …
  *
  * The help declares all commands, so the file of a command loads little: what its action needs is imported by the action.
- * `checks/layers.mjs` enforces that.
+ * `checks/rules/layers.mjs` enforces that.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";

@@ -1,0 +1,75 @@
+/**
+ * Runs the gate, in stages, and stops after the first stage that fails. The log ends with the names of what failed, and the sum:
+ * `N passed, N failed`. Run it: `npm run check` or `.ci/run` for the gate, `npm run test:nightly` for all in full.
+ * Arguments select steps by name, as in `npm run test:nightly -- "slow tests" site`; `--list` prints the names.
+ * Outside CI, or with `--resume`, it skips the steps that have passed on the same tree, unless they are named.
+ *
+ * It and its imports use only Node's own modules, because the first steps install everything else.
+ * @module
+ */
+import { randomInt } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { bootstrap, root } from "../../scripts/bootstrap.mjs";
+import { PassedSteps } from "./passed-steps.mjs";
+import { GATE, NIGHTLY } from "./plans.mjs";
+import { conclude, print, runStages } from "./runner.mjs";
+
+const { values, positionals: asked } = parseArgs({
+  options: { nightly: { type: "boolean" }, list: { type: "boolean" }, resume: { type: "boolean" } },
+  allowPositionals: true,
+});
+const stages = values.nightly ? NIGHTLY : GATE;
+const all = stages.flatMap(({ steps }) => steps);
+const names = all.map(({ name }) => name);
+const run = asked.length === 0 ? runAll : runAsked;
+
+if (values.list) print(names.join("\n"));
+else conclude(await (values.nightly ? withSeed(run) : run()));
+
+function runAll() {
+  const resumes = values.resume || process.env["CI"] !== "true";
+  const passed = resumes ? new PassedSteps(root, process.env) : undefined;
+  // For `pack` of packages.mjs.
+  shareFolder("GATE_PACKS");
+  if (values.nightly) {
+    // For `hasTurn` of gate.mjs.
+    process.env["HEARSAY_TURNS"] ||= "one";
+    shareFolder("HEARSAY_CALLS");
+  }
+  return runStages(stages, passed);
+}
+
+function runAsked() {
+  const unknown = asked.find((name) => !names.includes(name));
+  if (unknown !== undefined) {
+    throw new Error(`there is no step "${unknown}"; --list prints the names of the steps`);
+  }
+  bootstrap();
+  const steps = all.filter(({ name }) => asked.includes(name));
+  return runStages([{ name: "selected steps", steps, width: 1 }]);
+}
+
+/**
+ * Gives all steps a temporary folder.
+ * @param {string} variable The environment variable that names it.
+ */
+function shareFolder(variable) {
+  const folder = (process.env[variable] = mkdtempSync(join(tmpdir(), "hearsay-ci-")));
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+}
+
+/**
+ * Draws the seed of a nightly run, unless one is given, and prints it before and after the run.
+ * @param {typeof run} work
+ */
+async function withSeed(work) {
+  const seed = (process.env["HEARSAY_NIGHTLY"] ||= String(randomInt(1, 1e9)));
+  const again = `The seed of this run: HEARSAY_NIGHTLY=${seed}`;
+  print(again);
+  const outcome = await work();
+  print(`\n${again}`);
+  return outcome;
+}

@@ -1,0 +1,107 @@
+/**
+ * Promise: each adapter works with the oldest version of its framework that it claims, with those in wide use, and with the latest
+ * release of each major version.
+ *
+ * Runs each `programs/*.mjs` in each set of versions; a program passes if it ends by itself with 0. Needs a build.
+ * Run it: `node checks/packages/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without arguments, it runs the gate's sample.
+ * `--latest` ignores the lock files, and installs the latest releases. At night, all sets take turns, with and without `--latest`.
+ * @module
+ */
+import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import { hasTurn, isNightly } from "../../../scripts/gate.mjs";
+import { ownNetwork } from "../../../scripts/own-network.mjs";
+import { describe, each, run } from "../../gate/programs.mjs";
+import { Assertions, reportFigure } from "../../gate/report.mjs";
+import { root } from "../../rules/sources.mjs";
+import { envFor, installLatest, makeProject, nodeFor, SETS } from "./sets.mjs";
+
+const FOLDER = join(root, "checks/packages/frameworks/programs");
+const PROGRAMS = readdirSync(FOLDER)
+  .filter((file) => file.endsWith(".mjs"))
+  .map((file) => basename(file, ".mjs"));
+
+const asked = process.argv.slice(2);
+const known = ["--latest", ...SETS, ...PROGRAMS];
+const unknown = asked.filter((name) => !known.includes(name));
+if (unknown.length > 0) {
+  throw new Error(`unknown: ${unknown.join(", ")}; there are ${known.join(", ")}`);
+}
+
+/** @param {readonly string[]} names */
+function chosen(names) {
+  const some = names.filter((name) => asked.includes(name));
+  return some.length > 0 ? some : names;
+}
+
+/** Each night runs all programs with this set, and the gate runs one of them. */
+const MAIN_SET = "newest";
+const GATE_PROGRAM = "socket.io";
+
+/**
+ * @param {string} set
+ * @param {readonly string[]} programs
+ * @param {string} [latest] The folder with the set's latest releases.
+ */
+async function runPrograms(set, programs, latest) {
+  const project = await makeProject(set, FOLDER, latest);
+  // With certificates for a registry, Node needs three times as long to start.
+  const env = { ...process.env, SET: set, NODE_EXTRA_CA_CERTS: "" };
+  try {
+    await each(programs, 2, async (program) => {
+      const started = performance.now();
+      const options = { cwd: project, timeoutMs: 900_000, env };
+      const [command = "", ...args] = [...ownNetwork(), nodeFor(set), `${program}.mjs`];
+      const outcome = await run(command, args, options);
+      const claim = `${program} with the ${set} versions${latest ? " at their latest releases" : ""}`;
+      process.stdout.write(`${claim}: ${Math.round((performance.now() - started) / 1000)} s\n`);
+      assertions.that(outcome.code === 0, claim, describe(outcome));
+    });
+  } finally {
+    rmSync(project, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Prints the installed versions, so that a failure can be reproduced after the next release.
+ * @type {(set: string, folder: string) => void}
+ */
+function printVersions(set, folder) {
+  const { packages } = JSON.parse(readFileSync(join(folder, "package-lock.json"), "utf8"));
+  const versions = Object.keys(packages[""].dependencies).map(
+    (name) => `${name}@${packages[`node_modules/${name}`].version}`,
+  );
+  process.stdout.write(`latest releases of the ${set} versions: ${versions.join(" ")}\n`);
+}
+
+/**
+ * A new major version is not a failure, because no adapter claims it yet.
+ * @param {string} folder
+ */
+async function reportNewMajors(folder) {
+  const options = { cwd: folder, env: envFor("newest"), timeoutMs: 600_000 };
+  const outcome = await run("npm", ["outdated", "--json"], options);
+  const { error, ...outdated } = JSON.parse(outcome.stdout);
+  assertions.that(error === undefined, "npm lists the new major versions", describe(outcome));
+  const majors = Object.entries(outdated).map(([name, { latest }]) => `${name}@${latest}`);
+  reportFigure("major versions of frameworks that no set has", majors.join(" ") || "none");
+}
+
+const isAsked = asked.length > 0;
+const isLatestOnly = asked.includes("--latest");
+const assertions = new Assertions();
+for (const [i, set] of chosen(SETS).entries()) {
+  const programs = isAsked || isNightly ? chosen(PROGRAMS) : [GATE_PROGRAM];
+  const runsLocked = isAsked ? !isLatestOnly : set === MAIN_SET || hasTurn(SETS.length + i);
+  if (runsLocked) await runPrograms(set, programs);
+  if (!isLatestOnly && !hasTurn(i)) continue;
+  const latest = await installLatest(set);
+  try {
+    printVersions(set, latest);
+    if (set === "newest") await reportNewMajors(latest);
+    await runPrograms(set, programs, latest);
+  } finally {
+    rmSync(latest, { recursive: true, force: true });
+  }
+}
+assertions.conclude("frameworks");

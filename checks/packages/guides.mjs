@@ -1,0 +1,331 @@
+/**
+ * Runs the guides: this check does what a page of `docs/guides/` says, block by block, in a new
+ * folder in which `hearsay` is installed.
+ *
+ *     ```js run                 a program that must end by itself, without an error; also `ts run`
+ *     ```js title="hello.mjs"   a file, written into the folder; any language
+ *     ```sh run                 commands that must succeed
+ *     ```sh terminal            commands in a terminal of their own, which runs until the end of the page
+ *     ```text output            what the block before it prints: these lines in this order, with other numbers
+ *     ```text output 1          what the first terminal of the page has printed by then
+ *     <!-- ctrl-c 1 -->         Ctrl-C in the first terminal
+ *
+ * Commands with an output run again until they print it, for at most a minute. Ports from 7900 to 7999
+ * are replaced by free ones, so that guides can run beside each other and beside real agents. Run
+ * it: `node checks/packages/guides.mjs [PAGE...]`.
+ * @module
+ */
+import { spawn } from "node:child_process";
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, delimiter, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { freePort } from "../../scripts/free-port.mjs";
+import { lacks } from "../../scripts/gate.mjs";
+import { compile } from "../../scripts/source-hooks.mjs";
+import { Assertions, runsAs } from "../gate/report.mjs";
+import { root } from "../rules/sources.mjs";
+
+/**
+ * @typedef {"program" | "file" | "commands" | "terminal" | "output" | "interrupt"} Kind
+ * @typedef {{ kind: Kind, line: number, text: string, name?: string | undefined, isTyped: boolean, terminal?: number }} Block
+ *   `terminal` is the number of the terminal that the block is about, where that is not the one before it.
+ * @typedef {{ output: string, code: number | null | undefined, end: (signal?: NodeJS.Signals) => void }} Running
+ *   `code` is undefined while it runs.
+ */
+
+/** How long commands may take, and how long output is waited for. */
+const PATIENCE_MS = 60_000;
+
+/**
+ * @param {string} markdown
+ * @returns {Block[]}
+ */
+export function guideBlocks(markdown) {
+  const fence =
+    /^(?<ticks>`{3,}|~{3,})(?<language>\w+) (?:(?<word>run|terminal|output)(?: (?<terminal>\d+))?|title="(?<name>[^"]+)")[ \t]*\n(?<text>[^]*?)^\k<ticks>[ \t]*$|^<!-- ctrl-c (?<interrupted>\d+) -->$/gmu;
+  return Array.from(markdown.matchAll(fence), ({ index, groups = {} }) => ({
+    kind: groups["interrupted"] ? "interrupt" : kindOf(groups["language"], groups["word"]),
+    line: markdown.slice(0, index).split("\n").length,
+    text: groups["text"] ?? "",
+    name: groups["name"],
+    isTyped: groups["language"] === "ts",
+    ...(terminalOf(groups) !== undefined && { terminal: Number(terminalOf(groups)) }),
+  }));
+}
+
+/** @param {Record<string, string | undefined>} groups */
+function terminalOf({ terminal, interrupted }) {
+  return terminal ?? interrupted;
+}
+
+/**
+ * @param {string | undefined} language
+ * @param {string | undefined} word
+ * @returns {Kind}
+ */
+function kindOf(language, word) {
+  if (word === undefined) return "file";
+  if (word === "output") return "output";
+  if (word === "terminal") return "terminal";
+  return language === "sh" ? "commands" : "program";
+}
+
+/**
+ * Whether the lines of `expected` are in `output`, in this order. Numbers may differ, and so may the width of spaces.
+ * @param {string} expected
+ * @param {string} output
+ */
+export function showsLines(expected, output) {
+  const lines = expected
+    .trim()
+    .split("\n")
+    .map((line) =>
+      line
+        .trim()
+        .replaceAll(/[\\^$.*+?()[\]{}|]/gu, "\\$&")
+        .replaceAll(/\d+/gu, "\\d+")
+        .replaceAll(/\s+/gu, "\\s+")
+        .replaceAll("…", ".*"),
+    );
+  return new RegExp(lines.join("[^]*\\n\\s*"), "u").test(output);
+}
+
+/**
+ * Carries out one page.
+ * @param {string} page
+ * @param {string} markdown
+ * @param {string} modules The `node_modules` in which `hearsay` is installed.
+ * @param {Assertions} assertions
+ * @param {number} [patienceMs]
+ */
+export async function checkGuide(page, markdown, modules, assertions, patienceMs = PATIENCE_MS) {
+  const folder = mkdtempSync(join(tmpdir(), "hearsay-guide-"));
+  symlinkSync(modules, join(folder, "node_modules"), "junction");
+  const withPorts = await freePorts(`${markdown} 7946 7980`);
+  const env = {
+    ...process.env,
+    HEARSAY_HTTP: withPorts("127.0.0.1:7980"),
+    NO_COLOR: "1",
+    PATH: [join(modules, ".bin"), process.env["PATH"]].join(delimiter),
+  };
+  /** @type {(command: string, args: readonly string[]) => Running} */
+  const open = (command, args) => start(command, args, folder, env);
+  /** @type {Running[]} */
+  const terminals = [];
+  const blocks = guideBlocks(withPorts(markdown));
+  try {
+    for (const [index, { kind, line, text, name, isTyped, terminal: number }] of blocks.entries()) {
+      const following = blocks[index + 1];
+      const isShown = following?.kind === "output" && following.terminal === undefined;
+      const expected = isShown ? following.text : "";
+      const claim = `${page}:${line}`;
+      if (kind === "file") writeFileSync(join(folder, basename(name ?? "")), text);
+      if (kind === "program") {
+        const code = isTyped ? compile(pathToFileURL(`block-${line}.ts`).href, text) : text;
+        writeFileSync(join(folder, `block-${line}.mjs`), code);
+        const program = () => open(process.execPath, [`block-${line}.mjs`]);
+        await checkCommands(claim, program, expected, assertions, patienceMs);
+      }
+      if (kind === "commands") {
+        const commands = () => open("sh", ["-e", "-c", text]);
+        await checkCommands(claim, commands, expected, assertions, patienceMs);
+      }
+      if (kind === "terminal") {
+        const terminal = open("sh", ["-e", "-c", text]);
+        terminals.push(terminal);
+        await checkTerminal(claim, terminal, expected, assertions, patienceMs);
+      }
+      if (number !== undefined) {
+        const terminal = terminals[number - 1];
+        if (terminal === undefined) throw new Error(`${claim}: the page has no terminal ${number}`);
+        if (kind === "interrupt") terminal.end("SIGINT");
+        else await checkTerminal(claim, terminal, text, assertions, patienceMs);
+      }
+    }
+  } finally {
+    for (const terminal of terminals) terminal.end();
+    await until(() => terminals.every(({ code }) => code !== undefined), patienceMs);
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Waits until a terminal has printed what it should, or anything if nothing is expected.
+ * @param {string} claim
+ * @param {Running} terminal
+ * @param {string} expected
+ * @param {Assertions} assertions
+ * @param {number} patienceMs
+ */
+async function checkTerminal(claim, terminal, expected, assertions, patienceMs) {
+  const isShown = () => terminal.output !== "" && showsLines(expected, terminal.output);
+  await until(() => isShown() || terminal.code !== undefined, patienceMs);
+  assertions.that(isShown(), `${claim} is printed in a terminal`, report(terminal, expected));
+}
+
+/**
+ * @param {string} claim
+ * @param {() => Running} open
+ * @param {string} expected
+ * @param {Assertions} assertions
+ * @param {number} patienceMs
+ */
+async function checkCommands(claim, open, expected, assertions, patienceMs) {
+  const deadline = performance.now() + patienceMs;
+  // Each try starts processes, and must not keep the machine busy.
+  let pauseMs = 250;
+  for (;;) {
+    const running = open();
+    await until(() => running.code !== undefined, patienceMs);
+    const isRight = running.code === 0 && showsLines(expected, running.output);
+    if (!isRight && expected !== "" && performance.now() < deadline) {
+      running.end();
+      await sleep(pauseMs);
+      pauseMs = Math.min(1.5 * pauseMs, 2000);
+      continue;
+    }
+    running.end();
+    assertions.that(isRight, `${claim} runs to its end`, report(running, expected));
+    return;
+  }
+}
+
+/**
+ * @param {Running} running
+ * @param {string} expected
+ */
+function report({ code, output }, expected) {
+  const end = code === undefined ? "it still runs" : `exit code ${code}`;
+  const wanted = expected === "" ? "" : `expected:\n${expected}\n`;
+  return `${wanted}printed:\n${output}\n${end}`;
+}
+
+/**
+ * Starts a program as the head of a group of processes, which `end` ends as a whole.
+ * @param {string} command
+ * @param {readonly string[]} args
+ * @param {string} cwd
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {Running}
+ */
+function start(command, args, cwd, env) {
+  const child = spawn(command, args, {
+    cwd,
+    env,
+    detached: true,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  /** @type {Running} */
+  const running = {
+    output: "",
+    code: undefined,
+    end: (signal = "SIGKILL") => {
+      try {
+        if (child.pid !== undefined) process.kill(-child.pid, signal);
+      } catch {
+        // All of the group have ended by themselves.
+      }
+    },
+  };
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding("utf8").on("data", (text) => (running.output += text));
+  }
+  child.on("error", ({ message }) => {
+    running.output += message;
+    running.code = null;
+  });
+  child.on("close", (code) => (running.code = code));
+  return running;
+}
+
+/**
+ * @param {() => boolean} isSo
+ * @param {number} patienceMs
+ */
+async function until(isSo, patienceMs) {
+  const deadline = performance.now() + patienceMs;
+  while (!isSo() && performance.now() < deadline) await sleep(20);
+}
+
+/**
+ * A function that replaces the ports of a page by free ones, each by the same one everywhere.
+ * @param {string} page
+ * @returns {Promise<(text: string) => string>}
+ */
+async function freePorts(page) {
+  const shown = [...new Set(page.match(/\b79\d\d\b/gu) ?? [])];
+  const ports = await Promise.all(shown.map(() => freePort()));
+  const free = new Map(shown.map((port, index) => [port, String(ports[index])]));
+  return (text) => text.replaceAll(/\b79\d\d\b/gu, (port) => free.get(port) ?? port);
+}
+
+/**
+ * Whether this check runs a page: those of `docs/guides/`, and all that show the output of a block.
+ * @param {string} page
+ * @param {string} markdown
+ */
+export function isGuide(page, markdown) {
+  const showsOutput = guideBlocks(markdown).some(({ kind }) => kind === "output");
+  return showsOutput || page.startsWith("docs/guides/");
+}
+
+export function guidePages() {
+  const docs = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" });
+  const pages = docs.filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`);
+  return ["README.md", ...pages.toSorted()].filter((page) =>
+    isGuide(page, readFileSync(join(root, page), "utf8")),
+  );
+}
+
+/**
+ * The README as a reader follows it whose Node.js cannot run TypeScript: only the file's name changes.
+ * @param {string} readme
+ */
+export function asJavaScript(readme) {
+  return readme.replaceAll(".mts", ".mjs");
+}
+
+/**
+ * Runs the README's program as JavaScript, and as TypeScript on the Node.js 22 that `.ci/run` installs.
+ * @param {string} readme
+ * @param {string} modules
+ * @param {Assertions} assertions
+ */
+async function checkReadme(readme, modules, assertions) {
+  await checkGuide("README.md as JavaScript", asJavaScript(readme), modules, assertions);
+  const runtimes = process.env["HEARSAY_RUNTIMES"] ?? "";
+  const installed = existsSync(runtimes) ? readdirSync(runtimes) : [];
+  const folder = installed.find((name) => name.startsWith("nodejs-22"));
+  if (folder === undefined) {
+    lacks("HEARSAY_RUNTIMES lacks Node.js 22: see .ci/run");
+    return;
+  }
+  const typed = readme.replaceAll(/^node /gmu, `"${join(runtimes, folder, "bin", "node")}" `);
+  await checkGuide("README.md as TypeScript", typed, modules, assertions);
+}
+
+if (runsAs(import.meta.url)) {
+  const named = process.argv.slice(2).map((path) => basename(path));
+  const pages = guidePages();
+  const unknown = named.filter((name) => !pages.some((page) => basename(page) === name));
+  if (unknown.length > 0) throw new Error(`no such guide: ${unknown.join(", ")}`);
+  const assertions = new Assertions();
+  for (const page of pages) {
+    if (named.length > 0 && !named.includes(basename(page))) continue;
+    const markdown = readFileSync(join(root, page), "utf8");
+    const modules = join(root, "node_modules");
+    if (page === "README.md") await checkReadme(markdown, modules, assertions);
+    else await checkGuide(page, markdown, modules, assertions);
+  }
+  assertions.conclude("guides");
+}

@@ -1,0 +1,48 @@
+/**
+ * Promise: the library runs on every Node that its `engines` allow, imported and required.
+ * @module
+ */
+import { join } from "node:path";
+import { lacks } from "../../../scripts/gate.mjs";
+import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
+import { Project } from "./project.mjs";
+
+/** Of conda-forge's builds: the oldest that is allowed, the first that can require a module, and a new one of each later line. */
+const VERSIONS = ["20.1.0", "20.19.3", "22.22.3", "24.16.0"];
+
+/** From this version on, programs may mix `import` and `require`. */
+const MIXES = "20.19.3";
+const MIXED = `const required = require("hearsay");
+import("hearsay").then(async (imported) => {
+  const different = Object.keys(imported).filter((name) => imported[name] !== required[name]);
+  const shared = required.sharedNode();
+  console.log(different.length, shared === imported.sharedNode() && shared instanceof imported.HearsayNode);
+  await shared.close();
+});
+`;
+
+/**
+ * @param {import("./project.mjs").Job} job
+ * @param {import("./project.mjs").Assertions} assertions
+ */
+export async function checkNodes({ folder, library }, assertions) {
+  const project = new Project(folder, assertions);
+  await project.install([library.tarball]);
+  project.write("import.mjs", IMPORTED + PRINT);
+  project.write("require.cjs", REQUIRED + PRINT);
+  project.write("mixed.cjs", MIXED);
+  for (const version of VERSIONS) {
+    const prefix = join(folder, `node-${version}`);
+    const create = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge"];
+    const outcome = await project.run(["micromamba", ...create, `nodejs=${version}`]);
+    if (lacks(outcome.code === 0 ? undefined : `micromamba cannot install Node ${version}`))
+      continue;
+    const node = join(prefix, "bin", "node");
+    for (const file of ["import.mjs", "require.cjs"]) {
+      await project.runs(`Node ${version} runs ${file}`, [node, file], /^hello$/mu);
+    }
+    if (VERSIONS.indexOf(version) < VERSIONS.indexOf(MIXES)) continue;
+    const claim = `on Node ${version}, import and require give the same classes and shared node`;
+    await project.runs(claim, [node, "mixed.cjs"], /^0 true$/mu);
+  }
+}

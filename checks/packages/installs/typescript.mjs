@@ -1,0 +1,78 @@
+/**
+ * Promise: programs in TypeScript 5.4 and later compile, whatever kind of modules they are, with and without the types of Node,
+ * and also when the compiler checks the library's declarations.
+ * @module
+ */
+import { each } from "../../gate/programs.mjs";
+import { entryPoints } from "../tarballs.mjs";
+import { Project } from "./project.mjs";
+
+/** The oldest that is promised, the last that is written in JavaScript, and the one that this repository uses. */
+const COMPILERS = ["5.4.5", "6.0.3", "7.0.2"];
+
+/**
+ * As `tsc --init` and the usual bases set them.
+ * @type {Readonly<Record<string, object>>}
+ */
+const MODULES = {
+  nodenext: { module: "nodenext", target: "es2022" },
+  node16: { module: "node16", target: "es2022" },
+  bundler: { module: "esnext", moduleResolution: "bundler", target: "es2022" },
+  commonjs: { module: "commonjs", target: "es2016" },
+};
+
+/** @type {readonly string[]} */
+const NONE = [];
+const NODE = ["node"];
+
+/** What a program gets is not `any`, and the literals in an answer are not widened. */
+const TYPED = `
+import { createNode, defineRequest } from "hearsay";
+const node = createNode({ name: "a", bind: "127.0.0.1:0" });
+node.on("join", ({ member }) => {
+  const name: string = member.name;
+  // @ts-expect-error
+  const wrong: number = member.name;
+  return [name, wrong];
+});
+const seat = defineRequest<number, { status: "ok" | "full"; rows: string[] }>("seat");
+node.handle(seat, async () => ({ status: "ok", rows: ["A"] }));
+// @ts-expect-error
+node.handle(seat, async () => ({ status: "gone", rows: [] }));
+node.handle("length", (text: string) => text.length);
+`;
+
+/**
+ * @param {import("./project.mjs").Job} job
+ * @param {import("./project.mjs").Assertions} assertions
+ */
+export async function checkTypeScript({ folder, library }, assertions) {
+  const project = new Project(folder, assertions);
+  const compilers = COMPILERS.map((version) => `typescript-${version}@npm:typescript@${version}`);
+  if (!(await project.install([library.tarball, "@types/node@20", ...compilers]))) return;
+  const imports = entryPoints(library.manifest).map((name, index) => {
+    return `import * as entry${index} from "${name}";\n`;
+  });
+  const entries = imports.map((_, index) => `entry${index}`).join(", ");
+  project.write("program.ts", `${imports.join("")}${TYPED}export const entries = [${entries}];\n`);
+
+  // A compiler that checks declarations without the types of Node sees most, and with them takes twice as long.
+  const kinds = Object.keys(MODULES);
+  const programs = COMPILERS.flatMap((version) =>
+    kinds.map((kind) => ({ version, kind, types: NONE, skipLibCheck: false })),
+  );
+  const [oldest = ""] = COMPILERS;
+  programs.push(
+    { version: oldest, kind: "nodenext", types: NODE, skipLibCheck: false },
+    ...kinds.map((kind) => ({ version: oldest, kind, types: NODE, skipLibCheck: true })),
+  );
+  await each(programs, 2, async ({ version, kind, types, skipLibCheck }) => {
+    const claim = `TypeScript ${version}, ${kind}, types [${types.join()}], skipLibCheck ${skipLibCheck}`;
+    const config = `${claim.replaceAll(/[^\w.]+/gu, "-")}.json`;
+    const options = { strict: true, noEmit: true, skipDefaultLibCheck: true, skipLibCheck, types };
+    const compilerOptions = { ...options, ...MODULES[kind] };
+    project.write(config, JSON.stringify({ compilerOptions, files: ["program.ts"] }));
+    const compiler = project.tool(`typescript-${version}/bin/tsc`, "-p", config);
+    await project.runs(`${claim}: a program compiles`, compiler);
+  });
+}
