@@ -20,7 +20,7 @@ type Action = readonly [label: string, command: string];
 export function Actions({ run, at, chosen, onChoose, onCommand }: ActionsProps) {
   const names = namesOf(run);
   const node = names.includes(chosen) ? chosen : (names[0] ?? "");
-  const whole = run.type === "cluster" ? networkActions(names) : [];
+  const whole = networkActions(run, names);
   return (
     <section class="actions">
       <h2>
@@ -73,7 +73,7 @@ export function namesOf(run: Run): readonly string[] {
   return (run.moments[0]?.states ?? []).map((_, i) => `n${i + 1}`);
 }
 
-function nodeActions(
+export function nodeActions(
   run: Run,
   at: number,
   node: string,
@@ -96,14 +96,8 @@ function nodeActions(
   ];
 }
 
-/** Everything that buttons can do at this time, to one node or to all. */
-export function actionsOf(run: Run, at: number, node: string): readonly Action[] {
-  const names = namesOf(run);
-  const whole = run.type === "cluster" ? networkActions(names) : [];
-  return [...nodeActions(run, at, node, names), ...whole];
-}
-
-function networkActions(names: readonly string[]): readonly Action[] {
+export function networkActions(run: Run, names: readonly string[]): readonly Action[] {
+  if (run.type === "crowd") return [];
   const half = Math.ceil(names.length / 2);
   const sides = [names.slice(0, half), names.slice(half)].map((side) => side.join(" "));
   return [

@@ -143,10 +143,9 @@ test("any history of states leaves groups, counts and samples right", () => {
       for (const [i, state] of steps) {
         table.setState(members[i] as Member, state, REASON, at(0));
         if (i % 3 === 0) table.sample(2, -1 as PeerId, rng);
-        for (const each of states) {
-          const expected = members.filter((member) => member.state === each).length;
-          expect(table.othersIn(each)).toBe(expected);
-        }
+        const count = (each: MemberState) => members.filter((one) => one.state === each).length;
+        expect(table.size).toBe(count("alive"));
+        expect(table.liveCount).toBe(count("alive") + count("suspect") + 1);
       }
       const alive = members.filter((member) => member.state === "alive").map((m) => m.peer);
       expect(table.sample(99, -1 as PeerId, rng).sort()).toEqual(alive.sort());

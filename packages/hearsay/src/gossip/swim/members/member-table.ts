@@ -88,11 +88,6 @@ export class MemberTable implements Audience, PeerSampler {
     return this.rows.length >= this.#config.maxMembers;
   }
 
-  /** The number of other members in this state. */
-  othersIn(state: MemberState): number {
-    return this.byState.count(state);
-  }
-
   get(name: string): Member | undefined {
     // Looks the name up in the shared peer table: a map in each node would be most of a member's
     // memory.

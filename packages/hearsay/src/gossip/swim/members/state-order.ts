@@ -38,12 +38,6 @@ export class StateOrder {
     return false;
   }
 
-  /** How many members are in this state. */
-  count(state: MemberState): number {
-    const group = GROUPS.indexOf(state);
-    return (this.ends[group] as number) - (this.ends[group - 1] ?? 0);
-  }
-
   /** The dead members, followed by the members that have left. */
   gone(): readonly Member[] {
     return this.members.slice(this.ends[1]);
