@@ -1,11 +1,12 @@
 /**
- * The directory: each node has a row with the open names of each member. `core/kernel/directory.ts` has
- * its guarantees.
+ * The directory: every node keeps one row for each member, which lists the names that the member
+ * has open. `core/kernel/directory.ts` states the guarantees.
  *
- * A member sends its changes to all in an acknowledged multicast. The acknowledgement names the members that have one of the
- * opened names too, each with the version of its row. When this node has those versions, the change
- * is settled. The first multicast of a process is a survey: its acknowledgement names all members that have any
- * name open.
+ * A member sends the changes of its row to all members in an acknowledged multicast. The
+ * acknowledgement lists the members that also have one of the newly opened names, each with the
+ * version of its row. Once the sender has those versions, the change is settled. The first
+ * multicast of a process is a survey: its acknowledgement lists all members that have any name
+ * open.
  * @see docs/protocols/directory.md
  * @module
  */
@@ -56,22 +57,23 @@ import type {
 
 export interface DirectoryOptions {
   readonly name: string;
-  /** Seconds since 1970 at boot. */
+  /** The boot time of the process, in seconds since 1970. */
   readonly epoch: number;
   readonly peers: Peers;
-  /** The zone of a member or of this node; empty without one. */
+  /** Returns the zone of a member or of this node, or an empty string if it has no zone. */
   readonly zoneOf: (member: string) => string;
   readonly degraded?: DegradedMembers;
 }
 
 /**
- * Time between two checks with a neighbour. Multicasts miss a member only while the members change,
- * which has checks of its own. Little traffic at rest.
+ * The interval between two checksum comparisons with a neighbour. It can be long, which keeps idle
+ * traffic low, because multicasts miss a member only during membership changes, and those trigger
+ * their own comparisons.
  */
 const ROUND_MS = 5000;
 /**
- * Bytes of directory updates that wait for one peer. The peer gets further changes when it reads
- * again.
+ * The number of bytes of directory updates that wait for one peer. Beyond the limit, the peer gets
+ * further changes only when it reads again.
  */
 const MAX_DIRECTORY_BACKLOG_BYTES: number = 32 << 20;
 
@@ -83,8 +85,8 @@ interface DelayedAck {
 }
 
 /**
- * After so many keys, an answer continues in another message. Decoding one must not block the event
- * loop.
+ * After this many keys, an answer continues in another message, so that decoding a message does not
+ * block the event loop.
  */
 const KEYS_A_MESSAGE = 8192;
 
@@ -105,19 +107,27 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
   private readonly missing: MissingRows;
   private readonly newcomers: Newcomers;
   private readonly multicasts: AckedMulticasts<RowChanges, RowVersion, DirectoryContext>;
-  /** Acknowledgements, by multicast, that wait until their origin is a member here: only then does its row count. */
+  /**
+   * The acknowledgements, keyed by multicast, that are delayed until this node knows their origin
+   * as a member, because the origin's row counts only from then on.
+   */
   private readonly delayed = new LazyMap<number, DelayedAck>();
   private readonly delayedUntil = new Deadlines<number>();
-  /** `NEVER` while the directory sleeps. */
+  /** The time of the next periodic check, or `NEVER` while the directory is idle. */
   private roundAt: Instant = NEVER;
   private multicastAt: Instant = NEVER;
-  /** The multicast of this node has come back, and waits for the rows that it has named. */
+  /**
+   * Whether this node's multicast has been acknowledged, and is waiting for the rows that the
+   * acknowledgement lists.
+   */
   private hasAck = false;
-  /** The members that the latest multicast with the whole row has passed over. */
+  /** The members that this node's latest multicast of its whole row has skipped. */
   private passedOver: readonly string[] = [];
   private checkAt: Instant = NEVER;
   private neighbours: readonly PeerId[] = [];
-  /** Members whose rows have come by repair since the last announcement to the neighbours. */
+  /**
+   * The members whose rows were fetched by repair since the last announcement to the neighbours.
+   */
   private readonly fetched = new LazySet<string>();
   private rounds = 0;
 
@@ -136,7 +146,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
     this.multicasts = new AckedMulticasts(peers, {
       treeOf: () => ring.tree,
       send: (peer, id, reach, changes, context) => {
-        // A row counts only if its origin is a member, and this multicast is faster than gossip.
+        // Introduce the origin, because its row counts only if it is a known member, and this
+        // multicast is faster than the gossip about its join.
         if (isWholeRow(changes)) {
           context.effects.signal({ type: "introduce", peer, name: changes.member });
         }
@@ -184,7 +195,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
 
   get unheard(): readonly PeerId[] {
     const table = this.table;
-    // A row that has only its first version comes from a survey, which has no keys.
+    // A row that is still at its first version comes from a survey without keys, so the member's
+    // names are still unknown.
     const names = this.passedOver.filter((name) => table.versionOf(name) === table.runOf(name));
     return names.flatMap((name) => this.ring.named(name) ?? []);
   }
@@ -225,7 +237,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
     const context = { now, rng, effects };
     if (input.type === "signal") this.#onSignal(input.signal, context);
     else if (input.type === "timeout") this.#onTimeout(context);
-    // Sent when discovery has found the cluster. An earlier survey may have asked only other newcomers.
+    // The command is sent when discovery has found the cluster. The survey is repeated because an
+    // earlier survey may have reached only other newcomers.
     else if (input.type === "command") this.own.restartSurvey();
     else if (input.type !== "message") return;
     else if (input.isPosted === true) this.#onMessage(input.message, input.peer, context);
@@ -273,8 +286,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
   }
 
   /**
-   * Ends this node's multicast if it is complete. The next one begins at a timeout, so that names which
-   * are declared together share it.
+   * Ends this node's multicast if it is complete. The next multicast is started from a timer, so
+   * that names that are declared together travel in one multicast.
    */
   #advance({ now, effects }: DirectoryContext): void {
     if (this.hasAck && !this.missing.areAwaited && !this.newcomers.areAwaited) {
@@ -292,7 +305,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
     if (now >= this.multicastAt) {
       this.multicastAt = NEVER;
       const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
-      // Before a repeat, the keys are declared already, so a multicast without them would protect nothing.
+      // A repeated survey includes the keys: they have already been declared, so withholding them
+      // would protect nothing.
       const changes = this.own.beginMulticast(this.ring.hasRelays && !this.newcomers.isRepeating);
       this.newcomers.beginMulticast(changes);
       this.multicasts.finish(this.multicasts.begin(source, changes, context), [], context);
@@ -349,7 +363,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
     const isDirect = this.#peers.nameOf(from) === origin;
     const versions = this.newcomers.onMulticast(changes, isDirect, context.now);
     if (needed !== 0) versions.push({ member: own.member, version: needed });
-    // The origin has restarted within a second, or its clock was set back.
+    // This node has a newer version from an earlier process of the origin, which has restarted
+    // within a second or whose clock was set back. Ask the origin to continue above that version.
     if (table.runOf(origin) !== run && table.versionOf(origin) >= version) {
       versions.push({ member: origin, version: table.versionOf(origin) + 1 });
     }
@@ -375,7 +390,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
     if (!this.own.isComplete) {
       this.passedOver = all.filter(({ version }) => version === 0).map(({ member }) => member);
     }
-    // Prefers a neighbour that is named in the acknowledgement: it is alive, and has most rows.
+    // Fetch rows from a neighbour that the acknowledgement lists, if there is one, because that
+    // neighbour is alive and has most rows.
     const source = this.ring.tree.branches(EVERY_ZONE).find(({ peer }) => {
       const name = this.#peers.nameOf(peer);
       return versions.some(({ member }) => member === name);
@@ -413,7 +429,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
   #onDown(peer: PeerId, hasFailed: boolean, context: DirectoryContext): void {
     if (!this.ring.has(peer)) return;
     const name = this.#peers.nameOf(peer);
-    // The table's trees find the member by its place on the ring.
+    // Detach the member before removing it from the ring, because the table's trees find the member
+    // by its position on the ring.
     this.table.detach(name, hasFailed, context);
     this.ring.remove(peer);
     this.newcomers.onDown(name);
@@ -425,16 +442,17 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
     if (this.roundAt !== NEVER) this.#checkSoon(context.now);
   }
 
-  // Repair finds and fetches what multicasts have missed, as after a partition (van Renesse et al. 2008).
-  // Every few seconds, and with each new neighbour in the multicast tree, it compares the sum over
-  // all rows. The version of a fetched row goes to all neighbours, which request it if they lack it.
+  // Repair detects and fetches the changes that multicasts have missed, for example after a
+  // partition (van Renesse et al. 2008). A node compares the checksum of all rows with a neighbour
+  // every few seconds, and with each new neighbour in the multicast tree. It announces the version
+  // of each fetched row to all neighbours, which request the row if they lack it.
 
-  /** Schedules a check: the neighbours may have changed, or rows have come by repair. */
+  /** Schedules a check, because the neighbours may have changed or repair has fetched rows. */
   #checkSoon(now: Instant): void {
     this.checkAt = earlier(this.checkAt, later(now, MULTICAST_GRACE_MS));
   }
 
-  /** Checks with the next neighbour in turn. */
+  /** Compares the checksum with the next neighbour, in round-robin order. */
   #checkNext(context: DirectoryContext): void {
     const branches = this.ring.tree.branches(EVERY_ZONE);
     const branch = branches[this.rounds++ % branches.length];
@@ -528,7 +546,8 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
   #onRow(row: DirectoryRow, context: DirectoryContext): void {
     const { own, table, missing } = this;
     if (row.member === own.member || !table.replace(row, context)) return;
-    // What a newcomer fetches is not new to its neighbours.
+    // The rows that a newcomer fetches for its own multicast are not announced, because its
+    // neighbours already have them.
     if (!missing.isAwaited(row.member)) {
       this.fetched.add(row.member);
       this.#checkSoon(context.now);

@@ -1,5 +1,5 @@
 /**
- * The live members that have a directory, each with its place and zone.
+ * The live members that have a directory, each with its position on the hash ring and its zone.
  * @module
  */
 import { HAS_DIRECTORY, LazyMap, PeerSet } from "../../core/kernel/index.ts";
@@ -8,7 +8,7 @@ import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../../core/m
 
 export class MemberRing implements MemberPlaces {
   zone = "";
-  /** The most members so far. A partition can remove them all at once. */
+  /** The largest number of members so far. A partition can remove all of them at once. */
   largestSize = 0;
   readonly #self: string;
   readonly #place: number;
@@ -16,9 +16,9 @@ export class MemberRing implements MemberPlaces {
   readonly #lookUpZone: (member: string) => string;
   readonly #degraded: DegradedMembers | undefined;
   private readonly members: PeerSet;
-  /** Only the members that have a zone. */
+  /** The zone of each member that has one. */
   private readonly zones = new LazyMap<PeerId, string>();
-  /** A cache, which stays empty until a protocol needs a tree. */
+  /** A cache of ring distances, which stays empty until a protocol needs a tree. */
   readonly #distances = new LazyMap<PeerId, number>();
   #tree: MulticastTree | undefined;
 
@@ -44,12 +44,12 @@ export class MemberRing implements MemberPlaces {
     return this.members.all;
   }
 
-  /** The tree over all members. */
+  /** The multicast tree that spans all members. */
   get tree(): MulticastTree {
     return (this.#tree ??= new MulticastTree(this.members.all, this));
   }
 
-  /** Whether members pass messages on: there are many, or several zones. */
+  /** Whether the tree has relays, which is the case with many members or with several zones. */
   get hasRelays(): boolean {
     return this.tree.branches(EVERY_ZONE).some(({ reach }) => reach > 0);
   }
@@ -80,7 +80,10 @@ export class MemberRing implements MemberPlaces {
     return this.has(peer) && names.has(this.#peers.nameOf(peer));
   }
 
-  /** Adds a live member that the ring lacks, if it has a directory. Returns whether it has one. */
+  /**
+   * Adds a live member that is not on the ring yet, if it has a directory. Returns whether the
+   * member is on the ring.
+   */
   add(peer: PeerId): boolean {
     if (this.#peers.understands(peer, HAS_DIRECTORY)) {
       this.members.add(peer);
@@ -99,7 +102,7 @@ export class MemberRing implements MemberPlaces {
     this.#distances.delete(peer);
   }
 
-  /** Reads the zones again. Returns whether one has changed. */
+  /** Reads the zones again. Returns whether any zone has changed. */
   renewZones(): boolean {
     const own = this.#lookUpZone(this.#self);
     let hasChanged = own !== this.zone;

@@ -1,9 +1,10 @@
 /**
- * Rows of which another node has a newer version, and the requests for them.
+ * Tracks and requests the rows of which another node has a newer version.
  *
- * The node that has named the version is asked, twice if need be. If a multicast of this node waits for
- * the rows, their owners are asked next: one at a time, each for all remaining rows. So a newcomer
- * gets the whole table on few connections, even if many join at once.
+ * A row is first requested from its source, the node that announced the version, twice if
+ * necessary. If a multicast of this node is waiting for the rows, their owners are asked next, one
+ * owner at a time and each for all remaining rows. A newcomer therefore gets the whole table over
+ * few connections, even if many members join at once.
  * @module
  */
 import {
@@ -21,20 +22,21 @@ import type { DirectoryTable } from "./table.ts";
 import type { DirectoryContext, RowVersion } from "./wire.ts";
 
 /**
- * Time for a multicast that is under way to arrive by itself. As long as a multicast waits before it probes.
+ * How long to wait for a multicast that may still be in flight before requesting a row. A multicast
+ * waits equally long before it probes a silent member.
  */
 export const MULTICAST_GRACE_MS: number = ROUND_TRIP_MS;
 /**
- * A node that has not answered by then is not waited for, unless the row is its own. A dial between
- * continents fits.
+ * How long to wait for an answer, except from the row's owner, which has no time limit. The time is
+ * enough to connect between continents.
  */
 const ANSWER_MS = RESPONSE_MS;
-/** The source may itself still wait for the row the first time. */
+/** At the first attempt, the source may itself still be waiting for the row. */
 const ATTEMPTS_AT_SOURCE = 2;
 /**
- * Versions that a node keeps of members that it does not know to be alive, in addition to one for
- * each member that the cluster had at its largest. Beyond the limit, the oldest version is
- * forgotten, and its row waits for the next periodic check.
+ * The number of row versions that a node keeps for members that it does not know to be alive, in
+ * addition to one for each member that the cluster had at its largest. Beyond the limit, the oldest
+ * version is forgotten, and its row waits for the next periodic check.
  */
 const MAX_EARLY_VERSIONS = 1024;
 
@@ -42,9 +44,9 @@ interface MissingRow {
   version: number;
   readonly source: PeerId;
   attempts: number;
-  /** The node whose answer is open, or `NO_PEER`. */
+  /** The node whose answer is pending, or `NO_PEER`. */
   asked: PeerId;
-  /** Whether a multicast of this node waits for it. */
+  /** Whether a multicast of this node is waiting for the row. */
   isAwaited: boolean;
 }
 
@@ -54,7 +56,10 @@ export class MissingRows {
   readonly #posts: PacedPosts;
   private readonly rows = new LazyMap<string, MissingRow>();
   private readonly timers = new Deadlines<string>();
-  /** After a partition, a version can arrive before the gossip that its member is alive. */
+  /**
+   * The versions of members that are not known to be alive. After a partition, a version can arrive
+   * before the gossip that says that its member is alive.
+   */
   private readonly early = new LazyMap<string, { version: number; source: PeerId }>();
   private awaited = 0;
 
@@ -77,13 +82,17 @@ export class MissingRows {
     return this.rows.get(member)?.isAwaited === true;
   }
 
-  /** `source` may have this version. It is asked at `at`, if the row is still behind then. */
+  /**
+   * Records that `source` may have this version of a row. The row is requested at the time `at` if
+   * it is still outdated then.
+   */
   note({ member, version }: RowVersion, source: PeerId, at: Instant, isAwaited = false): void {
     if (version <= this.#table.versionOf(member)) return;
     if (this.#ring.named(member) === undefined) return this.#keepEarly(member, version, source);
     const known = this.rows.get(member);
     const row = known ?? { version, source, attempts: 0, asked: NO_PEER, isAwaited: false };
-    // A member that changes names all the time is always ahead, so an earlier goal stays.
+    // Keep an earlier target version, or this node would never catch up with a member that changes
+    // its names continuously.
     if (isAwaited && !row.isAwaited) {
       row.version = version;
       row.isAwaited = true;
@@ -93,7 +102,7 @@ export class MissingRows {
     if (row.asked === NO_PEER && at < this.timers.get(member)) this.timers.set(member, at);
   }
 
-  /** The member has joined or returned. */
+  /** Called when a member has joined or returned. */
   onUp(member: string, now: Instant): void {
     const early = this.early.get(member);
     if (early === undefined) return;
@@ -108,7 +117,7 @@ export class MissingRows {
     this.early.delete(oldest);
   }
 
-  /** The row of this member has changed, or the member is gone. */
+  /** Called when a member's row has changed, or the member is gone. */
   review(member: string): void {
     const row = this.rows.get(member);
     if (row === undefined) return;
@@ -117,8 +126,8 @@ export class MissingRows {
   }
 
   /**
-   * The peer has answered in full, or its session has ended. With `isFinal`, its own row is not
-   * requested again.
+   * Called when a peer has answered in full, or its session has ended. With `isFinal`, the peer's
+   * own row is not requested again.
    */
   onAnswered(peer: PeerId, isFinal: boolean, now: Instant): void {
     for (const [member, row] of this.rows) {
@@ -145,7 +154,7 @@ export class MissingRows {
         row.attempts = ATTEMPTS_AT_SOURCE;
         row.asked = firstOwner ??= owner;
       } else {
-        // A neighbour names it again when it has it.
+        // Give up for now. A neighbour announces the row again once it has fetched the row.
         this.#delete(member, row);
         continue;
       }

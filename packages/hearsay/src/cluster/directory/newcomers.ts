@@ -1,10 +1,11 @@
 /**
  * Introduces members that join at the same time through different members.
  *
- * Neither knows the other yet, so their multicasts miss each other. But both multicasts reach a third member,
- * whose acknowledgement to the later newcomer names the earlier one. The later newcomer waits until it has
- * heard of that join, and repeats its survey. Once is enough: whoever comes later still is told of
- * this node in turn.
+ * Two such newcomers do not know each other yet, so the multicast of each misses the other.
+ * However, both multicasts reach a third member, whose acknowledgement to the later newcomer names
+ * the earlier newcomer. The later newcomer waits until it has learned of that join, and then
+ * repeats its survey. One repetition is enough, because any member that joins even later is
+ * introduced to this node in the same way.
  * @module
  */
 import { later, LazyMap, LazySet, NEVER } from "../../core/kernel/index.ts";
@@ -12,21 +13,30 @@ import type { Instant } from "../../core/kernel/index.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { RowChanges, RowVersion } from "./wire.ts";
 
-/** Gossip of a join takes about a second among 500 members. */
+/** The gossip about a join takes about a second to spread among 500 members. */
 const JOIN_GOSSIP_MS = 2000;
 const JOIN_GOSSIP_MEMBERS = 500;
-/** Marks a newcomer in an acknowledgement. Every row is at least this new. */
+/** The version that marks a newcomer in an acknowledgement. Every row has at least this version. */
 export const NEWCOMER_VERSION = 1;
 
 export class Newcomers {
-  /** When the wait for unknown members ends. */
+  /** The time at which the wait for unknown members ends. */
   deadline: Instant = NEVER;
   readonly #ring: MemberRing;
-  /** The origins of recent surveys, and until when each counts as new, the soonest first. */
+  /**
+   * The origins of recent surveys, each with the time until which it counts as a newcomer. The
+   * earliest time comes first.
+   */
   private readonly recent = new LazyMap<string, Instant>();
-  /** Members that have joined since the multicast of this node began; `undefined` unless that multicast gets introductions. */
+  /**
+   * The members that have joined since this node's multicast began. It is `undefined` unless the
+   * acknowledgement of that multicast can name newcomers.
+   */
   private joined: Set<string> | undefined;
-  /** Newcomers that the acknowledgement has named, and that are not members here yet. */
+  /**
+   * The newcomers that the acknowledgement has named, and that this node does not know as members
+   * yet.
+   */
   private readonly unknown = new LazySet<string>();
   private hasMissed = false;
   /** Whether the current or next multicast of this node repeats one that has missed a newcomer. */
@@ -36,7 +46,10 @@ export class Newcomers {
     this.#ring = ring;
   }
 
-  /** How long a join may take to become known. In a mass start, the gossip queues grow with the cluster. */
+  /**
+   * How long a join may take to become known. The time grows with the cluster, because the gossip
+   * queues do so when many nodes start at once.
+   */
   get joinGossipMs(): number {
     return Math.ceil(JOIN_GOSSIP_MS * Math.max(1, this.#ring.size / JOIN_GOSSIP_MEMBERS));
   }
@@ -47,15 +60,17 @@ export class Newcomers {
   }
 
   /**
-   * Takes note of another member's multicast, and returns the newcomers to name in the acknowledgement. Only direct
-   * receivers name them, which keeps the acknowledgements of a large cluster small.
+   * Records another member's multicast, and returns the newcomers to name in the acknowledgement.
+   * Only direct receivers of the multicast name newcomers, which keeps acknowledgements small in a
+   * large cluster.
    */
   onMulticast(changes: RowChanges, isDirect: boolean, now: Instant): RowVersion[] {
     const origin = changes.member;
     this.#sweep(now);
     if (changes.base === 0 || isFirstWithKeys(changes)) {
       this.recent.delete(origin);
-      // This time is fixed, because each acknowledgement names all recent newcomers.
+      // This time does not grow with the cluster, because each acknowledgement names all recent
+      // newcomers.
       this.recent.set(origin, later(now, JOIN_GOSSIP_MS));
     }
     if (!isDirect || !isFirstWithKeys(changes)) return [];
@@ -67,7 +82,7 @@ export class Newcomers {
     this.joined = isFirstWithKeys(changes) ? new Set() : undefined;
   }
 
-  /** The acknowledgement of this node's multicast has named a newcomer. */
+  /** Called when the acknowledgement of this node's multicast names a newcomer. */
   onIntroduced(member: string, now: Instant): void {
     if (this.isRepeating || this.joined === undefined) return;
     if (this.#ring.named(member) !== undefined) this.hasMissed ||= this.joined.has(member);

@@ -1,11 +1,12 @@
 /**
- * The keys of this node, and how far they have spread.
+ * This node's own row: its keys, and how far they have spread.
  *
  *     declared ──▶ waits for a multicast ──▶ in the multicast ──▶ settled
  *
- * One multicast is under way at a time, so changes that come fast travel together. The first is a
- * survey, which asks for all rows. If the tree has relays, it has no keys: a member must know the
- * others with a key before they use it as a relay.
+ * Only one multicast is in flight at a time, so changes in quick succession are batched. The first
+ * multicast is a survey, which asks for all rows. If the tree has relays, the survey carries no
+ * keys, because a member must know the other members with a key before they use it as a relay for
+ * that key.
  * @module
  */
 import { LazySet } from "../../core/kernel/index.ts";
@@ -13,14 +14,15 @@ import type { Rng } from "../../core/kernel/index.ts";
 import type { DirectoryRow, RowChanges } from "./wire.ts";
 
 /**
- * Versions for each second since 1970: a process begins above those of the one before it. A million
- * changes a second, and versions stay safe integers.
+ * The number of versions that are reserved for each second since 1970, so that a process starts
+ * above the versions of its predecessor. It allows a million changes a second, and keeps versions
+ * within the safe integers.
  */
 const VERSIONS_A_SECOND: number = 1 << 20;
 
 export class OwnRow {
   readonly member: string;
-  /** 0 until this node has a row. */
+  /** The version of the row, or 0 until this node has a row. */
   version = 0;
   /** Whether a survey has asked all members for their rows. */
   isComplete = false;
@@ -29,7 +31,7 @@ export class OwnRow {
   private waiting: Set<string> = new LazySet();
   private underWay: ReadonlySet<string> | undefined;
   private run = 0;
-  /** The version of the latest multicast; 0 if the next one is a survey. */
+  /** The version of the latest multicast, or 0 if the next multicast is a survey. */
   private base = 0;
 
   constructor(member: string, epoch: number) {
@@ -37,7 +39,7 @@ export class OwnRow {
     this.#epoch = epoch;
   }
 
-  /** Whether a multicast can begin, and has something to say. */
+  /** Whether there are changes to send and no multicast is in flight. */
   get isDue(): boolean {
     return this.underWay === undefined && this.version > this.base;
   }
@@ -50,17 +52,23 @@ export class OwnRow {
     return this.isComplete && !this.waiting.has(key) && this.underWay?.has(key) !== true;
   }
 
-  /** The version of this row that the origin of these changes must have before they count as settled; 0 if it needs none. */
+  /**
+   * Returns the version of this row that the origin of these changes must have before the changes
+   * count as settled, or 0 if the origin does not need this row.
+   */
   versionFor({ base, keys }: RowChanges, hasRelays: boolean): number {
     if (keys.some((key) => this.keys.has(key))) return this.version;
     if (base !== 0 || this.keys.size === 0) return 0;
     if (!hasRelays) return this.version;
-    // Keys that were in no multicast yet will reach the origin in their own. Otherwise nodes that start
-    // together would all ask each other.
+    // The origin need not fetch keys that have not been multicast yet, because their own multicast
+    // will reach it. Otherwise, nodes that start together would all request each other's rows.
     return this.base > this.run ? this.base : 0;
   }
 
-  /** Begins a run above a version that other nodes have, unless the present run has reached it. */
+  /**
+   * Starts a new series of versions above a version that other nodes have, unless this row has
+   * already reached that version.
+   */
   raiseAbove(version: number, rng: Rng): void {
     if (this.version > 0 && this.version >= version) return;
     const min = Math.max(this.#epoch * VERSIONS_A_SECOND, version);
@@ -68,7 +76,7 @@ export class OwnRow {
     this.restartSurvey();
   }
 
-  /** The next multicast is a survey, and the whole row is declared again. */
+  /** Makes the next multicast a survey, and declares the whole row again. */
   restartSurvey(): void {
     this.base = 0;
     this.isComplete = false;
@@ -83,7 +91,10 @@ export class OwnRow {
     this.version++;
   }
 
-  /** With `hidesKeys`, a survey has no keys, and the whole row follows in a second multicast. */
+  /**
+   * Returns the changes for the next multicast. With `hidesKeys`, a survey carries no keys, and the
+   * whole row follows in a second multicast.
+   */
   beginMulticast(hidesKeys: boolean): RowChanges {
     const { member, version } = this;
     const [base, run] = [this.base, this.run];

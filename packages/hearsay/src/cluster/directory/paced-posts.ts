@@ -1,6 +1,6 @@
 /**
- * Rate limit for the directory's messages. While many members change names, the messages for one
- * peer share a frame.
+ * Limits the rate of the directory's messages. While many members change their names, the messages
+ * for one peer are batched into one frame.
  * @module
  */
 import { later, LazyMap, NEVER, LazySet } from "../../core/kernel/index.ts";
@@ -8,8 +8,8 @@ import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { DirectoryContext, DirectoryMessage } from "./wire.ts";
 
 /**
- * A node sends at most 250 frames a second for the directory, after a first burst of 50. A cap on
- * the CPU time for the directory.
+ * A node sends at most 250 frames a second for the directory, after an initial burst of 50. This
+ * limits the CPU time that the directory uses.
  */
 const FRAME_MS = 4;
 const BURST_MS = 200;
@@ -17,11 +17,14 @@ const BURST_MS = 200;
 export class PacedPosts {
   deadline: Instant = NEVER;
   private readonly waiting = new LazyMap<PeerId, DirectoryMessage[]>();
-  /** Peers that do not read. They get what they have missed by a later check. */
+  /** The peers whose session buffer is full. A later check repairs what they have missed. */
   readonly full: Set<PeerId> = new LazySet();
   private freeAt = -Infinity;
 
-  /** `peer` is a member, or the sender of the input at hand: `forget` it when it is gone. */
+  /**
+   * Queues a message. `peer` must be a member or the sender of the current input. Call `forget`
+   * when the peer is gone.
+   */
   add(peer: PeerId, message: DirectoryMessage, { now }: DirectoryContext): void {
     const waiting = this.waiting.get(peer);
     if (waiting === undefined) this.waiting.set(peer, [message]);
@@ -34,7 +37,7 @@ export class PacedPosts {
     this.full.delete(peer);
   }
 
-  /** @param exists whether the row of a peer is still there */
+  /** @param exists Returns whether a peer is still in the peer table. */
   timeout({ now, effects }: DirectoryContext, exists: (peer: PeerId) => boolean): void {
     if (now < this.deadline) return;
     this.deadline = NEVER;

@@ -1,8 +1,8 @@
 /**
- * The keys of the other members, and for each key the live members that have it.
+ * The rows of the other members, and an index from each key to the live members that have that key.
  *
- * The row of a member that is not known to live is kept for a while, outside the index: it may have
- * arrived before the gossip about the join, or its member may return.
+ * The row of a member that is not known to be alive is kept for a while, but is not indexed. The
+ * row may have arrived before the gossip about the member's join, or the member may return.
  * @module
  */
 import { later, LazyMap, NO_PEER, OUTAGE_MS } from "../../core/kernel/index.ts";
@@ -12,13 +12,13 @@ import type { MemberRing } from "./member-ring.ts";
 import type { DirectoryContext, DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
 /**
- * Rows of the directory whose members are not known to be alive, in addition to one for each member
- * that the cluster had at its largest. Beyond the limit, the oldest row is removed.
+ * The number of directory rows whose members are not known to be alive, in addition to one for each
+ * member that the cluster had at its largest. Beyond the limit, the oldest row is removed.
  */
 const MAX_ABSENT_ROWS = 1024;
 /**
- * How long such a row is kept. A member that returns later costs one transfer of its row. It covers
- * a short partition.
+ * How long the row of an absent member is kept. The time covers a short partition. If the member
+ * returns later, its row must be transferred once more.
  */
 const ABSENT_MS = OUTAGE_MS;
 
@@ -28,7 +28,7 @@ interface KeptRow {
   run: number;
   version: number;
   readonly keys: Set<string>;
-  /** `NO_PEER` while its member is absent. */
+  /** The member's peer, or `NO_PEER` while the member is absent. */
   peer: PeerId;
 }
 
@@ -36,13 +36,16 @@ export class DirectoryTable {
   readonly #ring: MemberRing;
   private readonly rows = new LazyMap<string, KeptRow>();
   private readonly index = new LazyMap<string, readonly PeerId[]>();
-  /** The lists of large groups that no reader has got since they were copied, so that they may change in place. */
+  /**
+   * The member lists of large groups that no caller has received since they were last copied. These
+   * lists can safely be modified in place.
+   */
   readonly #unread = new LazyMap<string, PeerId[]>();
   /** The trees of the large groups that a protocol has used. */
   readonly #trees = new LazyMap<string, MulticastTree>();
-  /** When each such row is forgotten, the soonest first. */
+  /** The time at which the row of each absent member is removed. The earliest time comes first. */
   private readonly absent = new LazyMap<string, Instant>();
-  /** The sum of `versions()`. */
+  /** The checksum of `versions()`: the sum of their hashes. */
   sum = 0;
 
   constructor(ring: MemberRing) {
@@ -70,7 +73,7 @@ export class DirectoryTable {
     this.#trees.clear();
   }
 
-  /** 0 without a row. */
+  /** Returns the version of a member's row, or 0 if there is no row. */
   versionOf(member: string): number {
     return this.rows.get(member)?.version ?? 0;
   }
@@ -84,7 +87,7 @@ export class DirectoryTable {
     return row && { member, version: row.version, run: row.run, keys: [...row.keys] };
   }
 
-  /** Of the live members. */
+  /** Returns the row versions of the live members. */
   versions(): RowVersion[] {
     const versions: RowVersion[] = [];
     for (const [member, { version, peer }] of this.rows) {
@@ -93,7 +96,7 @@ export class DirectoryTable {
     return versions;
   }
 
-  /** Returns false if earlier changes are missing. */
+  /** Applies changes to a row. Returns false if earlier changes are missing. */
   apply(changes: RowChanges, context: DirectoryContext): boolean {
     const { member, run, base, version } = changes;
     const row = this.rows.get(member);
@@ -106,7 +109,7 @@ export class DirectoryTable {
     return true;
   }
 
-  /** Returns whether the row is new. */
+  /** Replaces a member's row if this version is newer, and returns whether it was newer. */
   replace({ member, run, version, keys }: DirectoryRow, context: DirectoryContext): boolean {
     if (version <= this.versionOf(member)) return false;
     const row = this.rows.get(member) ?? this.#add(member, context.now);
@@ -123,7 +126,7 @@ export class DirectoryTable {
     return true;
   }
 
-  /** The member lives. */
+  /** Adds the row of a member that has become alive to the index. */
   attach(member: string, peer: PeerId, context: DirectoryContext): void {
     const row = this.rows.get(member);
     if (row === undefined) return;
@@ -133,7 +136,7 @@ export class DirectoryTable {
     report(peer, [...row.keys], { isOpen: true }, context);
   }
 
-  /** The member is gone. */
+  /** Removes the row of a member that is gone from the index. */
   detach(member: string, hasFailed: boolean, context: DirectoryContext): void {
     const row = this.rows.get(member);
     if (row === undefined) return;
@@ -142,7 +145,10 @@ export class DirectoryTable {
     this.#setAbsent(member, context.now);
   }
 
-  /** Forgets the rows of members that have been absent for long, or of too many. */
+  /**
+   * Removes the rows of members that have been absent for too long, and the oldest such rows if
+   * there are too many.
+   */
   sweep(now: Instant): void {
     const limit = MAX_ABSENT_ROWS + this.#ring.largestSize;
     for (const [member, until] of this.absent) {
@@ -185,9 +191,9 @@ export class DirectoryTable {
     if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, false, context);
   }
 
-  /** Adds a member to groups that lack it. */
+  /** Adds a member to the groups of these keys, which must not contain it yet. */
   #list(peer: PeerId, keys: Iterable<string>): void {
-    // Most keys have one member, and share this list.
+    // Most keys have only one member, so they can share this list.
     const alone = [peer];
     for (const key of keys) {
       const others = this.index.get(key);
@@ -226,7 +232,10 @@ export class DirectoryTable {
   }
 }
 
-/** What a row adds to a sum of versions, modulo 2^32. Without a version, there is no row. */
+/**
+ * Returns a row's contribution to the checksum, which is a sum modulo 2^32. Version 0 means that
+ * there is no row.
+ */
 export function versionHash({ member, version }: RowVersion): number {
   return version === 0 ? 0 : ringPlaceOf(`${version} ${member}`);
 }
@@ -245,15 +254,15 @@ function report(
   }
 }
 
-/** The kinds whose changes tenants follow. */
+/** The kinds whose changes are signalled to other protocols. */
 const DIRECTORY_KINDS: readonly DirectoryKind[] = ["topic", "store", "flood", "durable"];
 
-/** The names of all kinds share one table. */
+/** Prefixes a name with the first letter of its kind, because all kinds share one table. */
 export function directoryKey(kind: DirectoryKind, name: string): string {
   return kind.charAt(0) + name;
 }
 
-/** The names of one kind among keys. */
+/** Yields the names of those keys that have the given kind. */
 export function* namesAmong(keys: Iterable<string>, kind: DirectoryKind): Generator<string> {
   const first = kind.charCodeAt(0);
   for (const key of keys) if (key.charCodeAt(0) === first) yield key.slice(1);

@@ -1,14 +1,14 @@
 /**
- * Messages of the directory in sessions, each `08 6d kind [fields]`. They share the channel id of
- * messages to members.
+ * The messages of the directory. They travel in sessions, each as `08 6d kind [fields]`, and share
+ * their channel id with direct messages to members.
  *
- *     changes ──▶ down the tree      keys that one member has opened and closed
- *     ◀── echo                       all below have them; which of those have such a key too
- *     check ──▶                      a sum over all rows
- *     ◀── versions ──▶               of all rows if the sums differ, or of rows that the receiver may lack
- *     want ──▶  ◀── rows
+ *     changes ──▶ down the tree   the keys that one member has opened and closed
+ *     ◀── echo                    the subtree has the changes; lists its members with such a key
+ *     check ──▶                   the checksum of all rows
+ *     ◀── versions ──▶            all versions if checksums differ, or those the receiver may lack
+ *     want ──▶  ◀── rows          a request for rows, and its answer
  *
- * A key is the first letter of its kind, and a name.
+ * A key consists of the first letter of its kind, followed by a name.
  * @module
  */
 import { bool, channelMessage, int, list, record, text, uint32 } from "../../core/codec/index.ts";
@@ -23,8 +23,8 @@ import type {
 import { EVERY_ZONE } from "../../core/multicast/index.ts";
 
 /**
- * Keys of one member: its topics and stores. A message with more is invalid (`tooMany`). The limit
- * is far above real use.
+ * The number of keys of one member, which are its topics and stores. A message with more is invalid
+ * (`tooMany`). The limit is far above real use.
  */
 const MAX_MEMBER_KEYS: number = 1 << 21;
 /**
@@ -126,7 +126,7 @@ export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
   }),
 ];
 
-/** What the parts of the directory get with each input. */
+/** The context that the parts of the directory receive with each input. */
 export interface DirectoryContext {
   readonly now: Instant;
   readonly rng: Rng;

@@ -1,8 +1,8 @@
 /**
- * Which member owns a key: computed by each node from the members that it sees.
+ * Determines which member owns a key. Each node computes the owner from the members that it sees.
  *
- *     rendezvous    the owner of a key among some members
- *     owner-view    the same for the members that a node sees at one moment
+ *     rendezvous    the owner of a key among a given set of members
+ *     owner-view    the owner of a key among the members that a node sees at one moment
  *
  * @module
  */

@@ -1,48 +1,50 @@
 /**
- * The owners of a ring's keys, as one node sees them at one moment, or why it names none.
+ * The owners of a ring's keys as one node sees them at one moment, or the reason why the node
+ * cannot name an owner.
  * @module
  */
 import { Rendezvous } from "./rendezvous.ts";
 import type { WeightedMember } from "./rendezvous.ts";
 
-/** Why this side of the network may not act. */
+/** The reason why this side of a possible network partition is not allowed to act. */
 export type SideRefusal =
   /** The members have not agreed on a view yet. */
   | "notAgreed"
-  /** Fewer members than the quorum. */
+  /** This side has fewer members than the quorum. */
   | "noQuorum"
-  /** Not more than half of the agreed members. */
+  /** This side does not have more than half of the agreed members. */
   | "minority"
-  /** The oldest member is on another side. */
+  /** The oldest member is on another side of the partition. */
   | "withoutOldest"
   /** An agreed member is missing. */
   | "memberMissing"
-  /** No coordinator has renewed its lease. */
+  /** No leader has renewed its lease. */
   | "noLease"
-  /** A member that runs a version before 0.5 is alive, and may own keys by rules of its own. */
+  /** A live member runs a version before 0.5, and may own keys according to different rules. */
   | "olderMember";
 
 export interface Refused<Why> {
   readonly why: Why;
-  /** The reason, for people to read. */
+  /** The reason as a human-readable message. */
   readonly words: string;
 }
 
-/** Why a node names no owner for a key. */
+/** The reason why a node cannot name an owner for a key. */
 export type NoOwnerReason =
   | SideRefusal
-  /** It has not joined yet, and others may own the keys. */
+  /** The node has not joined its cluster yet, and other members may own the keys. */
   | "notReady"
   /** No live member has the tags of the ring. */
   | "noMembers"
   /**
-   * It was paused for so long that others may own its keys, and has not read yet what has happened.
+   * The node was paused for so long that other members may own its keys, and has not caught up with
+   * what happened in the meantime.
    */
   | "paused"
-  /** It has just become the owner, and the earlier one may not know yet. */
+  /** The node has just become the owner, and the previous owner may not know yet. */
   | "handover";
 
-/** The owners that a node sees, or why it names none. This object never changes. */
+/** The owners that a node sees, or the reason why it cannot name any. This object never changes. */
 export interface OwnerView {
   readonly owners: Rendezvous;
   readonly refusal: Refused<NoOwnerReason> | undefined;
@@ -51,7 +53,7 @@ export interface OwnerView {
 /** The owners that a node uses at one moment. This object never changes. */
 export interface CurrentOwners {
   readonly view: OwnerView;
-  /** Views that other nodes may still have. */
+  /** The earlier views that other nodes may still be using. */
   readonly earlier: readonly OwnerView[];
 }
 
@@ -59,7 +61,7 @@ export interface CurrentOwners {
 export interface OwnerRules {
   /** Tags that a member must have, with these values. */
   readonly tags: ReadonlyMap<string, string>;
-  /** The tag that has a member's weight. */
+  /** The name of the tag that contains a member's weight. */
   readonly weightTag: string | undefined;
 }
 
@@ -88,14 +90,20 @@ export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_REA
 /** The greatest weight of a member. Greater weights count as this value. */
 const MAX_WEIGHT = 1_000_000;
 
-/** 2^-52. With this factor on its weight, a draining member is last in line for every key, but still serves if no other member can. */
+/**
+ * The factor 2^-52, by which the weight of a draining member is multiplied. The member then ranks
+ * last for every key, but still serves if no other member can.
+ */
 const DRAINING_SHARE = Number.EPSILON;
-/** 2^-40. The same for a degraded member. It is greater, because a draining member is about to exit. */
+/**
+ * The factor 2^-40, by which the weight of a degraded member is multiplied. It is greater than the
+ * factor for a draining member, because a draining member is about to exit.
+ */
 export const DEGRADED_SHARE: number = 4096 * DRAINING_SHARE;
 
 /**
- * The members that can own keys. Suspects are included: most of them are alive, and their keys
- * should not move twice.
+ * Builds a view from the members that can own keys. Suspects are included, because most of them are
+ * alive and their keys should not move twice.
  */
 export function makeView(
   members: readonly OwningMember[],
@@ -113,7 +121,10 @@ export function makeView(
   );
 }
 
-/** The first member in line for a job or a tick. An avoided member is first only if all are avoided. */
+/**
+ * Returns the member that ranks first for a job or a tick. An avoided member ranks first only if
+ * all members are avoided.
+ */
 export function preferredMember(
   key: string,
   names: readonly string[],
@@ -123,14 +134,17 @@ export function preferredMember(
   return new Rendezvous(members).owner(key);
 }
 
-/** Members of weight 0 own nothing. */
+/** Builds a view from weighted members. Members with weight 0 own nothing. */
 export function ownersAmong(members: readonly WeightedMember[]): OwnerView {
   const candidates = members.filter(({ weight }) => weight > 0);
   const refusal = candidates.length === 0 ? NO_MEMBERS : undefined;
   return { owners: new Rendezvous(candidates), refusal };
 }
 
-/** The owner of a key, or why the node `self` names none: it acts only for keys that it owns in all views. */
+/**
+ * Returns the owner of a key, or the reason why the node `self` cannot name one. The node names
+ * itself only if it owns the key in the current view and in all earlier views.
+ */
 export function ownerIn(
   { view, earlier }: CurrentOwners,
   self: string,
@@ -166,7 +180,8 @@ export function hasTags({ tags: own }: OwningMember, { tags }: OwnerRules): bool
 }
 
 /**
- * A member without the tag, or whose tag is not a number, has weight 1. With 0 it owns nothing.
+ * Returns a member's weight. It is 1 if the member lacks the tag or the tag is not a number. A
+ * member with weight 0 owns nothing.
  */
 export function weightOf(
   { tags }: OwningMember,

@@ -4,12 +4,12 @@
  *
  *     key "report"    ann 0.31    bob 0.87 ◀ owner    cem 0.52 ◀ next in line
  *
- * All nodes with the same members and weights compute the same owners. When a member comes or goes,
- * only its own share of the keys moves. A member with twice the weight of another one owns twice as
- * many keys.
+ * All nodes with the same members and weights compute the same owners. When a member joins or
+ * leaves, only its own share of the keys moves. A member with twice the weight of another member
+ * owns twice as many keys.
  *
- * The numbers are part of the protocol: a node with other numbers would disagree with the cluster
- * about all owners.
+ * The hash functions are part of the protocol: a node that drew different numbers would disagree
+ * with the cluster about all owners.
  * @see docs/run-it-once.md#one-owner-for-each-key
  * @module
  */
@@ -18,11 +18,11 @@ import { ln } from "../../core/kernel/index.ts";
 /** A member that can own keys. */
 export interface WeightedMember {
   readonly name: string;
-  /** Above 0. */
+  /** The member's weight, which must be greater than 0. */
   readonly weight: number;
 }
 
-/** Members of one weight, ordered by name, with the two hashes of each name. */
+/** The members that have the same weight, ordered by name, with the two hashes of each name. */
 interface Group {
   readonly weight: number;
   readonly names: readonly string[];
@@ -42,14 +42,15 @@ const TWO_32 = 0x1_0000_0000;
 export class Rendezvous {
   /** All candidates, ordered by name. */
   readonly candidates: readonly WeightedMember[];
-  // Made at the first lookup: most views are replaced, or only serve jobs, before any key is asked for.
+  // The groups are built at the first lookup, because most views are replaced before any key is
+  // looked up, or are used only for jobs.
   #groups: readonly Group[] | undefined;
 
   constructor(candidates: readonly WeightedMember[]) {
     this.candidates = [...candidates].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** The member that owns a key; `undefined` if there are no candidates. */
+  /** Returns the member that owns a key, or `undefined` if there are no candidates. */
   owner(key: string): string | undefined {
     const high = highHash(key);
     const low = lowHash(key);
@@ -70,15 +71,18 @@ export class Rendezvous {
     return best?.name;
   }
 
-  /** The owner of a key and the members that are next in line for it, at most `count`. */
+  /**
+   * Returns up to `count` members: the owner of a key, followed by the members that are next in
+   * line.
+   */
   owners(key: string, count: number): string[] {
     const high = highHash(key);
     const low = lowHash(key);
     const best: Ranked[] = [];
     this.#groups ??= groupsOf(this.candidates);
     for (const { names, weight, high: highs, low: lows } of this.#groups) {
-      // Members of one weight are ordered by their numbers. Only those that can be among the first
-      // are compared by weight.
+      // Within a group, the drawn numbers alone determine the order. Only the best `count` members
+      // of each group need the weighted comparison with other groups.
       let least = MIN_DRAW - 1;
       const ofGroup: Ranked[] = [];
       for (let i = 0; i < names.length; i++) {
@@ -106,7 +110,7 @@ function groupsOf(candidates: readonly WeightedMember[]): Group[] {
   });
 }
 
-/** Inserts a member among the first `count`. */
+/** Inserts a member into the sorted list `best`, and keeps only the first `count` entries. */
 function insert(best: Ranked[], next: Ranked, count: number): void {
   let at = best.length;
   while (at > 0 && isBefore(next, best[at - 1] as Ranked)) at--;
@@ -122,14 +126,17 @@ function isBefore(a: Ranked, b: Ranked): boolean {
 }
 
 /**
- * Converts a number into an exponentially distributed time, with the weight as its rate. The first
- * member wins, in proportion to its weight.
+ * Converts a drawn number into an exponentially distributed time whose rate is the weight. The
+ * member with the shortest time wins, so each member wins in proportion to its weight.
  */
 function delayOf({ draw, weight }: Ranked): number {
   return -ln((draw - MIN_DRAW + 0.5) / TWO_32) / weight;
 }
 
-/** The number that a member draws for a key, from their hashes: 32 bits, signed. */
+/**
+ * Computes the number that a member draws for a key from the hashes of both, as a signed 32-bit
+ * integer.
+ */
 function drawOf(high: number, low: number): number {
   let mixed = Math.imul(high ^ (high >>> 16), 0x85eb_ca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13) ^ low, 0xc2b2_ae35);
@@ -144,7 +151,10 @@ function lowHash(text: string): number {
   return hashOf(text, 0x85eb_ca77);
 }
 
-/** 32 bits of a text, from its UTF-16 units: MurmurHash3 with a unit in place of four bytes. */
+/**
+ * Returns a 32-bit hash of a string. This is MurmurHash3, with one UTF-16 code unit in place of
+ * each four-byte block.
+ */
 function hashOf(text: string, seed: number): number {
   let hash = seed | 0;
   for (let i = 0; i < text.length; i++) {

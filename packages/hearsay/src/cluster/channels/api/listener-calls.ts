@@ -1,5 +1,6 @@
 /**
- * Calls the listener of a channel: for each member in order, and the next call only when a promise of the one before has settled.
+ * Calls the listener of a channel. The calls for each member are made in order: if a call returns a
+ * promise, the next call waits until that promise has settled.
  * @module
  */
 import type { ChannelDownEvent, ChannelsCommand, ChannelsEvent } from "../protocol/index.ts";
@@ -30,7 +31,7 @@ export interface ChannelListener<T = unknown> {
 export interface ListenerDependencies {
   /** @internal */
   readonly calls: Calls;
-  /** Does nothing while the node does not run. */
+  /** Sends a command to the state machine. It does nothing unless the node is running. */
   command(command: ChannelsCommand): void;
   threw(what: string, error: unknown): void;
 }
@@ -40,9 +41,9 @@ type Call = ChannelValueEvent | ChannelDownEvent | Extract<ChannelsEvent, { type
 export class ListenerCalls<T> {
   readonly #listener: ChannelListener<T>;
   readonly #dependencies: ListenerDependencies;
-  /** By member, while a promise is open: the calls that wait for it. */
+  /** For each member whose last call returned a pending promise, the calls that wait for it. */
   readonly #waiting = new Map<string, Call[]>();
-  /** Handled values that are not reported to the machine yet, by conversation. */
+  /** The handled values of each conversation that the state machine has not been told about yet. */
   readonly #taken = new Map<number, { direction: number; count: number; bytes: number }>();
   #isClosed = false;
 
@@ -58,7 +59,7 @@ export class ListenerCalls<T> {
     if (open !== undefined) void this.#drain(call.member, open);
   }
 
-  /** Reports the handled values to the machine, which acknowledges them. */
+  /** Reports the handled values to the state machine, which acknowledges them to their senders. */
   readonly report = (): void => {
     const taken = [...this.#taken];
     this.#taken.clear();

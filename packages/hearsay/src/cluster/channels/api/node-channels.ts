@@ -1,5 +1,6 @@
 /**
- * The channels of a node, and what the node itself asks of its sessions: to flush them, and which links are broken.
+ * Manages the channels of a node. It also lets the node flush its sessions, and reports broken
+ * links.
  * @module
  */
 import { MAX_CHANNEL_NAME_BYTES } from "../protocol/index.ts";
@@ -38,13 +39,13 @@ export interface NodeChannelsDependencies {
 }
 
 /**
- * Channels of a node. More are refused with `ERR_QUEUE_FULL`. A program needs only a few, so the
- * limit catches a leak.
+ * The number of open channels of a node. More are refused with `ERR_QUEUE_FULL`. A program needs
+ * only a few, so the limit catches a leak.
  */
 const MAX_OPEN_CHANNELS = 1024;
 /**
- * A broken link is reported once in this time, and only so many links. A relay works meanwhile, so
- * it is not urgent.
+ * Each broken link is reported once in this interval, for at most `REPORTED_LINKS` links. The
+ * report is not urgent, because traffic is relayed in the meantime.
  */
 const REPORT_MS = 10 * REPORT_INTERVAL_MS;
 const REPORTED_LINKS = 64;
@@ -83,7 +84,7 @@ export class NodeChannels implements Subsystem {
     return [{ kind: "channels", used: this.#open.size, limit: MAX_OPEN_CHANNELS }];
   }
 
-  /** Of the open channels. */
+  /** The names of the open channels. */
   get names(): string[] {
     return [...this.#open.keys()];
   }
@@ -131,7 +132,9 @@ export class NodeChannels implements Subsystem {
     await Promise.all(Array.from(this.#open.values(), (channel) => channel.close()));
   }
 
-  /** Resolves when a member has read all that was sent to it, is gone, or has no sessions. */
+  /**
+   * Resolves when a member has read all that was sent to it, is gone, or does not support sessions.
+   */
   async flush(member: string): Promise<void> {
     if (this.#dependencies.host.running === undefined) return;
     const id = ++this.#count;
@@ -142,7 +145,7 @@ export class NodeChannels implements Subsystem {
     });
   }
 
-  /** Members that have not acknowledged all that was sent in their sessions. */
+  /** Returns the members that have not acknowledged everything that was sent in their sessions. */
   unflushed(): string[] {
     return this.#dependencies.host.running?.machine.unflushed() ?? [];
   }
@@ -203,7 +206,8 @@ function checkListener(listener: ChannelListener<never>): void {
   if (typeof listener !== "object" || listener === null) {
     throw optionError("listener", "an object with the functions message, up and down", listener);
   }
-  // An instance of a class may have fields of its own.
+  // A class instance may have additional fields, so only a plain object is checked for unknown
+  // keys.
   const isPlain = Object.getPrototypeOf(listener) === Object.prototype;
   const { message, up, down } = listener;
   LISTENER_OPTIONS.resolve(isPlain ? listener : { message, up, down });

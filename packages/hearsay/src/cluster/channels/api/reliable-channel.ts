@@ -1,7 +1,8 @@
 /**
- * A channel between the members that have one name open. Made by `node.channel`.
+ * A channel between the members that have opened the same name. `node.channel` creates it.
  *
- * Each value arrives once and in the order of its sender, whatever happens to connections, or the sender learns that it may not have.
+ * Each value arrives once and in the order in which it was sent, even if connections break.
+ * Otherwise, the sender learns that the value may have been lost.
  * @see docs/messaging.md#channels
  * @module
  */
@@ -17,32 +18,32 @@ import { encodeArgument } from "../../requests/api/request-value.ts";
 import { ListenerCalls } from "./listener-calls.ts";
 import type { ChannelListener, ListenerDependencies } from "./listener-calls.ts";
 
-/** What a channel needs of its node. @internal */
+/** What a channel needs from its node. @internal */
 export interface ChannelPorts extends ListenerDependencies {
-  /** This and `machine` return `undefined` unless the node runs. */
+  /** `self` and `machine` return `undefined` unless the node is running. */
   self(): string | undefined;
   machine(): Channels | undefined;
-  /** Whether the node knows its cluster. */
+  /** Whether the node has found its cluster. */
   isReady(): boolean;
   readonly clock: Pick<Clock, "now" | "wake">;
   trouble(error: Error): void;
-  /** Frees the name. */
+  /** Releases the name of the channel, so that it can be opened again. */
   closed(): void;
 }
 
 /**
- * How long `close` waits for members to confirm the last values. Five eighths of the default
- * `closeTimeoutMs`, the share that adapters get.
+ * How long `close` waits for members to confirm the last values. This is five eighths of the
+ * default `closeTimeoutMs`, which is the share that adapters get.
  */
 const CLOSE_MS = 5 * SECOND_MS;
 /**
- * Bytes that are buffered without back-pressure until the node is ready. Small sends at the start
- * need not wait.
+ * The number of bytes that are buffered without back-pressure until the node is ready, so that
+ * small sends at startup need not wait.
  */
 const BUFFERED_BYTES: number = 1 << 20;
 /**
- * Members whose lost values the next `flush` reports. Beyond the limit, the oldest losses are
- * forgotten.
+ * The number of members whose lost values the next `flush` reports. Beyond the limit, the oldest
+ * losses are forgotten.
  */
 const MAX_LOSSES = 1024;
 
@@ -59,7 +60,8 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
 };
 
 /**
- * A reliable, ordered channel between members, returned by `node.channel`. See docs/messaging.md#channels.
+ * A reliable, ordered channel between members, returned by `node.channel`. See
+ * docs/messaging.md#channels.
  */
 export class ReliableChannel<T = unknown> {
   /** The name of the channel. */
@@ -67,21 +69,22 @@ export class ReliableChannel<T = unknown> {
   readonly #ports: ChannelPorts;
   readonly #calls: ListenerCalls<T>;
   readonly #handlesLosses: boolean;
-  /** Calls that wait, each with its condition. */
+  /** The waiting calls, each with the condition that it waits for. */
   readonly #waits = new Map<Waiter<void>, () => boolean>();
   /**
-   * By member, the promise on which its senders wait for room. The key `undefined` means all
-   * members.
+   * For each member, the promise on which senders wait for buffer space. The key `undefined` stands
+   * for all members.
    */
   readonly #backPressure = new Map<string | undefined, Promise<void>>();
   readonly #losses = new Map<string, HearsayError>();
   /**
-   * The members between their `up` and `down` events. The machine can end a conversation before those events are delivered, and the
-   * number counts the values for that conversation since its end.
+   * Has an entry for each member between its `up` and `down` events. The state machine can end a
+   * conversation before `down` is delivered. The entry counts the values that were sent to the
+   * member after the conversation ended, which are lost.
    */
   readonly #lateValues = new Map<string, number>();
   #latestDown: ChannelDownEvent | undefined;
-  /** Values from before the node knew its cluster. */
+  /** The values that were sent before the node had found its cluster. */
   #buffered: { values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
   #closing: Promise<void> | undefined;
   #error: Error | undefined;
@@ -110,7 +113,11 @@ export class ReliableChannel<T = unknown> {
     return this.#ports.calls.abortable(() => this.whenReady(), options);
   }
 
-  /** `ready` for the node itself, which is not a call of the program. @internal @deprecated Internal. */
+  /**
+   * Like `ready`, but for hearsay's own use: it is not tracked as a call of the application.
+   * @internal
+   * @deprecated Internal.
+   */
   async whenReady(): Promise<void> {
     await this.#until(() => this.#isNodeReady());
     await this.#until(() => this.#conversations().every(({ otherNumber }) => otherNumber !== 0));
@@ -179,12 +186,21 @@ export class ReliableChannel<T = unknown> {
     this.wake();
   }
 
-  /** @internal During a call of `down`: whether the member has closed the channel itself. @deprecated Internal. */
+  /**
+   * Returns whether the member closed the channel itself. It is valid only during a call of `down`.
+   * @internal
+   * @deprecated Internal.
+   */
   wasClosedBy(member: string): boolean {
     return this.#latestDown?.member === member && this.#latestDown.reason === "closed";
   }
 
-  /** @internal Resolves when each conversation has handled what it has now, or has ended. @deprecated Internal. */
+  /**
+   * Resolves when, in each conversation, the member has handled all values sent so far or the
+   * conversation has ended.
+   * @internal
+   * @deprecated Internal.
+   */
   async handled(member?: string): Promise<void> {
     if (this.#error !== undefined) throw this.#error;
     if (this.#buffered !== undefined) await this.#until(() => this.#buffered === undefined);
@@ -198,7 +214,12 @@ export class ReliableChannel<T = unknown> {
     });
   }
 
-  /** @internal Something may have happened that a call waits for. @deprecated Internal. */
+  /**
+   * Checks the conditions of the waiting calls again, and sends the buffered values if the node is
+   * ready.
+   * @internal
+   * @deprecated Internal.
+   */
   wake(): void {
     if (this.#buffered !== undefined && this.#isNodeReady())
       this.#sendBuffered(this.#buffered.values);
@@ -218,7 +239,12 @@ export class ReliableChannel<T = unknown> {
     for (const waiter of this.#waits.keys()) waiter.reject(error);
   }
 
-  /** `send` or `publish` for the node itself, which is not a call of the program. @internal @deprecated Internal. */
+  /**
+   * Like `send` or `publish`, but for hearsay's own use: it is not tracked as a call of the
+   * application.
+   * @internal
+   * @deprecated Internal.
+   */
   async post(to: string | undefined, value: T): Promise<void> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
     const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);
@@ -259,7 +285,10 @@ export class ReliableChannel<T = unknown> {
     buffered.values.push([to, value]);
   }
 
-  /** Their calls may have resolved long ago, so a refusal counts as a loss. */
+  /**
+   * Sends the buffered values. A refused value counts as lost, because its `send` call may have
+   * resolved long ago.
+   */
   #sendBuffered(values: [to: string | undefined, ChannelValue][]): void {
     const refused = new Map<string, HearsayError>();
     this.#buffered = undefined;
@@ -305,7 +334,10 @@ export class ReliableChannel<T = unknown> {
     if (!wasUp || !this.#handlesLosses || this.#error !== undefined) this.#ports.trouble(error);
   }
 
-  /** Values that wait here for a member must not reach its next process. Returns how many there were. */
+  /**
+   * Drops the buffered values for a member, because they must not reach its next process. Returns
+   * the number of dropped values.
+   */
   #dropBuffered(member: string): number {
     const buffered = this.#buffered;
     if (buffered === undefined) return 0;

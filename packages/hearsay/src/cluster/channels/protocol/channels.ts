@@ -1,8 +1,10 @@
 /**
- * The channels of programs: sessions under a name, between the members that have this name open.
+ * The state machine of application channels. A channel is a named stream of values, carried by
+ * sessions, between the members that have opened that name.
  *
- * Sessions deliver once and in order. This machine adds which members take part, and how much each
- * has handled: back-pressure reaches from the receiving program to the sender.
+ * Sessions deliver messages once and in order. This state machine also tracks which members take
+ * part and how much each member has handled, so that back-pressure extends from the receiving
+ * application to the sender.
  * @see docs/messaging.md#channels
  * @module
  */
@@ -46,13 +48,13 @@ import { CHANNELS_ID, CHANNELS_MESSAGES, MAX_CHANNEL_VALUE_BYTES } from "./wire.
 import type { ChannelsMessage, ChannelValue } from "./wire.ts";
 
 /**
- * Bytes of one channel that a member has not handled, from which on a sender waits. A larger window
- * is faster on long links, and holds more memory.
+ * A sender waits once a member has this many unhandled bytes on one channel. A larger window is
+ * faster on links with high latency, but uses more memory.
  */
 const CHANNEL_WINDOW_BYTES: number = 1 << 20;
 /**
- * Handled values are reported after this time, or when a quarter of the window is free. Many values
- * share one acknowledgement.
+ * Handled values are acknowledged after this delay, or as soon as they make up a quarter of the
+ * window. The delay lets many values share one acknowledgement.
  */
 const REPORT_MS = 20;
 /**
@@ -61,14 +63,20 @@ const REPORT_MS = 20;
  * limit equals the size of the largest value.
  */
 const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
-/** What a value counts beside its bytes: the same as in a session. */
+/**
+ * The overhead that is counted for each value in addition to its payload. Sessions count the same
+ * overhead.
+ */
 const VALUE_BYTES = 128;
 /**
- * A live member whose conversation has ended is asked again after this time. No busy loop with a
- * member that stays behind.
+ * If a conversation with a live member has ended, the channel is offered again after this delay.
+ * The delay avoids a busy loop with a member that keeps lagging.
  */
 const REOPEN_MS = RESPONSE_MS;
-/** Flows of a session that conversations are spread over. So many that two rarely share one. */
+/**
+ * The number of session flows over which conversations are spread. It is so large that two
+ * conversations rarely share a flow.
+ */
 const FLOWS = 0xff_ffff;
 
 type Effects = SessionEffects<ChannelsMessage>;
@@ -82,11 +90,14 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   readonly #peers: Peers;
   private readonly members: LivingMembers;
   private readonly conversations = new Conversations();
-  /** Peers for which all channels together have too much. */
+  /** The peers whose session buffer, which all channels share, is full. */
   private readonly full = new LazySet<PeerId>();
   private readonly flushes = new LazyMap<number, PeerId>();
   private readonly reopenings = new Deadlines<PeerId>();
-  /** Conversations with handled values that are not acknowledged yet, and when they will be. */
+  /**
+   * The conversations with handled values that are not acknowledged yet. They are acknowledged at
+   * `reportAt`.
+   */
   private readonly unreported = new LazySet<number>();
   private reportAt: Instant = NEVER;
 
@@ -99,14 +110,17 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     return earlier(this.reportAt, this.reopenings.next);
   }
 
-  /** The number of other live members that support channels, which Serf and memberlist do not. @internal */
+  /**
+   * The number of other live members that support channels, which Serf and memberlist do not.
+   * @internal
+   */
   get capableMembers(): number {
     let count = 0;
     for (const peer of this.members.peers) if (this.#peers.understands(peer, CHANNELS_ID)) count++;
     return count;
   }
 
-  /** The conversations of a channel, or the one with a member. */
+  /** Returns all conversations of a channel, or only its conversation with `member`. */
   conversationsOf(name: string, member?: string): readonly Readonly<Conversation>[] {
     const all = this.conversations.of(name);
     if (member === undefined) return [...(all?.values() ?? [])];
@@ -114,12 +128,12 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     return one === undefined ? [] : [one];
   }
 
-  /** Whether a sender need not wait for the member of this conversation. */
+  /** Whether the window of this conversation has space, so that a sender need not wait. */
   hasRoom({ sentBytes, handledBytes }: Readonly<Conversation>): boolean {
     return sentBytes - handledBytes < CHANNEL_WINDOW_BYTES;
   }
 
-  /** Why a value cannot be sent to a member. */
+  /** Returns the error code and message if a value cannot be sent to a member. */
   refusalOf(name: string, member: string): readonly [ErrorCode, string] | undefined {
     const conversation = this.conversations.of(name)?.get(member);
     const peer = conversation?.peer ?? this.members.get(member);
@@ -165,7 +179,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     }
     if (!this.#isMember(peer)) return;
     if (reason !== "replaced") return this.reopenings.set(peer, later(now, REOPEN_MS));
-    // In the same input, or `ready()` would see no conversation to wait for.
+    // Offer the channels again right away, or `ready()` would see no conversation to wait for.
     for (const name of this.conversations.names) this.#offerChannel(name, peer, effects);
   }
 
@@ -216,7 +230,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     const isOfOurs = message.type === "decline" || message.type === "taken";
     const conversations = this.conversations;
     const one = isOfOurs ? conversations.numbered(number) : conversations.incoming(peer, number);
-    // It was under way when the conversation ended.
+    // Ignore a message that was in flight when its conversation ended.
     if (one?.peer !== peer) return;
     switch (message.type) {
       case "value":
@@ -245,8 +259,8 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     if (all === undefined) return effects.post(peer, { type: "decline", number }, CONTROL_FLOW);
     const known = all.get(member);
     if (known !== undefined && known.peer !== peer) this.#end(known, "replaced", effects);
-    // The peer's earlier `open` crossed this node's `end`. Values that were sent since then still
-    // count at the peer.
+    // The peer's earlier `open` crossed this node's `end` on the network. Reset only the incoming
+    // direction, because the peer still counts the values that this node has sent since then.
     else if (known !== undefined && known.otherNumber !== 0) this.#resetIncoming(known, effects);
     this.conversations.openIncoming(all.get(member) ?? this.#begin(name, peer, effects), number);
     effects.expect(peer, true);
@@ -273,7 +287,10 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     );
   }
 
-  /** The program has handled values. The sender learns it soon, or at once if it asks or would wait. */
+  /**
+   * Records that the application has handled values. They are acknowledged after `REPORT_MS`, or
+   * immediately if the sender has asked or might otherwise have to wait.
+   */
   #take(command: Extract<ChannelsCommand, { type: "take" }>, now: Instant, effects: Effects): void {
     const one = this.conversations.numbered(command.conversation);
     if (one?.otherNumber !== command.direction) return;
@@ -342,8 +359,8 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   }
 
   /**
-   * Sends to all. A member that is far behind is dropped, so that it neither blocks the others nor
-   * misses a value without notice.
+   * Sends a value to all members. A member that is far behind is dropped, so that it neither blocks
+   * the other members nor misses a value without notice.
    */
   #publish(name: string, value: ChannelValue, now: Instant, effects: Effects): void {
     for (const one of this.conversations.of(name)?.values() ?? []) {
@@ -378,7 +395,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     this.conversations.end(one);
     this.unreported.delete(one.number);
     if (wasUp && !this.conversations.isUp(peer)) effects.expect(peer, false);
-    // Published values are no loss for a member that never had the channel open.
+    // Published values do not count as lost for a member that never had the channel open.
     const lost = wasUp || one.isAddressed ? one.sent - one.handled : 0;
     notify({ type: "channelDown", name, member, reason, wasUp, lost }, effects);
   }

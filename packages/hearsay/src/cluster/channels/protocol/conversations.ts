@@ -10,38 +10,40 @@ export interface Conversation {
   readonly name: string;
   readonly member: string;
   readonly peer: PeerId;
-  /** Names this node's direction. */
+  /** The number that identifies the direction from this node to the member. */
   readonly number: number;
-  /** Names the member's direction; 0 until it has opened that. */
+  /**
+   * The number that identifies the direction from the member, or 0 until the member has opened it.
+   */
   otherNumber: number;
-  /** Whether a value was sent to this member by its name. */
+  /** Whether a value was addressed to this member with `send`, as opposed to `publish`. */
   isAddressed: boolean;
-  /** Values and bytes that were sent, and those that the member has handled. */
+  /** The numbers of values and bytes that were sent, and that the member has handled. */
   sent: number;
   sentBytes: number;
   handled: number;
   handledBytes: number;
   /**
-   * Bytes that were received; values and bytes that this node has handled; and handled bytes that
-   * it has acknowledged.
+   * The counters of the incoming direction: the bytes received, the values and bytes that this node
+   * has handled, and the handled bytes that it has acknowledged.
    */
   receivedBytes: number;
   taken: number;
   takenBytes: number;
   reportedBytes: number;
-  /** The member waits until so many values are handled; 0 if it does not. */
+  /** The count of handled values that the member is waiting for, or 0 if it is not waiting. */
   asked: number;
 }
 
 export class Conversations {
-  /** By channel and member. */
+  /** The conversations, keyed by channel name and then by member name. */
   private readonly channels = new LazyMap<string, Map<string, Conversation>>();
   private readonly byNumber = new LazyMap<number, Conversation>();
-  /** Those that are up, by peer and `otherNumber`. */
+  /** The conversations that are up, keyed by peer and then by `otherNumber`. */
   private readonly byOtherNumber = new LazyMap<PeerId, Map<number, Conversation>>();
   private count = 0;
 
-  /** The open channels. */
+  /** The names of the open channels. */
   get names(): Iterable<string> {
     return this.channels.keys();
   }
@@ -54,7 +56,7 @@ export class Conversations {
     this.channels.delete(name);
   }
 
-  /** By member; `undefined` if the channel is not open. */
+  /** Returns the conversations of a channel by member name, or `undefined` if it is not open. */
   of(name: string): ReadonlyMap<string, Conversation> | undefined {
     return this.channels.get(name);
   }
@@ -85,14 +87,14 @@ export class Conversations {
     return one;
   }
 
-  /** The member has opened its direction. */
+  /** Records that the member has opened its direction of the conversation. */
   openIncoming(conversation: Conversation, otherNumber: number): void {
     conversation.otherNumber = otherNumber;
     const incoming = this.byOtherNumber.get(conversation.peer) ?? new Map<number, Conversation>();
     this.byOtherNumber.set(conversation.peer, incoming.set(otherNumber, conversation));
   }
 
-  /** The member's direction is over. */
+  /** Records that the member's direction of the conversation has ended. */
   closeIncoming(conversation: Conversation): void {
     const incoming = this.byOtherNumber.get(conversation.peer);
     incoming?.delete(conversation.otherNumber);

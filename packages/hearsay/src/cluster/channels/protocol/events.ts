@@ -1,5 +1,5 @@
 /**
- * Commands and events of programs' channels.
+ * The commands and events of application channels.
  * @module
  */
 import type { SessionEnd } from "../../../core/kernel/index.ts";
@@ -7,13 +7,19 @@ import type { ChannelValue } from "./wire.ts";
 
 export type ChannelsCommand =
   | { readonly type: "open" | "close"; readonly name: string }
-  /** Without `to`, to all members that have the channel open, or have not said yet. */
+  /**
+   * Sends a value. Without `to`, the value goes to all members that have the channel open or have
+   * not answered yet.
+   */
   | (ChannelValue & {
       readonly type: "send";
       readonly name: string;
       readonly to?: string | undefined;
     })
-  /** The application has handled so many more values of one `channelValue.conversation`. */
+  /**
+   * Reports that the application has handled `count` more values of a conversation, which is
+   * identified by `channelValue.conversation`.
+   */
   | {
       readonly type: "take";
       readonly conversation: number;
@@ -21,9 +27,15 @@ export type ChannelsCommand =
       readonly count: number;
       readonly bytes: number;
     }
-  /** Asks these conversations to report soon what they have handled. */
+  /**
+   * Asks the members of these conversations to acknowledge as soon as they have handled the values
+   * sent so far.
+   */
   | { readonly type: "ask"; readonly conversations: readonly number[] }
-  /** Asks for `memberFlushed` when a member has read all that any protocol has sent to it, or is gone. */
+  /**
+   * Requests a `memberFlushed` event when the member has read everything that any protocol has sent
+   * to it, or is gone.
+   */
   | { readonly type: "flush"; readonly id: number; readonly member: string };
 
 /** Why a conversation has ended. */
@@ -33,7 +45,7 @@ export interface ChannelValueEvent extends ChannelValue {
   readonly type: "channelValue";
   readonly name: string;
   readonly member: string;
-  /** These three are for the command `take`. */
+  /** `conversation`, `direction` and `bytes` are passed back in the `take` command. */
   readonly conversation: number;
   readonly direction: number;
   readonly bytes: number;
@@ -44,9 +56,9 @@ export interface ChannelDownEvent {
   readonly name: string;
   readonly member: string;
   readonly reason: ChannelEnd;
-  /** Whether `channelUp` came before. */
+  /** Whether a `channelUp` event preceded this event. */
   readonly wasUp: boolean;
-  /** Values for the member that it has not reported as handled. */
+  /** The number of values sent to the member that it has not reported as handled. */
   readonly lost: number;
 }
 

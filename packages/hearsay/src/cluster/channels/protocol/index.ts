@@ -1,5 +1,6 @@
 /**
- * The channels of programs: reliable, ordered messages between the members that have one name open.
+ * Application channels: reliable, ordered messages between the members that have opened the same
+ * name.
  * @module
  */
 export { Channels } from "./channels.ts";

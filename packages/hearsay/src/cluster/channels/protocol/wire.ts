@@ -1,14 +1,15 @@
 /**
- * Messages of programs' channels in sessions, each `08 6d kind [fields]`. They share the channel id
- * of messages to members.
+ * The messages of application channels. They travel in sessions, each as `08 6d kind [fields]`, and
+ * share their channel id with direct messages to members.
  *
- *     a   open (name, number) ────▶   b has no such channel: ◀── decline;  else it opens its own direction
- *         value, value, … ────────▶
- *         ask ────────────────────▶   answer as soon as so many are handled
- *                          ◀─ taken   so many values and bytes are handled
- *         end ────────────────────▶   both directions are over
+ *     open (name, number) ──▶   the receiver opens its own direction, or answers `decline`
+ *                   ◀─ decline  the receiver does not have the channel open
+ *     value, value, … ──────▶
+ *     ask ──────────────────▶   requests `taken` as soon as `count` values are handled
+ *                   ◀─ taken    the numbers of values and bytes that are handled
+ *     end ──────────────────▶   closes both directions
  *
- * `number` names one direction of one conversation, and is chosen by its sender.
+ * `number` identifies one direction of one conversation. The sender of that direction chooses it.
  * @module
  */
 import { bool, bytes, channelMessage, int, optional, text } from "../../../core/codec/index.ts";
@@ -30,7 +31,7 @@ export const MAX_CHANNEL_VALUE_BYTES: number = 64 << 20;
 
 export interface ChannelValue {
   readonly payload: Uint8Array | undefined;
-  /** Whether the bytes are JSON. Otherwise they are the value. */
+  /** Whether the payload is encoded JSON. Otherwise, the payload itself is the value. */
   readonly isJson: boolean;
 }
 
@@ -43,7 +44,10 @@ type Open = Numbered<"open"> & { readonly name: string };
 type Value = Numbered<"value"> & ChannelValue;
 type Ask = Numbered<"ask"> & { readonly count: number };
 type Taken = Numbered<"taken"> & { readonly count: number; readonly bytes: number };
-/** `isDropped`: the channel stays open, but the receiver is too far behind. Versions up to 0.5 omit it. */
+/**
+ * `isDropped` means that the channel stays open, but that the receiver is dropped because it is too
+ * far behind. Versions up to 0.5 omit the field.
+ */
 type End = Numbered<"end"> & { readonly isDropped?: boolean | undefined };
 
 export type ChannelsMessage = Open | Numbered<"decline"> | Value | Ask | Taken | End;

@@ -13,7 +13,7 @@ export interface ReportedCapacity extends Capacity {
 
 const CLOSE_UNUSED = "Close those that the application no longer needs.";
 
-/** The unit and the remedy of each kind. */
+/** The unit and the remedy for each kind of capacity. */
 const KINDS = new Map<string, readonly [unit: string, remedy: string]>([
   ["memoryMapBytes", ["bytes for in-memory maps", "Delete keys, or raise `maps.maxBytes`."]],
   ["durableMapBytes", ["bytes for durable maps", "Delete keys, or raise `maps.maxBytes`."]],
@@ -47,7 +47,7 @@ export function fullestFirst(a: Capacity, b: Capacity): number {
   return b.used / b.limit - a.used / a.limit;
 }
 
-/** `80 of 100 keys in map "users" (80%)` */
+/** Describes a capacity, for example as `80 of 100 keys in map "users" (80%)`. */
 export function describeCapacity({ kind, name, used, limit }: Capacity): string {
   const unit = KINDS.get(kind)?.[0] ?? kind;
   const place = name === undefined ? "" : ` ${JSON.stringify(name)}`;

@@ -1,6 +1,6 @@
 /**
- * The findings for what members report about themselves: their database, replicas, disk, queues and speed, and
- * their features with too many members.
+ * The findings for problems that members report about themselves: their database, replicas, disk,
+ * queues and speed, and features that involve too many members.
  * @module
  */
 import { oversizeCure } from "./fan-outs.ts";
@@ -31,7 +31,7 @@ const REPLICAS = new Map<string | undefined, readonly [state: string, cure: stri
 export const SNAPSHOTS_REMEDY =
   "Free some disk space, let the process read and write the `--snapshots` directory, and give each process its own directory. The node retries automatically. Until then, these maps are lost if all nodes exit.";
 
-/** One finding for each cause, however many members report it. */
+/** Returns one finding for each cause, however many members report it. */
 export function conditionFindings(all: readonly ReportedCondition[]): Finding[] {
   const causeOf = ({ kind, name, detail, isNote = false }: ReportedCondition): string =>
     JSON.stringify([kind, isNote, kind === "replica" && detail, kind === "size" && name]);

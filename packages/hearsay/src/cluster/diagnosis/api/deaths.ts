@@ -1,11 +1,13 @@
 /**
- * Members that are dead or do not answer: one finding for those that were lost together.
+ * The findings for members that are dead or do not answer. Members that were lost together share
+ * one finding.
  *
- *     all others dead ─────────────▶ node-alone
- *     alive to other agents ───────▶ cluster-split, or unreachable while none is dead
- *     the rest, by time and port ──▶ unreachable if their paths were tried, else member-dead
+ *     all other members are dead ────────▶ node-alone
+ *     other agents see them as alive ────▶ cluster-split, or unreachable if none is dead yet
+ *     the rest, grouped by time and port ▶ unreachable if their paths were tested, else member-dead
  *
- * A death does not show its cause. So a remedy names the causes that the member's port leaves possible, and prefers none.
+ * A death does not reveal its cause. A remedy therefore lists all causes that are consistent with
+ * the result of connecting to the member's port, without preferring any.
  * @module
  */
 import { MINUTE_MS } from "../../../core/kernel/index.ts";
@@ -17,18 +19,18 @@ import type { TriedPort } from "../../../runtime/driver/driver.ts";
 import { namesOf, shellWord, time } from "./format.ts";
 
 /**
- * After this time, nodes that reach each other agree on which members are alive. Deaths further
- * apart have separate causes. Four state exchanges of `lan`.
+ * After this time, nodes that can reach each other agree on which members are alive. Deaths that
+ * are further apart have separate causes. The value spans four state exchanges of the `lan` preset.
  */
 const SETTLED_MS = 2 * MINUTE_MS;
 
 interface Lost extends ReportedMember {
-  /** 0 while it is not yet dead. */
+  /** The time since the member's death, or 0 if it has not been declared dead yet. */
   readonly agoMs: number;
   readonly isTried: boolean;
 }
 
-/** What a connection to the port showed, and the causes that fit. */
+/** For each result of connecting to a member's port: its description, and the possible causes. */
 const EVIDENCE: Readonly<Record<TriedPort | "none", readonly [string, string]>> = {
   refused: [
     "are refused",
@@ -49,8 +51,8 @@ const EVIDENCE: Readonly<Record<TriedPort | "none", readonly [string, string]>> 
 };
 
 /**
- * @param explained members that another finding is about
- * @param running members that answered an agent
+ * @param explained The members that another finding already covers.
+ * @param running The members that answered an agent.
  */
 export function deaths(
   reports: readonly NodeReport[],
@@ -62,7 +64,7 @@ export function deaths(
   const reported = new Set(explained);
   const found: Finding[] = [];
   const splits: { far: Set<string>; near: Set<string> }[] = [];
-  // The node that saw a death first has the most facts about it.
+  // Start with the node that saw a death first, because it has the most facts about that death.
   const views = reports
     .map((report) => ({ report, lost: lostTo(report), alone: isAlone(report) }))
     .toSorted((a, b) => +b.alone - +a.alone || oldest(b.lost) - oldest(a.lost));
@@ -80,7 +82,8 @@ export function deaths(
     const isAlive = ({ name, port }: Lost): boolean => {
       return running.has(name) || (port === undefined && live.has(name));
     };
-    // Nodes learn of a member's return within seconds, at the latest by a state exchange.
+    // Nodes learn of a member's return within seconds, or at the latest with a state exchange. A
+    // longer disagreement therefore indicates a split.
     const apart = lost.filter((one) => {
       const isKnown = splits.some(({ far, near }) => {
         return far.has(one.name) || (far.has(report.name) && near.has(one.name));
@@ -91,10 +94,11 @@ export function deaths(
     });
     if (apart.length > 0) {
       found.push(clusterSplit(report.name, apart, rest));
-      // The other side sees the same split.
+      // Remember the split, because the other side sees it too and must not report it again.
       splits.push({ far: new Set(names(apart)), near: new Set(names(rest)) });
     }
-    // If half of the members are dead, the network may be cut. Then no death becomes a note.
+    // If half of the members are lost, the network may be partitioned. In that case, no death is
+    // downgraded to a note.
     const noteAfter = all.length >= rest.length ? Infinity : noteAfterMs;
     const gone = lost.filter((one) => !isAlive(one));
     for (const group of together(gone, rest, noteAfter)) {
@@ -107,7 +111,7 @@ export function deaths(
   return found;
 }
 
-/** The latest first. */
+/** Returns the members that a node sees as dead or unreachable, with the most recent loss first. */
 function lostTo({ members, paths }: NodeReport): Lost[] {
   const silent = new Map(paths.filter(isUnanswered).map(({ name, stream }) => [name, stream]));
   const known = new Set(names(members));
@@ -133,7 +137,11 @@ function isAlone({ name, members }: NodeReport): boolean {
   return others.length > 1 && !others.some(isLive);
 }
 
-/** Splits by time, unless all have one trait; then by what their ports do. Old deaths are one group. */
+/**
+ * Groups lost members by their time of death, unless they all share one trait, and then by the
+ * result of connecting to their ports. Deaths that are old enough to be notes are not split by
+ * time.
+ */
 function together(
   lost: readonly Lost[],
   rest: readonly ReportedMember[],
@@ -208,7 +216,10 @@ function nodeAlone(name: string, lost: readonly Lost[]): Finding {
   };
 }
 
-/** A sentence on the ports, if those that were tried agree, and the possible causes. */
+/**
+ * Returns a sentence about the members' ports, if all tested ports gave the same result, and the
+ * possible causes.
+ */
 function evidenceOf(group: readonly Lost[]): [string, string] {
   const tried = group.flatMap(({ port }) => port ?? []);
   const port = new Set(tried).size === 1 ? tried[0] : undefined;
@@ -224,7 +235,10 @@ function shared(group: readonly Lost[], rest: readonly ReportedMember[]): string
   return count === group.length ? `all have ${label}:` : `(${count} of them have ${label}) are`;
 }
 
-/** Seen from inside a zone that is cut off, the lost have nothing in common, but the others do. */
+/**
+ * Describes what the members on the observer's side have in common. Seen from inside an isolated
+ * zone, the lost members share no trait, but the remaining members do.
+ */
 function sideOf(observer: string, lost: readonly Lost[], rest: readonly ReportedMember[]): string {
   const trait = lost.length < rest.length ? undefined : traitOf(rest, lost);
   return trait?.count === rest.length

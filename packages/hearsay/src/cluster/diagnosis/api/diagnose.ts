@@ -1,13 +1,13 @@
 /**
  * Derives the problems of a cluster from the reports of its nodes.
  *
- *     observations ─┬─ each path that was tried ─▶ what gets through, and which way ─┐
- *                   ├─ each node's own troubles ─▶ pauses, refusals, conflicts ──────┼─▶ findings, each once
- *                   └─ addresses of members ─────▶ two at one address, dead members ─┘
+ *     observations ─┬─ tested paths ──────▶ what gets through, and which way ─┐
+ *                   ├─ nodes' own problems ▶ pauses, refusals, conflicts ─────┼─▶ unique findings
+ *                   └─ member addresses ──▶ shared addresses, dead members ───┘
  *
- * A pure function, shared by the command `hearsay doctor`, tests and the simulator. It reports no
- * more than was observed: if only one end of a path was asked, it does not name the broken
- * direction unless that end knows it.
+ * This is a pure function, shared by the command `hearsay doctor`, the tests and the simulator. It
+ * reports no more than was observed: if only one end of a path was asked, it names the broken
+ * direction only if that end knows it.
  * @module
  */
 import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
@@ -27,12 +27,15 @@ import { describeRefusal } from "../../../runtime/driver/refusal-reasons.ts";
 import type { NodeReport, Observations, ReportedCondition, ReportedMember } from "./report.ts";
 import { namesOf, seconds, time } from "./format.ts";
 
-/** The probe timeout of the preset `lan`. A busy machine has shorter pauses now and then. */
+/** The probe timeout of the `lan` preset. Shorter pauses occur occasionally on any busy machine. */
 const HARMFUL_PAUSE_MS = 500;
 
 /** Options of `diagnose`. */
 export interface DiagnoseOptions {
-  /** Deaths older than this are reported as notes, unless half of the cluster is dead. @default 3600000 */
+  /**
+   * Deaths older than this are reported as notes, unless half of the cluster is dead.
+   * @default 3600000
+   */
   readonly noteAfterMs?: number;
 }
 
@@ -40,14 +43,17 @@ export const DIAGNOSE_OPTIONS: OptionTable<Required<DiagnoseOptions>> = optionTa
   Required<DiagnoseOptions>
 >({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) }, { ignoresUnknown: true });
 
-/** Derives findings from the reports of nodes, the worst first, a cause before its symptoms, and notes last. The result is empty if no problem was observed. */
+/**
+ * Derives findings from the reports of nodes. The most severe findings come first, a cause comes
+ * before its symptoms, and notes come last. The result is empty if no problem was observed.
+ */
 export function diagnose(
   observations: Observations,
   options: DiagnoseOptions = {},
 ): readonly Finding[] {
   const { noteAfterMs } = DIAGNOSE_OPTIONS.resolve(options);
   const { silent } = observations;
-  // Trials from or to a node that mostly stands still show nothing about the network.
+  // Path tests from or to a node that was paused most of the time say nothing about the network.
   const stalled = new Set(observations.reports.filter(isStalled).map(({ name }) => name));
   const reports = observations.reports.map((report) => {
     const paths = report.paths.filter(({ name }) => !stalled.has(name));
@@ -75,7 +81,8 @@ export function diagnose(
     ...sharedAddresses(reports),
     ...paths,
   ];
-  // A node with a problem of its own can still be cut off from others.
+  // A blocked event loop does not explain a lost member, because that member can also be
+  // partitioned from the others.
   const explained = found.flatMap(({ code, about }) => (code === "loop-blocked" ? [] : about));
   found.push(
     ...deaths(
@@ -102,7 +109,10 @@ export function diagnose(
   return ordered(all, reports);
 }
 
-/** Any other finding about a slow member names the cause of its slowness. */
+/**
+ * Returns the conditions that no other finding covers. Any other finding about a slow member is
+ * taken to name the cause of its slowness.
+ */
 function unexplainedConditions(
   reports: readonly NodeReport[],
   found: readonly Finding[],
@@ -118,7 +128,10 @@ function unexplainedConditions(
     });
 }
 
-/** Nodes without seeds, or whose discovery lists nobody, have no failed join to report. */
+/**
+ * Reports nodes that are alone without a failed join, because they have no seeds or their discovery
+ * returns no addresses.
+ */
 function unjoined(reports: readonly NodeReport[], found: readonly Finding[]): Finding[] {
   const alone = reports.filter(({ members }) => members.filter(isLive).length === 1);
   const about = alone.map(({ name }) => name).toSorted();
@@ -135,7 +148,10 @@ function unjoined(reports: readonly NodeReport[], found: readonly Finding[]): Fi
   return [{ code: "join-failed", about, sentence, cure }];
 }
 
-/** Both ends of a path see the same. So a finding is left out if another of its code is about all its members. */
+/**
+ * Removes duplicates, which arise because both ends of a path see the same problem. A finding is
+ * omitted if another finding with the same code covers all of its members.
+ */
 function distinct(found: readonly Finding[]): Finding[] {
   const sets = found.map(({ about }) => new Set(about));
   return found.filter(({ code, about }, at) => {
@@ -156,7 +172,10 @@ function agentSilent(at: string): Finding {
   };
 }
 
-/** Whether it was paused for 5 s of its examination. Trials outlast pauses below 1 s. */
+/**
+ * Whether the node was paused for more than 5 s of its examination. Pauses below 1 s are not
+ * counted, because the path tests outlast them.
+ */
 function isStalled({ pauses: all, examinedMs = 10_000 }: NodeReport): boolean {
   const during = all.filter(({ ms, agoMs }) => ms >= 1000 && agoMs < examinedMs);
   return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;
@@ -217,7 +236,10 @@ function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
   });
 }
 
-/** Seeds that are members, or whose answers the node refuses, have other findings. */
+/**
+ * Reports the seeds that a node could not join. Seeds that are members, or whose answers the node
+ * refuses, are covered by other findings.
+ */
 function failedJoins(
   { name, members, refusals, seeds = [] }: NodeReport,
   refused: ReadonlySet<string>,
@@ -273,7 +295,7 @@ function degradedMembers({ degraded = [] }: NodeReport, found: readonly Finding[
   });
 }
 
-/** One finding for each failing job, however many nodes report it. */
+/** Returns one finding for each failing job, however many nodes report it. */
 function jobFindings(reports: readonly NodeReport[]): Finding[] {
   const jobs = reports.flatMap(({ failingJobs = [] }) => failingJobs);
   return groupBy(jobs, ({ name, member }) => JSON.stringify([name, member])).map(

@@ -6,9 +6,9 @@
 /** A use of a feature that contacts each of its members directly. */
 export interface FanOut {
   readonly feature: keyof typeof FEATURES;
-  /** The channel, map or ring. */
+  /** The name of the channel, map or ring. */
   readonly name?: string;
-  /** Includes this node. */
+  /** The number of members involved, including this node. */
   readonly members: number;
 }
 
@@ -39,7 +39,7 @@ export function describeOversize(
   return { problem, cure };
 }
 
-/** A member of a later version may name a feature that this version lacks. */
+/** Returns the remedy for a feature. A member with a later version may name an unknown feature. */
 export function oversizeCure(feature: string): string {
   const isKnown = Object.hasOwn(FEATURES, feature);
   return isKnown ? FEATURES[feature as FanOut["feature"]][2] : "See that member's log";

@@ -1,10 +1,10 @@
 /**
- * Names, times and shell words in the sentences of findings.
+ * Formats names, durations and shell arguments for the sentences of findings.
  * @module
  */
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../core/kernel/index.ts";
 
-/** The first five, and how many more. */
+/** Lists the first five names, followed by the number of further names. */
 export function namesOf(all: readonly string[]): string {
   const names = all.slice(0, 5);
   const more = all.length > names.length ? ` and ${all.length - names.length} more` : "";
@@ -15,7 +15,7 @@ export function seconds(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 
-/** In the largest unit that fits: `3 hours`. */
+/** Formats a duration in the largest unit that fits, such as `3 hours`. */
 export function time(ms: number): string {
   const units = [
     [DAY_MS, "day"],
@@ -29,7 +29,10 @@ export function time(ms: number): string {
   return seconds(ms);
 }
 
-/** The text as one word of a shell: in quotes unless it has letters, digits and harmless signs only. */
+/**
+ * Formats a string as one shell argument. It is quoted unless it contains only letters, digits and
+ * harmless punctuation.
+ */
 export function shellWord(text: string): string {
   return /^[\w.:@%+][\w.:@%+-]*$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,5 +1,5 @@
 /**
- * What some members have in common: a tag, a machine or a subnet.
+ * Finds the traits that members have in common: a tag, a machine or a subnet.
  * @module
  */
 import { parseIp, splitHostPort } from "../../../core/kernel/index.ts";
@@ -8,7 +8,7 @@ import type { ReportedMember } from "./report.ts";
 /** Cache of the traits of each member, since all groups are compared with the same live members. */
 const known = /* @__PURE__ */ new WeakMap<ReportedMember, string[]>();
 
-/** In the order in which the keys first appear. */
+/** Groups items by key. The groups are in the order in which their keys first appear. */
 export function groupBy<T>(all: readonly T[], keyOf: (one: T) => unknown): [T, ...T[]][] {
   const groups = new Map<unknown, [T, ...T[]]>();
   for (const one of all) {
@@ -27,8 +27,9 @@ export function hostOf({ address }: { readonly address: string }): string {
 }
 
 /**
- * What sets most of `some` apart from `others`, such as `az=1b`, and how many of `some` have it. The best trait is the one that
- * most of `some` have, and then the fewest of `others`.
+ * Returns the trait, such as `az=1b`, that distinguishes most members of `some` from `others`, and
+ * how many members of `some` have it. It prefers the trait that is most frequent in `some`, and
+ * then the one that is rarest in `others`.
  */
 export function traitOf(
   some: readonly ReportedMember[],
@@ -37,8 +38,8 @@ export function traitOf(
   const common = [...counted(some)].filter(([, count]) => count > 1 && 2 * count > some.length);
   if (common.length === 0) return undefined;
   const elsewhere = counted(others);
-  // If others have the trait too, it may be chance. It then needs five members, and less than a
-  // third of the others.
+  // A trait that also occurs in `others` may be a coincidence. It then counts only if at least five
+  // members of `some`, and less than a third of `others`, have it.
   const [best] = common
     .map(([label, count]) => ({ label, count, also: elsewhere.get(label) ?? 0 }))
     .filter(({ count, also }) => also === 0 || (count > 4 && 3 * also < others.length))
@@ -55,7 +56,10 @@ function counted(members: readonly ReportedMember[]): Map<string, number> {
   return counts;
 }
 
-/** Tags are first, and smaller networks before larger ones: of equal traits the first is named. */
+/**
+ * Lists tags first, and smaller networks before larger ones, because the first of several equally
+ * good traits is the one that is reported.
+ */
 function traitsOf(member: ReportedMember): string[] {
   const host = hostOf(member);
   const ip = [...(parseIp(host) ?? [])];

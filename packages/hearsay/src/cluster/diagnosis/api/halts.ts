@@ -1,7 +1,9 @@
 /**
- * Rings that have halted, and jobs without a runner: one finding for each cause, however many members and rings it stops.
+ * The findings for halted rings and for jobs without a runner. There is one finding for each cause,
+ * however many members and rings it stops.
  *
- * A member knows only its own side of a cut. So a finding says where the halt was seen, and never that no member acts.
+ * A member knows only its own side of a partition. A finding therefore says where the halt was
+ * observed, and never claims that the ring or job has stopped everywhere.
  * @module
  */
 import type { Finding } from "./finding.ts";
@@ -9,7 +11,7 @@ import { groupBy, isLive } from "./groups.ts";
 import type { NodeReport, ReportedHalt } from "./report.ts";
 import { namesOf, shellWord, time } from "./format.ts";
 
-/** Halts with one cause; the first has the most detail. */
+/** Halts that have the same cause. The first element has the most detail. */
 type Alike = [ReportedHalt, ...ReportedHalt[]];
 
 export function haltFindings(reports: readonly NodeReport[]): Finding[] {
@@ -23,7 +25,10 @@ export function haltFindings(reports: readonly NodeReport[]): Finding[] {
   return byCause.map((halts) => findingOf(halts.flat() as Alike, live));
 }
 
-/** A member that names the missing ones knows more than one that only waits for it. */
+/**
+ * Sorts halts that name the missing members first. Their reporter knows more than a member that is
+ * merely waiting for that reporter.
+ */
 function byKnowledge(a: ReportedHalt, b: ReportedHalt): number {
   return Math.sign(b.missing.length) - Math.sign(a.missing.length) || b.forMs - a.forMs;
 }

@@ -1,12 +1,14 @@
 /**
- * The order of findings: the worst first, but a cause before the outage that it explains.
+ * Orders findings by severity, except that a cause precedes the outage that it explains.
  * @module
  */
 import type { Finding, FindingCode } from "./finding.ts";
 import { hostOf } from "./groups.ts";
 import type { NodeReport } from "./report.ts";
 
-/** The findings of critical alerts. A failing database precedes even these, because it causes halts. */
+/**
+ * The findings of critical alerts. A failing database precedes even these, because it causes halts.
+ */
 const CRITICAL: ReadonlySet<FindingCode> = new Set([
   "ring-halted",
   "job-halted",
@@ -45,7 +47,10 @@ export function ordered(findings: readonly Finding[], reports: readonly NodeRepo
   return findings.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** The names of the nodes that have no cluster, and the names and addresses of missing voters. */
+/**
+ * Returns the names of the nodes that have not joined a cluster, and the names and addresses of
+ * missing voters.
+ */
 function absentMembers(findings: readonly Finding[], reports: readonly NodeReport[]): Set<string> {
   const alone = findings.flatMap(({ code, about, isNote }) =>
     code === "join-failed" && isNote !== true ? about : [],

@@ -1,18 +1,20 @@
 /**
- * What gets through between members, and which way. Paths with the same fault are one finding.
+ * The findings for paths between members: which traffic gets through, and in which direction. Paths
+ * with the same fault share one finding. In the table, `heard` says whether a datagram arrived from
+ * the peer, and `·` means any value.
  *
- *     packets      stream        a datagram of the other was heard    finding
- *     ·            small only    ·                                    path-stalled
- *     answered     answered      ·                                    none, or packets-cut, packets-lost
- *     answered     else          ·                                    tcp-blocked
- *     silent       answered      yes                                  udp-one-way: what we send gets lost
- *     silent       answered      no, but it has heard us              udp-one-way: what it sends gets lost
- *     silent       answered      no                                   udp-blocked
- *     silent       taken         ·                                    process-stuck
- *     silent       undecryptable ·                                    key-differs
- *     silent       closed        ·                                    duplicate-address: another node is there
- *     silent       silent        yes                                  one-way
- *     silent       else          ·                                    unreachable, in deaths.ts
+ *     packets    stream          heard                 finding
+ *     ·          small only      ·                     path-stalled
+ *     answered   answered        ·                     none, or packets-cut, packets-lost
+ *     answered   other           ·                     tcp-blocked
+ *     silent     answered        yes                   udp-one-way: our packets are lost
+ *     silent     answered        no, but ours arrive   udp-one-way: the peer's packets are lost
+ *     silent     answered        no                    udp-blocked
+ *     silent     taken           ·                     process-stuck
+ *     silent     undecryptable   ·                     key-differs
+ *     silent     closed          ·                     duplicate-address: another node is there
+ *     silent     silent          yes                   one-way
+ *     silent     other           ·                     unreachable, in deaths.ts
  *
  * @module
  */
@@ -22,21 +24,24 @@ import type { NodeReport, ReportedMember, TriedPath } from "./report.ts";
 import { namesOf } from "./format.ts";
 
 /**
- * Of the pings that were sent, this share must have been answered. A loss of 10 % almost never
- * falls below it.
+ * The share of pings that must be answered on a healthy path. A path with 10% packet loss almost
+ * never falls below it.
  */
 const FAIR_SHARE = 0.5;
 
-/** How a stream or a join ends if keys or labels differ. */
+/** Matches the ways in which a stream or a join fails if keys or labels differ. */
 export const REJECTIONS: RegExp = /undecryptable|closed|reset|malformed/u;
 
-/** Every IPv4 path takes datagrams of this size. RFC 791's 576 bytes, less the headers. */
+/** The datagram size that every IPv4 path carries: the 576 bytes of RFC 791, minus the headers. */
 export const SAFE_PACKET_BYTES = 548;
 
-/** `udp-out` is `udp-one-way` where the packets of the other side are lost. */
+/** `udp-out` is the variant of `udp-one-way` in which the peer's packets are lost. */
 type Fault = Extract<FindingCode, keyof typeof DESCRIPTIONS> | "udp-out";
 
-/** The two sides as lists of names; `at` has the addresses of `them`. */
+/**
+ * The two ends of some paths. `us` and `them` are lists of names, and `at` lists the addresses of
+ * `them`.
+ */
 interface Sides {
   readonly us: string;
   readonly them: string;
@@ -104,13 +109,16 @@ const DESCRIPTIONS = {
   ],
 };
 
-/** Nothing of the member has answered, and the path does not show why. */
+/** Whether the member answered no ping, and the test results do not show why. */
 export function isUnanswered({ packets, stream, heard }: TriedPath): boolean {
   const isMute = stream === "refused" || stream === "reset" || stream === "malformed";
   return packets.answered === 0 && (isMute || (stream === "silent" && !heard));
 }
 
-/** @param refused members whose packets a node refuses, which explains their paths */
+/**
+ * @param refused The members whose packets a node refuses. The refusal already explains why their
+ * paths fail.
+ */
 export function pathFindings(
   reports: readonly NodeReport[],
   refused: ReadonlySet<string>,
@@ -120,7 +128,8 @@ export function pathFindings(
       const isRejected = path.packets.answered === 0 && REJECTIONS.test(path.stream);
       if (isRejected && (refused.has(path.name) || refused.has(report.name))) return [];
       return faultsOf(report, path, reports).map((fault) => {
-        // Any new node may have the address of a dead member.
+        // Report the address instead of the name, because any new node may have taken the address
+        // of a dead member.
         const isDead = ({ name, state }: ReportedMember): boolean =>
           name === path.name && state === "dead";
         const isUnknown = fault === "key-differs" && report.members.some(isDead);
@@ -134,7 +143,7 @@ export function pathFindings(
   const keyOf = ({ fault, paths }: (typeof groups)[number]): string => {
     return JSON.stringify([fault, paths.map(({ name }) => name)]);
   };
-  // One size must fit all paths, whichever agent has tried them.
+  // The suggested packet size must fit all paths, whichever agent tested them.
   const cut = groups.flatMap(({ fault, paths }) => (fault === "packets-cut" ? paths : []));
   return groupBy(groups, keyOf).map((alike) => {
     const [{ report, fault, paths }] = alike;
@@ -163,7 +172,10 @@ export function pathFindings(
   });
 }
 
-/** Links that the node has found broken while it used them, unless a path shows more. */
+/**
+ * Reports the links that the node found to be broken during normal use, unless a path finding
+ * already explains them.
+ */
 export function brokenLinks(report: NodeReport, found: readonly Finding[]): Finding[] {
   const { name, brokenLinks: all = [] } = report;
   const explained = new Set(found.flatMap(({ about }) => (about.includes(name) ? about : [])));
@@ -183,11 +195,11 @@ export function brokenLinks(report: NodeReport, found: readonly Finding[]): Find
 
 function faultsOf(report: NodeReport, path: TriedPath, reports: readonly NodeReport[]): Fault[] {
   const { name, packets, largePackets, stream } = path;
-  // Smaller datagrams, the remedy for `packets-cut`, would not help TCP.
+  // Do not report `packets-cut`, because its remedy, smaller datagrams, would not help TCP.
   if (path.isStalled === true) return ["path-stalled"];
   if (packets.answered > 0) {
     const faults: Fault[] = [];
-    // A connection that opens is not blocked.
+    // If the connection was accepted, TCP is not blocked.
     if (stream !== "answered") faults.push(stream === "taken" ? "process-stuck" : "tcp-blocked");
     if (stream === "taken") return faults;
     if (packets.answered < FAIR_SHARE * packets.sent) faults.push("packets-lost");
@@ -197,7 +209,7 @@ function faultsOf(report: NodeReport, path: TriedPath, reports: readonly NodeRep
   const isDead = report.members.some((one) => one.name === name && one.state === "dead");
   switch (stream) {
     case "answered": {
-      // UDP is off on purpose.
+      // UDP is disabled on purpose.
       if (packets.sent === 0) return [];
       if (path.heard) return ["udp-one-way"];
       const theirs = reports.find((other) => other.name === name)?.paths;
@@ -205,7 +217,8 @@ function faultsOf(report: NodeReport, path: TriedPath, reports: readonly NodeRep
       return [isHeard ? "udp-out" : "udp-blocked"];
     }
     case "closed": {
-      // A dead member may have a successor with another name; two at one address are found by their members' rows.
+      // A dead member may have a successor with a different name. Two listed members at one address
+      // are reported from the member list instead.
       const isShared = report.members.some((one) => {
         return one.address === path.address && one.name !== name && one.state !== "left";
       });

@@ -1,5 +1,5 @@
 /**
- * What it means if a node refuses packets of a sender.
+ * The findings for senders whose packets a node refuses.
  * @module
  */
 import type { Finding } from "./finding.ts";
@@ -14,14 +14,14 @@ import { describeRefusal } from "../../../runtime/driver/refusal-reasons.ts";
 import { RECENT_MS } from "../../../runtime/driver/recent-troubles.ts";
 
 interface Sender {
-  /** A name, an address or a host. */
+  /** The sender's name, address or host. */
   readonly name: string;
   /** The dead member that had the sender's address. */
   readonly dead?: string | undefined;
   readonly isGuess?: true;
 }
 
-/** Recent refusals that keys or labels explain, the latest first. */
+/** Returns the recent refusals that differing keys or labels explain, with the latest first. */
 function relevantRefusals(
   refusals: readonly ReportedRefusal[],
 ): (ReportedRefusal & RefusalDescription)[] {
@@ -34,7 +34,10 @@ function relevantRefusals(
     .toSorted((a, b) => a.agoMs - b.agoMs);
 }
 
-/** A sentence for `explain`, if the node has lately refused the host of this address. */
+/**
+ * Returns a sentence for `explain` if the node has recently refused traffic from the host of this
+ * address.
+ */
 export function refusalSentence(refusals: readonly ReportedRefusal[], address: string): string[] {
   const ofHost = relevantRefusals(refusals).filter(({ from }) => from === hostOf({ address }));
   const own = ofHost.find((refusal) => isFrom(refusal, address));
@@ -47,7 +50,10 @@ export function refusalSentence(refusals: readonly ReportedRefusal[], address: s
   ];
 }
 
-/** One finding for the nodes that refuse the same senders for one reason; `refused` gets the senders, and the dead members that they have replaced. */
+/**
+ * Returns one finding for all nodes that refuse the same senders for the same reason. It adds the
+ * senders, and the dead members that they have replaced, to `refused`.
+ */
 export function refusalFindings(reports: readonly NodeReport[], refused: Set<string>): Finding[] {
   const groups = reports.flatMap((report) => {
     const all = relevantRefusals(report.refusals);
@@ -75,7 +81,10 @@ export function refusalFindings(reports: readonly NodeReport[], refused: Set<str
   });
 }
 
-/** These deaths get no finding of their own, because a restart with a wrong key looks the same. */
+/**
+ * Returns a sentence about the dead members that the senders have replaced. Their deaths get no
+ * separate finding, because a restart with a wrong key looks the same.
+ */
 function predecessorsOf(senders: readonly Sender[]): string {
   const names = senders.flatMap(({ name, dead = name }) => (dead === name ? [] : dead));
   const dead = [...new Set(names)].toSorted();
@@ -88,8 +97,10 @@ function isFrom({ ports }: ReportedRefusal, address: string): boolean {
 }
 
 /**
- * A host can run several members, and other processes. So a member is the sender only if the data came from its port, or if it has
- * rejected a trial. Otherwise the sender is the host. A dead member is never the sender, because any new node may have its address.
+ * Identifies the senders of refused traffic. A host can run several members and other processes, so
+ * a member counts as the sender only if the data came from its port, or if it rejected a path test.
+ * Otherwise, the host is named. A dead member is never the sender, because any new node may have
+ * taken its address.
  */
 function sendersOf(
   refusal: ReportedRefusal & RefusalDescription,
@@ -99,7 +110,8 @@ function sendersOf(
 ): readonly Sender[] {
   const { from: host, why } = refusal;
   const there = members.filter((member) => member.state !== "left" && hostOf(member) === host);
-  // A member that answers has the right key, and one that has ended or stands still sends nothing.
+  // Exclude members that answer, because they have the right key, and members that have exited or
+  // are paused, because they send nothing.
   const candidates = there.flatMap(({ name, address, port, state }) => {
     const { stream = port ?? "", packets } = paths.find((path) => path.name === name) ?? {};
     const hasSuccessor =
@@ -107,7 +119,8 @@ function sendersOf(
     const isExcluded = /answered|refused|silent|taken/u.test(stream) || packets?.answered;
     return name === own || hasSuccessor || isExcluded ? [] : { name, address, stream, state };
   });
-  // A rejected trial does not show which of several reasons is the member's.
+  // If the host was refused for several reasons, a rejected path test does not show which reason
+  // applies to the member.
   const hasOneReason = all.every((other) => other.from !== host || other.why === why);
   const proven = candidates.filter(({ address, stream }) => {
     return isFrom(refusal, address) || (hasOneReason && REJECTIONS.test(stream));

@@ -24,7 +24,9 @@ export interface NodeReport {
   readonly tcpOnly: boolean;
   /** All known members, including this node and members that died or left in the last 24 hours. */
   readonly members: readonly ReportedMember[];
-  /** The results of testing the paths to alive, suspect and dead members, or to a sample of them. */
+  /**
+   * The results of testing the paths to alive, suspect and dead members, or to a sample of them.
+   */
   readonly paths: readonly TriedPath[];
   /** Recent name conflicts. */
   readonly conflicts: readonly ReportedConflict[];
@@ -38,35 +40,47 @@ export interface NodeReport {
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
   /** The node's own halts, and the halts of the members that it asked. Absent before 0.3. */
   readonly halts?: readonly ReportedHalt[];
-  /** The jobs that keep failing on the node, or on the members that it asked. Absent if there are none. */
+  /**
+   * The jobs that keep failing on the node, or on the members that it asked. Absent if there are
+   * none.
+   */
   readonly failingJobs?: readonly ReportedJob[] | undefined;
   /** Seeds that the node could not join, with the reasons. Absent before 0.3. */
   readonly seeds?: readonly ReportedSeed[];
-  /** How far the node's clock is ahead of the other replicas of its maps, or behind if negative. It is 0 while the difference is harmless. */
+  /**
+   * How far the node's clock is ahead of the other replicas of its maps, or behind if negative. It
+   * is 0 while the difference is harmless.
+   */
   readonly clockOffMs?: number;
-  /** The degraded members, including those that died during the examination. Absent if there are none. */
+  /**
+   * The degraded members, including those that died during the examination. Absent if there are
+   * none.
+   */
   readonly degraded?:
     | readonly { readonly name: string; readonly reason: string; readonly isAvoided: boolean }[]
     | undefined;
   /** The capacities that are at least 80% full. Absent if there are none. */
   readonly nearlyFull?: readonly ReportedCapacity[] | undefined;
-  /** The problems that the node, and the members that it asked, have with themselves. Absent if there are none, and in 0.5. */
+  /**
+   * The local problems of the node and of the members that it asked. Absent if there are none, and
+   * in version 0.5.
+   */
   readonly conditions?: readonly ReportedCondition[] | undefined;
   /** How long the path tests took. Absent before 0.3. */
   readonly examinedMs?: number;
 }
 
-/** A problem that a member has with itself. */
+/** A local problem that a member reports about itself. */
 export interface ReportedCondition {
   readonly member: string;
   /**
-   * `database`, `replica`, `snapshots`, `dropped`, `slow`, `size` or `cluster`. Later versions may
-   * add kinds.
+   * The kind of problem: `database`, `replica`, `snapshots`, `dropped`, `slow`, `size` or
+   * `cluster`. Later versions may add kinds.
    */
   readonly kind: string;
   /**
-   * The map, for the kinds `replica` and `snapshots`; the feature, for `size`; the cluster name or
-   * an empty string, for `cluster`.
+   * The name of the map for the kinds `replica` and `snapshots`, and of the feature for `size`. For
+   * `cluster`, it is the cluster name or an empty string.
    */
   readonly name?: string | undefined;
   /** The latest error, the reason why the replica is behind, or the size and its limit. */
@@ -82,7 +96,10 @@ export interface ReportedSeed {
   readonly detail?: string | undefined;
 }
 
-/** A ring that has halted at a member, or a job without a known runner. The other side of a partition may still act. */
+/**
+ * A ring that has halted on a member, or a job without a known runner. The other side of a
+ * partition may still be working.
+ */
 export interface ReportedHalt {
   /** The member that reported the halt in a `trouble` event. */
   readonly member: string;
@@ -113,7 +130,7 @@ export interface ReportedJob {
 }
 
 export interface ReportedSnapshot {
-  /** The map's name in the cluster; `*` for the list of all snapshots. */
+  /** The map's name in the cluster, or `*` for the list of all snapshots. */
   readonly map: string;
   readonly act: "read" | "write";
   /** The error of the disk or the store, such as `ENOSPC: no space left on device`. */
@@ -124,11 +141,14 @@ export interface ReportedMember {
   readonly name: string;
   readonly address: Address;
   readonly state: "alive" | "suspect" | "dead" | "left";
-  /** Time in this state. */
+  /** How long the member has been in this state. */
   readonly agoMs?: number | undefined;
-  /** Absent before 0.3. */
+  /** The member's tags. Absent before 0.3. */
   readonly tags?: Readonly<Record<string, string>> | undefined;
-  /** The result of connecting to the member's port, if the member has been dead too long for a full path test. */
+  /**
+   * The result of connecting to the member's port, if the member has been dead too long for a full
+   * path test.
+   */
   readonly port?: TriedPort | undefined;
   /** Whether the member refused a request because it now has a different cluster name. */
   readonly isInOtherCluster?: boolean | undefined;
@@ -158,16 +178,19 @@ export type TriedStream =
 export interface TriedPath {
   readonly name: string;
   readonly address: Address;
-  /** Small pings, as datagrams. */
+  /** The results of small pings over UDP. */
   readonly packets: TriedPings;
-  /** Pings in packets of the node's maximum size. */
+  /** The results of pings in packets of the node's maximum size. */
   readonly largePackets: TriedPings;
   /** The shortest round-trip time of a small ping. */
   readonly rttMs: number | undefined;
   readonly stream: TriedStream;
   /** Whether any datagram arrived from the member during the test. */
   readonly heard: boolean;
-  /** If large pings were lost: a packet size that got through, or 0 if none did. Absent before 0.3. */
+  /**
+   * A packet size that got through, or 0 if none did. It is set only if large pings were lost, and
+   * is absent before 0.3.
+   */
   readonly fittingBytes?: number | undefined;
   /** Set if small TCP segments reach the member, but large segments do not. */
   readonly isStalled?: boolean | undefined;

@@ -1,10 +1,14 @@
 /**
- * Corrects the reports of agents of 0.1 and 0.2, which a command can still read by HTTP.
+ * Corrects the reports of agents with version 0.1 or 0.2, which the command line can still read
+ * over HTTP.
  * @module
  */
 import type { ReportedRefusal } from "../../../runtime/driver/recent-troubles.ts";
 
-/** These agents take one in 128 packets under another key for a plain one. */
+/**
+ * Whether a refusal has the wrong reason. These agents mistake one in 128 packets that are
+ * encrypted with a different key for an unencrypted packet.
+ */
 export function isMisread(
   { reason, from, count }: ReportedRefusal,
   all: readonly ReportedRefusal[],

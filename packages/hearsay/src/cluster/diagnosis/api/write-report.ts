@@ -1,18 +1,18 @@
 /**
- * Writes a node's report from its members and the results of its trials.
+ * Builds a node's report from its member list and the results of its path tests.
  * @module
  */
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 import type { RecentTroubles } from "../../../runtime/driver/recent-troubles.ts";
 import type { NodeReport, ReportedMember, TriedPath, TriedPings, TriedStream } from "./report.ts";
 
-/** What a report needs of a node's membership, which has it all. */
+/** The parts of a node's membership state machine that a report needs. */
 export interface ReportedMembership {
   readonly local: Pick<ReportedMember, "name" | "address">;
   /** Whether the node uses TCP only. */
   readonly streamsOnly: boolean;
   member(name: string): Pick<ReportedMember, "address"> | undefined;
-  /** Recent conflicts of two nodes with one name. */
+  /** Returns the recent conflicts in which two nodes claimed the same name. */
   conflicts(): readonly {
     readonly name: string;
     readonly claimed: Address;
@@ -20,7 +20,7 @@ export interface ReportedMembership {
   }[];
 }
 
-/** The result of a trial, as membership reports it. */
+/** The result of a path test, as the membership protocol reports it. */
 export interface PathTrial {
   readonly name: string;
   readonly address: Address;
@@ -31,7 +31,7 @@ export interface PathTrial {
   readonly heard: boolean;
 }
 
-/** A member, as membership shows it. */
+/** A member, as the membership protocol lists it. */
 interface KnownMember extends Pick<ReportedMember, "name" | "address" | "state"> {
   readonly stateChangedAt: Instant;
   readonly tags: ReadonlyMap<string, string>;
@@ -41,7 +41,7 @@ export function reportOf(
   membership: ReportedMembership,
   troubles: Pick<RecentTroubles, "refusals" | "pauses">,
   trials: readonly PathTrial[],
-  /** As they were when the trials began. */
+  /** The members as they were when the path tests began. */
   members: readonly KnownMember[],
   now: Instant,
 ): NodeReport {

@@ -24,7 +24,10 @@ export interface BackendHost extends GossipBackendDependencies {
   contacted(): Promise<void>;
   /** Resolves when the node has joined its cluster, or is alone. */
   joined(): Promise<void>;
-  /** Another node has opened a map with options that need a different backend than a replicated store. */
+  /**
+   * Called when another node has opened a map with options that need a backend other than a
+   * replicated store.
+   */
   heardOf(name: string, options: BackendOptions): void;
 }
 
@@ -40,22 +43,40 @@ export interface DatabaseStatus {
   databaseMs(now: Instant): number;
 }
 
-/** `Services` are the parts of the node that the backends need for updates through a leader. */
+/**
+ * Creates and manages the backends of maps. `Services` are the parts of the node that the backends
+ * need for updates through a leader.
+ */
 export interface BackendProvider<Services = unknown> extends BackendFactory {
-  /** `undefined` without a database, and while the node does not run. */
+  /**
+   * The state of the durable maps. It is `undefined` without a database, and while the node is not
+   * running.
+   */
   readonly database: DatabaseStatus | undefined;
   /** Enables updates through a leader. A node without requests does not call it. */
   connect(services: Services): void;
   start(): void;
-  /** The backend that takes over the data of an open backend, if these options need a different backend. */
+  /**
+   * Returns a new backend that takes over the data of an open backend, if these options need a
+   * different backend.
+   */
   replace(backend: MapBackend, options: BackendOptions): MapBackend | undefined;
-  /** The options with which other members have opened a map, unless they keep it in a replicated store. */
+  /**
+   * Returns the options with which other members have opened a map, unless they keep the map in a
+   * replicated store.
+   */
   announced(store: string): { readonly durable: true } | undefined;
-  /** This node has loaded the snapshot of a map that is not open, for another node. */
+  /**
+   * Called when this node has loaded the snapshot of a closed map in order to serve it to another
+   * node.
+   */
   lent(store: string): void;
   /** Whether a store that was loaded for another node must stay open. */
   needsLentStore(store: string): boolean;
-  /** Offers an event of a replicated store to the migration that uses the store. Returns whether it took the event. */
+  /**
+   * Offers an event of a replicated store to the migration that uses the store. Returns whether it
+   * took the event.
+   */
   intercept(store: string, event: MapEvent): boolean;
   /** Handles the events of the backends' own protocols. Returns false for any other event. */
   deliver(event: NodeEvent): boolean;
@@ -63,10 +84,13 @@ export interface BackendProvider<Services = unknown> extends BackendFactory {
   pollDatabase(): void;
   /** Whether a durable map has every row of the latest poll. @throws HearsayError `ERR_STATE` */
   isCaughtUp(map: string): boolean;
-  /** The members whose writes of a durable map go to other rows of the database. */
+  /**
+   * Returns the members whose writes to a durable map go to different rows of the database than
+   * this node's writes.
+   */
   foreignReplicas(map: string): readonly string[];
   /** Resolves with the maps whose writes have not committed within `timeoutMs`. */
   drain(timeoutMs: number): Promise<string[]>;
-  /** The node has stopped. */
+  /** Called when the node has stopped. */
   stop(error: Error): void;
 }

@@ -1,5 +1,6 @@
 /**
- * Performs the hand-overs of replicas: when the program closes a map, the node shuts down, or a peer no longer needs this node's snapshot.
+ * Hands replicas over to other members before they close. This happens when the application closes
+ * a map, when the node shuts down, and when a peer no longer needs this node's snapshot.
  * @see gossip/maps/protocol/replica.ts
  * @see gossip/anti-entropy/hand-overs.ts
  * @module
@@ -44,20 +45,23 @@ interface SnapshotRequest {
   readonly onLoaded: () => void;
   /** Whether the store must remain open for now. */
   readonly mustStay: () => boolean;
-  /** Gets the outcome of the opening if the program opens the map meanwhile. */
+  /** Receives the result of opening the store, if the application opens the map in the meantime. */
   readonly settle: (error?: Error) => void;
 }
 
-/** How long `map.close` waits for silent replicas, in ms. As long as `leave` waits. */
+/**
+ * How long `map.close` waits for replicas that do not respond, in ms. `leave` waits equally long.
+ */
 const CLOSE_TIMEOUT_MS = RESPONSE_MS;
 /** How long `map.close` waits for a replica that is copying the map, in ms. */
 const COPY_TIMEOUT_MS = OUTAGE_MS;
 /**
- * How long a replica that serves its snapshot stays open when it is ready, in ms. Searching nodes ask at least twice in
- * this time, so they find a complete replica and do not ask for the snapshot again.
+ * How long a replica that serves its snapshot stays open once it is ready, in ms. Nodes that search
+ * for a replica ask at least twice in this time, so they find a complete replica and do not request
+ * the snapshot again.
  */
 const SERVE_MS = 2 * RESPONSE_MS;
-/** The share of an event-loop iteration that starting one hand-over takes. */
+/** The share of an event-loop iteration's work budget that starting one hand-over uses. */
 const START_SHARE = 1 / 64;
 
 export class ClosingMaps {
@@ -71,7 +75,10 @@ export class ClosingMaps {
   >();
   /** The outcome of `beginAll`, until `all` has reported it. */
   #begun: Promise<string[]> | undefined;
-  /** A node that shuts down confirms no writes of others, also in maps that it opens later. */
+  /**
+   * Whether the node is shutting down. Such a node confirms no writes of other nodes, even in maps
+   * that it opens later.
+   */
   #isNodeEnding = false;
   #isDraining = false;
   #isFinished = false;
@@ -87,12 +94,18 @@ export class ClosingMaps {
     return this.#isNodeEnding;
   }
 
-  /** Starts the hand-overs of a node that shuts down. A later call of `all` sets their time limit and reports their outcome. */
+  /**
+   * Starts the hand-overs of a node that shuts down. A later call of `all` sets their time limit
+   * and reports their outcome.
+   */
   beginAll(open: ReadonlyMap<string, unknown>): void {
     this.#begun = this.all(open, DAY_MS);
   }
 
-  /** Like `beginAll`, unless the last hand-overs are still running or cover everything. */
+  /**
+   * Like `beginAll`, but does nothing if the previous hand-overs are still running, or have found a
+   * successor for every store.
+   */
   drain(open: ReadonlyMap<string, unknown>): void {
     if (this.#isDraining || this.#isFinished) return;
     if (this.#isNodeEnding && !this.lacksSuccessor(open)) return;
@@ -112,8 +125,9 @@ export class ClosingMaps {
   }
 
   /**
-   * The node shuts down: hands over these open stores, and those that are being closed. Resolves with the open stores that could not be
-   * transferred within `limitMs`. A map that is being closed reports its own failure.
+   * Hands over the given open stores, and the stores that are being closed, because the node shuts
+   * down. Resolves with the open stores that could not be transferred within `limitMs`. A map that
+   * is being closed reports its own failure.
    */
   async all(open: ReadonlyMap<string, unknown>, limitMs: number): Promise<string[]> {
     const stores = [...open.keys(), ...this.#unowned.map(({ store }) => store)];
@@ -129,7 +143,7 @@ export class ClosingMaps {
     return [...new Set((await Promise.all([begun ?? [], ...stores.map(one)])).flat())];
   }
 
-  /** Describes what a failed hand-over of this store has left behind. */
+  /** Describes the data that a failed hand-over of this store has not transferred. */
   describe(name: string): string {
     const store = this.#dependencies.host.store(name);
     return untransferredPart(
@@ -139,8 +153,10 @@ export class ClosingMaps {
   }
 
   /**
-   * `remove` takes the map from the program. Writes that still wait for copies at the end reject with the error that it returns.
-   * @param onDrained called just before the store closes, unless the replica gets a new reference
+   * Closes a map after its hand-over. `remove` makes the map unavailable to the application, and
+   * returns an error. Writes that are still waiting for copies when the store closes reject with
+   * that error.
+   * @param onDrained Called just before the store closes, unless the replica gets a new reference.
    */
   close(
     store: string,
@@ -154,7 +170,10 @@ export class ClosingMaps {
     return this.#release(store, remove(), isKept, onDrained);
   }
 
-  /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
+  /**
+   * Tells the state machine which snapshots this node has. A shared snapshot store is skipped,
+   * because it has no snapshots that the other nodes lack.
+   */
   start(): void {
     const { host } = this.#dependencies;
     const { snapshots } = host;
@@ -162,13 +181,15 @@ export class ClosingMaps {
     host.command({ type: "saved", stores: undefined });
     snapshots.scan(
       (stores) => host.command({ type: "saved", stores }),
-      // The failure is reported, and other nodes do not wait for this store.
+      // If the scan fails, the failure is reported elsewhere. Announce an empty list, so that other
+      // nodes do not wait for this node's snapshots.
       () => host.command({ type: "saved", stores: [] }),
     );
   }
 
   /**
-   * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
+   * Opens a store for another node, and keeps it open until it is handed over. That node has found
+   * no replica of the store, and this node's snapshot may be the latest.
    */
   lend(store: string, { onLoaded, mustStay, settle }: SnapshotRequest): void {
     const { host } = this.#dependencies;
@@ -198,14 +219,17 @@ export class ClosingMaps {
     this.#hosted.open(read.name, read.kind, onReady, undefined, "peer");
   }
 
-  /** Closes a store at once. */
+  /** Closes a store immediately, without a hand-over. */
   drop(store: string, closed: Error, isKept: boolean): Promise<void> {
     this.#endWrites(store, closed);
     this.#endRequest(store);
     return new Promise((resolve) => this.#hosted.close(store, isKept, resolve));
   }
 
-  /** A map is opened again. Returns whether its replica was draining or serving a peer, and now has this reference. */
+  /**
+   * Called when a map is opened again. If its replica was draining or serving a peer, the replica
+   * acquires this reference and the result is true.
+   */
   cancel(store: string, reference: ReplicaReference): boolean {
     const map = this.#hosted.get(store);
     this.#endRequest(store);
@@ -219,7 +243,10 @@ export class ClosingMaps {
     this.#setEnding(store, this.#isNodeEnding);
   }
 
-  /** The node stops, and the time for hand-overs is over. `HostedMaps.end` waits for the replicas that are being closed. */
+  /**
+   * Called when the node stops and no time is left for hand-overs. `HostedMaps.end` waits for the
+   * replicas that are being closed.
+   */
   finish(): void {
     this.#isFinished = true;
     for (const { store } of this.#unowned) {
@@ -259,7 +286,7 @@ export class ClosingMaps {
       peers: () => (discovery !== undefined ? "unknown" : isAlone() ? "none" : "possible"),
       handOver: (done) => {
         const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
-        // A closing node sets the limit itself, in `all`.
+        // If the node is closing, `all` sets the time limit instead.
         const leastMs = readiness.successorOverdue === undefined ? 0 : DAY_MS;
         const [silent, copying] = [Math.max(leastMs, silentMs), Math.max(leastMs, COPY_TIMEOUT_MS)];
         void this.#handOver(store, silent, copying).then((isSafe) => {
@@ -275,7 +302,8 @@ export class ClosingMaps {
     this.#endRequest(store);
     return new Promise((resolve) => {
       this.#hosted.release(store, keepsSnapshot, drain, resolve);
-      // The node finishes the hand-over, but its votes must not wait for a hook that closes a map.
+      // Stop waiting once the hand-over is overdue. The node still finishes the hand-over, but the
+      // transfer of its votes must not wait for a shutdown hook that closes a map.
       void readiness.successorOverdue?.then(() => resolve());
     });
   }
@@ -310,7 +338,7 @@ function isUnowned(map: HostedMap | undefined): boolean {
   return use === "referenced" ? reference === "peer" : use !== "closing";
 }
 
-/** A deadline `ms` from now, on the timers of the maps' host. */
+/** Returns a deadline `ms` from now that uses the timers of the maps' host. */
 export function deadlineAfter<T>(
   host: NodeMapHost,
   ms: number,

@@ -1,8 +1,10 @@
 /**
- * The replicas that a node has because of `holdAll`: opens them, evicts them when the node is full, and removes abandoned ones.
+ * Manages the replicas that a node has only because of `holdAll`. It opens them, evicts them when
+ * the node is full, and removes them when they are abandoned.
  *
- * Nodes with `holdAll` would keep each other's replicas open for ever. So each declares its empty, unused replicas as `idle` in the
- * directory, and removes a replica when all replicas have been idle for `forgetAfterMs`.
+ * Nodes with `holdAll` would keep each other's replicas open forever. Each node therefore declares
+ * its empty, unused replicas as `idle` in the directory, and removes a replica when all replicas of
+ * that map have been idle for `forgetAfterMs`.
  * @see docs/protocols/replica-lifecycle.md
  * @module
  */
@@ -29,27 +31,38 @@ export interface HeldMapsDependencies {
   readonly host: NodeMapHost<Snapshots>;
   readonly hosted: HostedMaps;
   readonly options: ResolvedMaps;
-  /** Considers opening a store that a member or a snapshot has. */
+  /**
+   * Called for a store that another member has open, or that has a snapshot. It may open the store.
+   */
   heardOf(store: string): void;
   isFull(): boolean;
-  /** Whether an open map has a watcher or a policy, which closing it would lose. */
+  /** Whether an open map has a watcher or a policy, which would be lost if the map were closed. */
   isPinned(store: string): boolean;
   /** Closes a map without a hand-over. */
   drop(store: string, keepsSnapshot: boolean): void;
 }
 
-/** Sweeps in `forgetAfterMs`. There is at least one in a minute, and at most one in a second. */
+/**
+ * The number of sweeps per `forgetAfterMs`. There is at least one sweep a minute, and at most one a
+ * second.
+ */
 const SWEEPS = 16;
 /** Limits the event-loop pause and the disk calls of one sweep. */
 const REMOVALS_PER_SWEEP = 64;
 
 export class HeldMaps {
   readonly #dependencies: HeldMapsDependencies;
-  /** The stores that this node has declared idle, with the time since which they are unchanged and all replicas are idle. */
+  /**
+   * The stores that this node has declared idle. `since` is the time from which the store has been
+   * unchanged and all of its replicas have been idle.
+   */
   readonly #idle = new LazyMap<string, { changes: number; since: Instant }>();
   /** Stores that this node has removed, and that other members still list as idle. */
   readonly #removed = new LazySet<string>();
-  /** The store that `hold` is opening, unless a listener of the program has asked for it meanwhile. */
+  /**
+   * The store that `hold` is opening. It is cleared if one of the application's listeners asks for
+   * the store in the meantime.
+   */
   #opening: string | undefined;
   #cancelRetry: (() => void) | undefined;
   #cancelSweep: (() => void) | undefined;
@@ -77,13 +90,14 @@ export class HeldMaps {
     return this.#dependencies.hosted.get(store)?.state.reference === "holdAll";
   }
 
-  /** Calls `open` if this node should replicate the store, and has room. */
+  /** Calls `open` if this node should replicate the store and has capacity for it. */
   hold(store: string, open: () => void): void {
     const { host, hosted, options } = this.#dependencies;
     if (!options.holdAll) return;
     const isIdle = host.otherReplicas(store) === "idle";
     if ((isIdle && this.#removed.has(store)) || !this.makeRoom()) return this.#retrySoon();
-    // A new member must not restart the others' wait.
+    // Declare the replica idle from the start, so that a new member does not restart the idle
+    // timers of the other members.
     if (isIdle) this.#setIdle(store, true);
     this.#opening = store;
     open();
@@ -91,14 +105,14 @@ export class HeldMaps {
     if (map?.state.reference === "program") map.acquire("holdAll");
   }
 
-  /** The program has asked for a store, or a migration takes it over. */
+  /** Called when the application has asked for a store, or a migration takes the store over. */
   used(store: string, reference: "program" | "migration" = "program"): void {
     if (this.#opening === store) this.#opening = undefined;
     if (this.has(store)) this.#dependencies.hosted.get(store)?.acquire(reference);
     this.#setIdle(store, false);
   }
 
-  /** The next `hold` opens the store even if this node has removed it. */
+  /** Makes the next call of `hold` open the store, even if this node has removed it. */
   wanted(store: string): void {
     this.#removed.delete(store);
   }
@@ -108,7 +122,10 @@ export class HeldMaps {
     this.#retrySoon();
   }
 
-  /** If necessary, evicts the held map that no replica has mentioned for longest. Returns whether one more map can be opened. */
+  /**
+   * If the node is full, evicts the held map whose other replicas have been silent the longest.
+   * Returns whether one more map can be opened.
+   */
   makeRoom(): boolean {
     const { host, hosted, isFull, drop } = this.#dependencies;
     if (!isFull()) return true;
@@ -126,7 +143,10 @@ export class HeldMaps {
     return true;
   }
 
-  /** The directory reports each store once. A store that has found no room, or was closed here, is tried again. */
+  /**
+   * Schedules another attempt for stores that did not fit or that this node has closed. This is
+   * needed because the directory reports each store only once.
+   */
   #retrySoon(): void {
     const { host, options, heardOf } = this.#dependencies;
     if (!options.holdAll || this.#isStopped) return;
@@ -153,7 +173,8 @@ export class HeldMaps {
         if (!this.#review(map) || removals++ >= REMOVALS_PER_SWEEP) continue;
         const { store } = map;
         if (options.holdAll) this.#removed.add(store);
-        // Withdrawn after the store, because other members would take the replica for a used one in between.
+        // Withdraw the `idle` declaration only after closing the store. Otherwise, other members
+        // would briefly see the replica as being in use.
         this.#idle.delete(store);
         drop(store, host.snapshots?.isNeeded(store) === true);
         host.declareIdle(store, false);
@@ -161,7 +182,7 @@ export class HeldMaps {
     });
   }
 
-  /** Updates the declaration of a replica, and returns whether the replica is abandoned. */
+  /** Updates a replica's `idle` declaration, and returns whether the replica is abandoned. */
   #review({ store: name, state }: HostedMap): boolean {
     const { host, options, isPinned } = this.#dependencies;
     const store = host.store(name);

@@ -1,5 +1,5 @@
 /**
- * Which of the open maps are known to lack writes.
+ * Finds the open maps whose replicas are known to lack writes.
  * @module
  */
 import { SECOND_MS } from "../../../core/kernel/index.ts";
@@ -11,8 +11,9 @@ import type { DatabaseStatus } from "./backend-provider.ts";
 export interface ReplicaBehind {
   readonly name: string;
   /**
-   * `loading`: the map is not ready. `full`: it has no room for the writes of other nodes. `stale`:
-   * it is durable, and has not caught up with the database for 10 s.
+   * Why the replica is behind. `loading` means that the map is not ready. `full` means that it has
+   * no capacity for the writes of other nodes. `stale` means that the map is durable and has not
+   * caught up with the database for 10 s.
    */
   readonly reason: "loading" | "full" | "stale";
 }

@@ -1,7 +1,7 @@
 /**
- * The maps, sets and counters of a cluster node. To `OpenMaps` it adds what needs the directory or
- * snapshots: `has`, `holdAll`, hand-overs at shutdown, and serving snapshots to other nodes. The node
- * injects the backends.
+ * The maps, sets and counters of a cluster node. This extends `OpenMaps` with the features that
+ * need the directory or snapshots: `has`, `holdAll`, hand-overs at shutdown, and serving snapshots
+ * to other nodes. The node injects the backends.
  * @see gossip/maps/api/open-maps.ts
  * @module
  */
@@ -62,14 +62,18 @@ export interface MapsPorts<Services>
   readonly readiness: ClosingDependencies["readiness"] &
     Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached" | "isStartHalted">;
   readonly trouble: (error: HearsayError) => void;
-  /** A map is ready; `from` is the node from which it has everything. */
+  /** Called when a map is ready. `from` is the node from which the map has a complete copy. */
   readonly ready: (map: string, from: string | undefined) => void;
   readonly undecodable: (map: string, key: string, error: unknown) => void;
   readonly onError: (error: unknown) => void;
   readonly buffer: EventBuffer;
 }
 
-/** Whether a shutdown only begins the hand-overs, or awaits them. During the last ones, writes are refused. @internal */
+/**
+ * Whether a shutdown only begins the hand-overs (`begin`) or waits for them (`await`). `last` also
+ * waits, and refuses further writes.
+ * @internal
+ */
 export type MapFlush = "begin" | "await" | "last";
 
 /** How often `has` checks whether the node has joined its cluster. */
@@ -85,7 +89,7 @@ export class Maps<Services = unknown> implements Subsystem {
   readonly #reports: MapReports;
   readonly #backends: BackendProvider<Services>;
   readonly #limits: CrdtLimits;
-  /** Calls of `has` that wait for the directory. */
+  /** The calls of `has` that are waiting for the directory. */
   readonly #listed = new Waiters();
   /** Rejects when the node has stopped. */
   readonly #closed = new Latch();
@@ -192,7 +196,10 @@ export class Maps<Services = unknown> implements Subsystem {
     return this.#reports.clockOffMs;
   }
 
-  /** Returns `wallMs`, unless the cluster time or the database's clock shows that it is wrong. @internal */
+  /**
+   * Returns `wallMs`, unless the cluster time or the database's clock shows that it is wrong.
+   * @internal
+   */
   expiryTime(
     { antiEntropy }: { antiEntropy: AntiEntropy | undefined },
     wallMs: number,
@@ -226,17 +233,21 @@ export class Maps<Services = unknown> implements Subsystem {
     return this.#open.counter(name);
   }
 
-  /** Whether a map, set or counter is open that no database keeps. @internal */
+  /** Whether any open map, set or counter is not stored in a database. @internal */
   get hasDataInMemory(): boolean {
     return this.#withStores().size > 0;
   }
 
-  /** Whether a map has contents that no staying replica has confirmed. @internal */
+  /** Whether any map has contents that no remaining replica has confirmed. @internal */
   get lacksSuccessor(): boolean {
     return this.#closing.lacksSuccessor(this.#withStores());
   }
 
-  /** Begins the hand-overs of a draining node. Its maps stay usable, so call this again after further writes. @internal */
+  /**
+   * Begins the hand-overs of a draining node. Its maps stay usable, so call this again after
+   * further writes.
+   * @internal
+   */
   drain(): void {
     this.#closing.drain(this.#withStores());
   }
@@ -250,7 +261,7 @@ export class Maps<Services = unknown> implements Subsystem {
     return { open: this.#open.stores.size, loading: loading.length };
   }
 
-  /** All open maps, sets and counters. */
+  /** Returns views of all open maps, sets and counters. */
   views(): MapView[] {
     return this.held().map((held) => held.view());
   }
@@ -261,7 +272,8 @@ export class Maps<Services = unknown> implements Subsystem {
   }
 
   /**
-   * Whether this node, its snapshots or another member has a map, set or counter of this name. With `holdAll`, it is open then.
+   * Resolves with whether this node, its snapshots or another member has a map, set or counter with
+   * this name. If so, a node with `holdAll` opens it.
    * @throws HearsayError `ERR_STATE`
    */
   async has(name: string): Promise<boolean> {
@@ -281,7 +293,7 @@ export class Maps<Services = unknown> implements Subsystem {
     this.#held.start();
   }
 
-  /** Takes the events of maps; false for any other event. */
+  /** Handles the events of maps. Returns false for any other event. */
   deliver(given: NodeEvent): boolean {
     const event = given as MapEvent | ReplicaEvent;
     switch (event.type) {
@@ -307,7 +319,8 @@ export class Maps<Services = unknown> implements Subsystem {
         return this.#backends.intercept(event.map, event) || this.#reports.report(event);
       case "mapWaits":
         if (!this.#closing.isNodeEnding) return this.#reports.report(event);
-        // A node that has left detects no failures, so it would wait for a silent member for ever.
+        // A node that has left the cluster detects no failures, so it would wait forever for a
+        // silent member.
         this.#open.storeOpened(event.map, leftError(event.map));
         return true;
       case "storesListed":
@@ -319,8 +332,9 @@ export class Maps<Services = unknown> implements Subsystem {
   }
 
   /**
-   * Hands every map over to another replica. Resolves, at the latest after `limitMs`, with the names of the maps that could not be
-   * transferred. From now on, the node confirms no writes of others.
+   * Hands every map over to another replica. Resolves, at the latest after `limitMs`, with the
+   * names of the maps that could not be transferred. After this call, the node confirms no writes
+   * of other nodes.
    */
   async handOn(limitMs: number): Promise<readonly string[]> {
     const [uncommitted, failed] = await this.#transferAll(limitMs);
@@ -368,7 +382,10 @@ export class Maps<Services = unknown> implements Subsystem {
     this.#held.stop();
   }
 
-  /** Resolves with the maps whose writes have not committed in time, and the stores that were not handed over. */
+  /**
+   * Resolves with the maps whose writes have not committed in time, and the stores that were not
+   * handed over.
+   */
   async #transferAll(limitMs: number, isLast = false): Promise<[string[], string[]]> {
     const { host } = this.#ports;
     const endsAt = host.now() + limitMs;
@@ -386,7 +403,10 @@ export class Maps<Services = unknown> implements Subsystem {
     return Promise.all([uncommitted, this.#closing.all(this.#withStores(), leftMs)]);
   }
 
-  /** If possible a live view, so that a map that is closed during the hand-over is not reported twice. */
+  /**
+   * Returns the open maps that need a hand-over. If possible, the result is a live view, so that a
+   * map that is closed during the hand-over is not reported twice.
+   */
   #withStores(): ReadonlyMap<string, OpenMap> {
     const chosen = [...this.#open.stores].filter(([, { backend }]) => backend.needsHandOver);
     return chosen.length === this.#open.stores.size ? this.#open.stores : new Map(chosen);
@@ -400,7 +420,10 @@ export class Maps<Services = unknown> implements Subsystem {
     });
   }
 
-  /** A map that is open only because of `holdAll` follows the programs to their backend, whose migration it would block. */
+  /**
+   * If a map is open only because of `holdAll`, switches it to the backend that the application has
+   * chosen on this or another node. Otherwise, the map would block the migration to that backend.
+   */
   #adaptHeld(name: string, options: BackendOptions): void {
     const open = this.#open.stores.get(name);
     if (open === undefined || !this.#held.has(name) || this.#open.isEnded) return;
@@ -410,7 +433,10 @@ export class Maps<Services = unknown> implements Subsystem {
     this.#open.replaceBackend(open, backend, options);
   }
 
-  /** The store of this name that a snapshot or another member has; none if the name is open here. */
+  /**
+   * Finds a store with this name in the snapshots or on another member. Resolves with `undefined`
+   * if there is no such store, or if the name is open on this node.
+   */
   async #find(name: string): Promise<string | undefined> {
     const { host, snapshots } = this.#ports;
     if (this.#open.named(name) !== undefined) return undefined;
@@ -433,8 +459,9 @@ export class Maps<Services = unknown> implements Subsystem {
   }
 
   /**
-   * Another node has a store that is not open here. With `holdAll` this node opens it too, unless the name is open as another
-   * kind. A name of no known kind comes from a later version, or from an attacker.
+   * Called when another node has a store that is not open on this node. With `holdAll`, this node
+   * opens the store too, unless the name is open as a different kind. A store of an unknown kind is
+   * ignored, because it comes from a later version or from an attacker.
    */
   #heardOf(store: string): void {
     const read = readStoreName(store);

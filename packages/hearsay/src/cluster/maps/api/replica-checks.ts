@@ -1,8 +1,9 @@
 /**
- * Verifies a replica for a backup, or for a list of sessions. A replica cannot know which writes it has missed, so it asks their sources:
+ * Verifies that a replica is complete, for a backup or for a list of sessions. A replica cannot
+ * know which writes it has missed, so it asks the sources of those writes:
  *
- *     in memory    it pulls from every other replica, and must refuse no row meanwhile
- *     durable      it polls the database
+ * - An in-memory map pulls from every other replica, and must not refuse any row while it does so.
+ * - A durable map polls the database.
  *
  * @module
  */
@@ -20,16 +21,19 @@ import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 export interface ReplicaChecksDependencies {
   readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp" | "foreignReplicas">;
   readonly host: NodeMapHost;
-  /** The replicas that were declared dead, and that may still run. @internal */
+  /** Returns the replicas that were declared dead but may still be running. @internal */
   separated?(store: string): readonly string[];
   /** Called while an export pulls from all replicas. The count includes this node. @internal */
   pulling?(map: string, replicas: number): void;
 }
 
-/** Below the 15 s for which the command line waits for an agent, so that the user learns the reason. */
+/**
+ * This is shorter than the 15 s for which the command line waits for an agent, so that the user
+ * learns the reason for a timeout.
+ */
 const TIMEOUT_MS = 12 * SECOND_MS;
 const POLL_MS = 10;
-/** Pulls that are in flight at a time. Each needs a connection. */
+/** The maximum number of pulls in flight. Each pull needs a connection. */
 const PULLS_AT_ONCE = 32;
 const NAMED_REPLICAS = 5;
 const MISSING_ADVICE = "To export without the missing writes, use --allow-missing-replicas";
@@ -60,7 +64,10 @@ export function replicaChecks(
   };
 }
 
-/** The lost replicas of a store, except those whose process is known to have exited, and those that an operator has removed. */
+/**
+ * Returns the lost replicas of a store, except those whose process is known to have exited and
+ * those that an operator has removed.
+ */
 export function separatedReplicas(
   { antiEntropy, membership }: { antiEntropy: AntiEntropy | undefined; membership: Membership },
   store: string,
@@ -78,7 +85,7 @@ class Verification {
   readonly #name: string;
   readonly #since: Instant;
   readonly #allowsMissing: boolean;
-  /** Set if the copy may be incomplete. */
+  /** The replicas whose writes may be missing. It is set only if this replica may be incomplete. */
   #missing: string[] | undefined;
 
   constructor(dependencies: ReplicaChecksDependencies, open: OpenMap, allowsMissing = false) {
@@ -115,7 +122,7 @@ class Verification {
     await this.#checkFirstCopy();
     await this.#pullAll();
     if (backend.table !== undefined) await this.#pollDatabase();
-    // A map that has closed meanwhile looks empty.
+    // Check again, because a map that was closed in the meantime looks empty.
     await this.#checkFirstCopy();
     this.#checkRefusal();
     this.#checkDeparted();
@@ -126,7 +133,8 @@ class Verification {
   async catchUp(replica: string): Promise<boolean> {
     const pull: Pull = { isDone: false };
     for (let store; (store = this.#store) !== undefined;) {
-      // After a partition, the directory may list the replica a little later than it answers.
+      // After a partition, a replica may already answer shortly before the directory lists it
+      // again.
       if (this.#dependencies.host.replicasOf(this.#open.store).includes(replica))
         this.#advance(store, replica, pull);
       else if (pull.repeatAt !== undefined) return false;
@@ -143,7 +151,10 @@ class Verification {
     });
   }
 
-  /** Records replicas whose writes this replica may lack, or throws if the caller does not allow that. */
+  /**
+   * Records replicas whose writes this replica may lack, or throws if the caller does not allow
+   * that.
+   */
   #miss(replicas: readonly string[], { code, message }: HearsayError): void {
     if (!this.#allowsMissing) throw new HearsayError(code, `${message}. ${MISSING_ADVICE}`);
     this.#missing = [...new Set([...(this.#missing ?? []), ...replicas])].toSorted();
@@ -180,7 +191,8 @@ class Verification {
       const replicas = host.replicasOf(name);
       this.#dependencies.pulling?.(this.#open.shared.name, replicas.length + 1);
       const listed = new Set(replicas);
-      // A replica that has closed may have transferred its rows to a replica that has already answered.
+      // Start over if a pending replica has closed, because it may have transferred its rows to a
+      // replica that has already answered.
       if ([...pulls].some(([replica, { isDone }]) => !isDone && !listed.has(replica)))
         pulls.clear();
       for (const replica of replicas)
@@ -225,7 +237,10 @@ class Verification {
     if (refusal !== undefined && refusal.at >= this.#since) throw refusal.error;
   }
 
-  /** The replicas that remain after a refusal may all have this node's limits, and lack the same value. */
+  /**
+   * Throws if this node has refused a value as too large, and the replica with that value may have
+   * left. The remaining replicas may all have this node's limits, and so lack the same value.
+   */
   #checkDeparted(): void {
     const { refusal, store } = this.#open;
     if (refusal?.error.code !== "ERR_MESSAGE_TOO_LARGE") return;
@@ -277,9 +292,12 @@ class Verification {
 
 interface Pull {
   isDone: boolean;
-  /** Unset until the pull has begun. */
+  /** The time at which the request is repeated. It is unset until the pull has begun. */
   repeatAt?: Instant;
-  /** Whether it continues an earlier pull, which may miss later writes. Another pull follows then. */
+  /**
+   * Whether this pull has joined an earlier pull, which may miss later writes. If so, another pull
+   * follows.
+   */
   isShared?: boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The owner of a node's snapshot store, which has the snapshots of maps and the vote files. It scans the store once at startup, orders
- * the accesses to each file, and decides how long to wait for a call and when to retry.
+ * Manages access to a node's snapshot store, which contains the snapshots of maps and the vote
+ * files. It scans the store once at startup, serializes the accesses to each file, and decides how
+ * long to wait for a call and when to retry.
  * @see docs/protocols/replica-lifecycle.md
  * @module
  */
@@ -9,11 +10,17 @@ import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/noop.ts";
 
-/** How long opening a map waits for one call of the store, in ms. A map without its snapshot is better than a start that hangs. */
+/**
+ * How long opening a map waits for one call of the store, in ms. A map without its snapshot is
+ * better than a start that hangs.
+ */
 const READ_TIMEOUT_MS = 10_000;
-/** Short, because the node neither votes nor offers its snapshots meanwhile. */
+/**
+ * The retry delay is short, because the node neither votes nor offers its snapshots until the call
+ * succeeds.
+ */
 const RETRY_MS = 1000;
-/** The key of the listing among the pending calls. No file has this name. */
+/** The key in `#pending` for the call that lists all files. No file has this name. */
 const LISTING = "";
 
 type Bytes = Uint8Array | undefined;
@@ -21,11 +28,11 @@ type Bytes = Uint8Array | undefined;
 export class ReplicaStorage {
   readonly store: SnapshotStore;
   readonly #clock: Pick<Clock, "now" | "wake">;
-  /** By file: the end of its latest ordered access. */
+  /** For each file, a promise that resolves when its last queued access has finished. */
   readonly #queues = new Map<string, Promise<void>>();
-  /** By file: the read whose outcome no caller has received yet. */
+  /** For each file, the read whose result no caller has received yet. */
   readonly #pending = new Map<string, Promise<unknown>>();
-  /** Each ends a timer or a wait. */
+  /** The callbacks that `stop` runs. Each cancels a timer or aborts a wait. */
   readonly #onStop = new Set<() => void>();
   readonly #onScanFailed: ((error: unknown) => void)[] = [];
   #scan: Promise<readonly string[]> | undefined;
@@ -40,7 +47,10 @@ export class ReplicaStorage {
     return this.#isStopped;
   }
 
-  /** Starts or joins the startup scan. `failed` follows each failed attempt, and `listed` the first success. */
+  /**
+   * Starts the startup scan, or subscribes to it if it has already started. `failed` is called
+   * after each failed attempt, and `listed` after the first success.
+   */
   scan(listed: (names: readonly string[]) => void, failed: (error: unknown) => void): void {
     this.#onScanFailed.push(failed);
     this.#scan ??= this.retry(
@@ -50,12 +60,14 @@ export class ReplicaStorage {
     void this.#scan.then(listed);
   }
 
-  /** The current names of all files. Rejects if the store fails or is too slow. */
+  /** Lists the current names of all files. Rejects if the store fails or is too slow. */
   list(): Promise<readonly string[]> {
     return this.#attempt(LISTING, () => this.store.maps());
   }
 
-  /** Reads a file after its ordered accesses. Rejects if the store fails or is too slow. */
+  /**
+   * Reads a file once its queued accesses have finished. Rejects if the store fails or is too slow.
+   */
   async read(
     name: string,
     call: () => Promise<Bytes> = () => this.store.read(name),
@@ -64,7 +76,10 @@ export class ReplicaStorage {
     return this.#attempt(name, call);
   }
 
-  /** Runs `access` after the earlier accesses to this file. It has no time limit, because a late write must not overtake a newer one. */
+  /**
+   * Runs `access` after the earlier accesses to this file. It has no time limit, because a late
+   * write must not overtake a newer one.
+   */
   inOrder<T>(name: string, access: () => Promise<T>): Promise<T> {
     const result = this.#queues.get(name)?.then(access) ?? access();
     const end = (): void => {
@@ -75,7 +90,7 @@ export class ReplicaStorage {
     return result;
   }
 
-  /** Rejects if the call takes too long, or the node stops. */
+  /** Waits for a call of the store. Rejects if the call takes too long or the node stops. */
   inTime<T>(call: T | Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const cancel = this.#after(
@@ -99,7 +114,10 @@ export class ReplicaStorage {
     }
   }
 
-  /** Calls back when a failed call should be repeated, unless the node stops or the returned function is called. */
+  /**
+   * Calls back when a failed call should be repeated, unless the node stops or the returned
+   * function is called.
+   */
   retryLater(callback: () => void): () => void {
     return this.#after(RETRY_MS, callback, noop);
   }
@@ -110,13 +128,17 @@ export class ReplicaStorage {
     for (const end of this.#onStop) end();
   }
 
-  /** Lets other processes use the store. */
+  /** Closes the store, so that other processes can use it. */
   async close(): Promise<void> {
     this.stop();
     await this.store.close?.();
   }
 
-  /** The next attempt waits for a call that has timed out: a slow store then succeeds, and hanging calls do not use up the thread pool. */
+  /**
+   * Makes one attempt at a call. If an earlier call has timed out, the attempt waits for that call
+   * instead of starting another. A slow store therefore succeeds eventually, and hanging calls do
+   * not exhaust the thread pool.
+   */
   async #attempt<T>(key: string, start: () => Promise<T>): Promise<T> {
     const call = (this.#pending.get(key) as Promise<T> | undefined) ?? start();
     this.#pending.set(key, call);

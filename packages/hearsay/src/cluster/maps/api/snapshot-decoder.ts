@@ -1,6 +1,7 @@
 /**
- * Checks the snapshots of a node's maps in steps, and accepts them if there is room for their rows. A snapshot is taken whole or not at all: the next one
- * would replace it, and lack the rows that were left out.
+ * Validates the snapshots of a node's maps incrementally, and accepts a snapshot if there is
+ * capacity for its rows. A snapshot is loaded completely or not at all, because the next snapshot
+ * would replace it and lack the rows that were left out.
  * @module
  */
 import type { Crc32 } from "../../../core/codec/index.ts";
@@ -14,7 +15,7 @@ export interface DecodedSnapshot extends SnapshotIndex {
   readonly weight: number;
 }
 
-/** The rows of a snapshot would take more memory than the node has for them. */
+/** Thrown if the rows of a snapshot would need more memory than the node has available for them. */
 export class NoRoomError extends Error {
   constructor({ option, limit }: Shortage, bytes: number) {
     super(
@@ -25,11 +26,16 @@ export class NoRoomError extends Error {
 
 export class SnapshotDecoder {
   readonly #crc32: Crc32 | undefined;
-  /** All snapshots share one step in each event-loop iteration. */
+  /** All snapshots together get one decoding step per event-loop iteration. */
   readonly #slices: WorkSlices;
-  /** Bytes of rows that are decoded, and not with their store yet. */
+  /**
+   * For each store, the size in bytes of the rows that are decoded but not yet passed to the store.
+   */
   readonly #decoded = new Map<MapStore, number>();
-  /** Snapshots that were too large. A node tries them again and again, and need not decode them for that. */
+  /**
+   * The snapshots that were too large. The node retries them repeatedly, and the recorded size
+   * saves it from decoding them again.
+   */
   readonly #refused = new WeakMap<MapStore, { readonly length: number; readonly weight: number }>();
 
   constructor(crc32: Crc32 | undefined, nextTurn: (callback: () => void) => void) {
@@ -37,7 +43,10 @@ export class SnapshotDecoder {
     this.#slices = new WorkSlices(nextTurn);
   }
 
-  /** @throws NoRoomError, and DecodeError for a format that is newer than this program */
+  /**
+   * @throws NoRoomError if the rows do not fit, or DecodeError if the format is newer than this
+   * version supports
+   */
   async decode(store: MapStore, bytes: Uint8Array): Promise<DecodedSnapshot> {
     const refused = this.#refused.get(store);
     if (refused?.length === bytes.length) this.#checkRoom(store, bytes, refused.weight);
@@ -50,7 +59,8 @@ export class SnapshotDecoder {
     while (step.done !== true) {
       await this.#nextSlice();
       step = steps.next();
-      // The store's first work on a large snapshot needs a slice of its own.
+      // Yield once more, because the store's initial work on a large snapshot needs a slice of its
+      // own.
       if (step.done === true) await this.#nextSlice();
     }
     if (weight > 0) this.#checkRoom(store, bytes, weight);
@@ -73,7 +83,10 @@ export class SnapshotDecoder {
     throw new NoRoomError(shortage, weight);
   }
 
-  /** The store gets the decoded rows now, and counts them itself. */
+  /**
+   * Stops counting a store's decoded rows. The store is about to receive them, and then counts them
+   * itself.
+   */
   release(store: MapStore): void {
     this.#decoded.delete(store);
   }

@@ -1,8 +1,10 @@
 /**
- * Saves a map: a large one by appending its changed keys to the snapshot's log, any other by rewriting the snapshot.
+ * Saves maps. A large map is saved by appending its changed keys to the snapshot's log, and any
+ * other map by rewriting the snapshot.
  *
- * The first save of a process always rewrites the snapshot. So a log never continues behind a damaged or interrupted segment, and the
- * writer need not know how the loaded file differs from the map.
+ * The first save of a process always rewrites the snapshot. A log therefore never continues after a
+ * damaged or interrupted segment, and the writer need not know how the loaded file differs from the
+ * map.
  * @see docs/protocols/maps.md#the-log
  * @module
  */
@@ -11,18 +13,26 @@ import { writeMapSegment, writeMapSnapshot } from "../../../gossip/maps/protocol
 import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
 import type { SnapshotStore } from "../../../core/kernel/index.ts";
 
-/** A map that takes less memory has no log: rewriting it costs little more than the `fsync`. */
+/**
+ * A map that uses less memory than this has no log, because rewriting it costs little more than the
+ * `fsync`.
+ */
 const LOG_FROM_BYTES = 1 << 19;
-/** The snapshot is rewritten when its log has this share of the base's bytes, or one save would have this share of the keys. */
+/**
+ * The snapshot is rewritten when its log reaches this fraction of the size of the base snapshot, or
+ * when one save would contain more than this fraction of the keys.
+ */
 const LOG_SHARE = 1 / 4;
-/** A few keys are appended whatever their share. */
+/** Up to this many changed keys are appended, whatever fraction of the map they are. */
 const FEW_KEYS = 64;
 
 /** What this process knows about a snapshot that it has written. */
 interface Log {
   baseBytes: number;
   bytes: number;
-  /** The keys that have changed since the last save began; `undefined` if there were too many. */
+  /**
+   * The keys that have changed since the last save began, or `undefined` if there were too many.
+   */
   changed: Set<string> | undefined;
 }
 
@@ -36,7 +46,10 @@ export class SnapshotWriter {
     this.#crc32 = crc32;
   }
 
-  /** Saves at least the changes from before the call. Calls for one map must not overlap. Rejects with the error of the store. */
+  /**
+   * Saves at least the changes from before the call. Calls for one map must not overlap. Rejects
+   * with the error of the store.
+   */
   write(store: MapStore, writtenAtMs: number): Promise<void> {
     const log = this.#logs.get(store);
     if (log?.changed === undefined || log.bytes - log.baseBytes >= LOG_SHARE * log.baseBytes) {

@@ -1,13 +1,16 @@
 /**
- * Snapshots of maps in a store of the user's: read when a map is opened, written when it has changed.
+ * Keeps snapshots of maps in a store that the user provides. A snapshot is read when its map is
+ * opened, and written when the map has changed.
  *
- *     open ───▶ read ──▶ whole ──▶ the map
- *                │  └──▶ damaged ──▶ what is whole of it, and the one before it; set aside, and reported
- *                └──▶ unreadable, too slow or too large ──▶ left alone, reported, tried again: nothing replaces it until then
- *     change ─▶ write ─▶ failed ──▶ reported, tried again
+ *     open ───▶ read ─┬▶ intact ──▶ loaded
+ *                     ├▶ damaged ─▶ its intact part and the previous snapshot are loaded;
+ *                     │             the file is set aside and reported
+ *                     └▶ unreadable, too slow or too large
+ *                                 ▶ reported and retried; the file is not replaced meanwhile
+ *     change ─▶ write ─▶ failed ──▶ reported and retried
  *     close ──▶ delete
  *
- * No failure here makes a map fail: the other nodes hold it, too.
+ * No snapshot failure makes a map fail, because the other nodes have replicas of the map too.
  * @module
  */
 import type { Crc32 } from "../../../core/codec/index.ts";
@@ -42,22 +45,22 @@ export interface SnapshotsDependencies {
 
 /** Counters of a node's snapshots since the node was created. */
 export interface SnapshotStats {
-  /** Snapshots that were written. */
+  /** The number of snapshots that were written. */
   readonly written: number;
-  /** Reads and writes that have failed. */
+  /** The number of reads and writes that have failed. */
   readonly failures: number;
-  /** Damaged snapshots that were set aside. */
+  /** The number of damaged snapshots that were set aside. */
   readonly damaged: number;
-  /** Maps whose snapshot cannot be read or written at present. */
+  /** The number of maps whose snapshot currently cannot be read or written. */
   readonly failing: number;
 }
 
-/** @internal Of a node that keeps none. */
+/** The statistics of a node that keeps no snapshots. @internal */
 export const NO_SNAPSHOTS: SnapshotStats = { written: 0, failures: 0, damaged: 0, failing: 0 };
 
 export class Snapshots implements MapSnapshots {
   readonly #dependencies: SnapshotsDependencies;
-  /** By map. */
+  /** The current snapshot failure of each map. */
   readonly #troubles = new Map<string, ReportedSnapshot>();
   readonly #decoder: SnapshotDecoder;
   readonly #writer: SnapshotWriter;
@@ -78,7 +81,7 @@ export class Snapshots implements MapSnapshots {
     return { written, failures, damaged, failing: this.#troubles.size };
   }
 
-  /** Maps whose snapshot cannot be read or written at present. */
+  /** The failures of the maps whose snapshot currently cannot be read or written. */
   get troubles(): readonly ReportedSnapshot[] {
     return [...this.#troubles.values()];
   }
@@ -88,7 +91,10 @@ export class Snapshots implements MapSnapshots {
     return this.#storage.store.isExclusive === true;
   }
 
-  /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
+  /**
+   * Resolves with the names of the maps that have snapshots, or with `undefined` if the list
+   * currently cannot be read.
+   */
   async maps(): Promise<readonly string[] | undefined> {
     try {
       const maps = await this.#storage.list();
@@ -100,7 +106,7 @@ export class Snapshots implements MapSnapshots {
     }
   }
 
-  /** Follows the startup scan: see `ReplicaStorage.scan`. */
+  /** Subscribes to the startup scan. See `ReplicaStorage.scan`. */
   scan(listed: (maps: readonly string[]) => void, failed?: () => void): void {
     this.#storage.scan(
       (maps) => {
@@ -114,7 +120,10 @@ export class Snapshots implements MapSnapshots {
     );
   }
 
-  /** Whether a snapshot is still needed after a hand-over: by the vote file that stays beside it, or by the nodes that share it. */
+  /**
+   * Whether a snapshot is still needed after a hand-over, because its vote file is kept or because
+   * other nodes share the snapshot store.
+   */
   isNeeded(map: string): boolean {
     return (
       this.#storage.store.isExclusive === false ||
@@ -122,12 +131,15 @@ export class Snapshots implements MapSnapshots {
     );
   }
 
-  /** The snapshot of a closing map will be deleted, so its vote file must be deleted too. */
+  /**
+   * Discards a map's vote file. Call this when the snapshot of a closing map will be deleted,
+   * because the vote file must be deleted with it.
+   */
   discardVotes(map: string): void {
     this.#dependencies.voteFiles?.discard(map);
   }
 
-  /** The node has written its last snapshot. */
+  /** Closes the store. Call this after the node has written its last snapshot. */
   async close(): Promise<void> {
     try {
       await this.#storage.close();
@@ -163,7 +175,7 @@ export class Snapshots implements MapSnapshots {
     if (!this.#storage.isStopped) this.#failed(ALL, "read", error);
   }
 
-  /** Never rejects. */
+  /** Deletes a map's snapshot. The promise never rejects. */
   async #delete(map: string): Promise<void> {
     this.#troubles.delete(map);
     try {
@@ -205,7 +217,11 @@ export class Snapshots implements MapSnapshots {
     return contentsOf(older, snapshot);
   }
 
-  /** The snapshot before the last one, as far as it is whole. This step is optional, so its errors are ignored. @throws NoRoomError */
+  /**
+   * Reads the intact part of the previous snapshot. This step is optional, so other errors are
+   * ignored.
+   * @throws NoRoomError
+   */
   async #previous(store: MapStore): Promise<DecodedSnapshot | undefined> {
     try {
       const bytes = await this.#storage.inTime(this.#storage.store.readPrevious?.(store.name));
@@ -218,7 +234,9 @@ export class Snapshots implements MapSnapshots {
     }
   }
 
-  /** Never rejects. */
+  /**
+   * Writes a map's snapshot, and resolves with whether that succeeded. The promise never rejects.
+   */
   async #write(store: MapStore): Promise<boolean> {
     const { name } = store;
     const writtenAtMs = Math.max(0, Math.floor(this.#dependencies.wallMs()));
@@ -238,7 +256,7 @@ export class Snapshots implements MapSnapshots {
     const reason = error instanceof Error ? error.message : String(error);
     const trouble = { map, act, reason };
     this.#troubles.set(map, trouble);
-    // The report of the listing stands for all maps.
+    // If listing the snapshots has failed for the same reason, that report covers all maps.
     if (map !== ALL && this.#troubles.get(ALL)?.reason === reason) return;
     this.#report(failureMessage(map, act), error, {
       kind: "maps",
@@ -255,7 +273,7 @@ export class Snapshots implements MapSnapshots {
       const where = await this.#storage.inTime(this.#storage.store.setAside?.(map));
       if (where !== undefined) kept = `; it is kept at ${where}`;
     } catch {
-      // The damage is reported, and the next snapshot replaces the file.
+      // Ignore the error: the damage is still reported, and the next snapshot replaces the file.
     }
     this.#report(`the snapshot of map ${map} ${what}${kept}`, error);
   }
@@ -267,7 +285,10 @@ export class Snapshots implements MapSnapshots {
   }
 }
 
-/** The rows of these snapshots, the oldest first. Only the first can be intact, and so have a context. */
+/**
+ * Combines the rows of these snapshots, which are given oldest first. Only the first snapshot can
+ * be intact, so only it can have a causal context.
+ */
 function contentsOf(...given: (DecodedSnapshot | undefined)[]): SavedContents | "none" {
   const snapshots = given.filter((one) => one !== undefined);
   if (snapshots[0] === undefined) return "none";
@@ -280,7 +301,7 @@ function contentsOf(...given: (DecodedSnapshot | undefined)[]): SavedContents | 
   return { context, floor, rows: [], encoded };
 }
 
-/** Stands for the list of all snapshots. */
+/** The placeholder map name for the list of all snapshots. */
 const ALL = "*";
 
 function failureMessage(map: string, act: "read" | "write"): string {

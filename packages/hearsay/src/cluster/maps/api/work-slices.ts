@@ -1,6 +1,6 @@
 /**
- * Spreads work over turns of the event loop, so that the node answers probes in between. It counts work and reads no clock, so it
- * does the same in virtual time.
+ * Spreads work over event-loop iterations, so that the node can answer probes in between. It counts
+ * units of work instead of reading a clock, so it behaves the same in virtual time.
  * @module
  */
 import { LazySet } from "../../../core/kernel/index.ts";
@@ -10,7 +10,7 @@ type Task = readonly [share: number, run: () => void];
 export class WorkSlices {
   readonly #nextTurn: (callback: () => void) => void;
   readonly #waiting = new LazySet<Task>();
-  /** The work done since the last pause, in turns. */
+  /** The work done since the last pause, where 1 is the budget of one event-loop iteration. */
   #done = 0;
   #isBusy = false;
 
@@ -18,7 +18,10 @@ export class WorkSlices {
     this.#nextTurn = nextTurn;
   }
 
-  /** Runs a task that takes this share of a turn: at once if the turn has room, else after the tasks before it. */
+  /**
+   * Runs a task that uses this share of an iteration's budget. The task runs immediately if budget
+   * is left, and otherwise after the tasks that are queued before it.
+   */
   add(share: number, run: () => void): void {
     this.#waiting.add([share, run]);
     if (!this.#isBusy) this.#work();

@@ -1,12 +1,12 @@
 /**
- * Lets one process at a time use a directory.
+ * A lock that lets one process at a time use a directory.
  *
- *     listen on a socket in the directory ─▶ ask each other socket there
- *                                               ├─ held, or a competitor with a lower name ─▶ give up
- *                                               └─ none ─▶ held, until `release` or the end of the process
+ *     listen on a socket in the directory ─▶ query every other socket in it
+ *         ├─ one holds the lock, or competes and has a lower name ─▶ give up
+ *         └─ otherwise ─▶ hold the lock until `release`, or until the process exits
  *
- * The system closes the socket however its process ends. A file with a process number could outlive its process, and in
- * containers the numbers repeat. Node.js has no `flock`.
+ * The lock is a socket because the operating system closes it however the process exits. A PID file
+ * could outlive its process, and PIDs repeat in containers. Node.js has no `flock`.
  * @module
  */
 import crypto from "node:crypto";
@@ -22,7 +22,10 @@ import { noop } from "../../../runtime/noop.ts";
 import { hasExited } from "../../../runtime/platform/host-process.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
 
-/** `unguarded`: sockets do not work in this directory, so nothing keeps other processes out. */
+/**
+ * The result of `acquire`. `unguarded` means that sockets do not work in this directory, so nothing
+ * keeps other processes out.
+ */
 export type LockOutcome = "held" | "taken" | "unguarded";
 
 type State = "choosing" | "held";
@@ -31,20 +34,20 @@ const PREFIX = ".lock-";
 /** Bytes of a Unix socket's path. The smallest limit among operating systems is 104. */
 const MAX_PATH_BYTES = 100;
 /**
- * A process that does not answer in this time is paused, and keeps its lock. A start waits this
- * long.
+ * A process that does not answer within this time is assumed to be paused, and keeps its lock. A
+ * starting process is delayed by this long.
  */
 const ANSWER_MS = RESPONSE_MS;
 /**
- * Time between two questions to a competitor that has not decided yet. Deciding takes only a few
- * local calls.
+ * The interval between two queries to a competing process that has not decided yet. Deciding takes
+ * only a few local calls.
  */
 const RETRY_MS = 20;
 
 /**
- * Queries to one process that competes for a directory's lock, which take about two seconds. If
- * that process has not decided by then, it counts as the lock's holder, and the caller tries again
- * later.
+ * The number of queries to one process that competes for a directory's lock. They take about two
+ * seconds. If that process has not decided by then, it counts as the lock's holder, and the caller
+ * tries again later.
  */
 const MAX_QUESTIONS = 100;
 
@@ -52,22 +55,29 @@ export class DirectoryLock {
   readonly #directory: string;
   readonly #name: string;
   #server: Server | undefined;
-  /** Keeps a short path to a directory with a long one. */
+  /**
+   * An open handle on the directory. If the directory's path is too long for a socket, the handle
+   * provides a short path under `/proc`.
+   */
   #handle: FileHandle | undefined;
-  /** The same where there is no `/proc`: a link in the temporary folder. */
+  /**
+   * A symbolic link in the temporary directory, which provides the short path on systems without
+   * `/proc`.
+   */
   #link: string | undefined;
   readonly #hasProc: boolean;
   #state: State = "choosing";
 
   constructor(directory: string, hasProc: boolean = process.platform === "linux") {
     this.#hasProc = hasProc;
-    // Names have the same length in all versions, so that another lock's path fits if this one does.
+    // Socket names have the same length in all versions, so that the path of another process's
+    // socket fits whenever this path fits.
     const suffix = hasProc ? "" : `p${process.pid}`;
     this.#name = PREFIX + crypto.randomBytes(6).toString("hex").slice(suffix.length) + suffix;
     this.#directory = directory;
   }
 
-  /** Takes the lock if no other process has it. The directory exists. */
+  /** Acquires the lock if no other process holds it. The directory must exist. */
   async acquire(): Promise<LockOutcome> {
     if (this.#state === "held") return "held";
     try {
@@ -88,7 +98,8 @@ export class DirectoryLock {
 
   release(): void {
     this.#state = "choosing";
-    // Closing removes the socket's file, by its path.
+    // Close the server first: that removes the socket file by its path, which may depend on the
+    // handle or the link.
     this.#server?.close();
     this.#server = undefined;
     this.#handle?.close().catch(noop);
@@ -112,11 +123,12 @@ export class DirectoryLock {
     this.#server = server;
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
-      // In a worker of `node:cluster`, the primary process would otherwise listen.
-      // A process of another user needs write permission to find out whether the lock is stale.
+      // Without `exclusive`, the primary process would listen on behalf of a `node:cluster` worker.
+      // `writableAll` is set because another user's process needs write permission to find out
+      // whether the lock is stale.
       server.listen({ path: this.#path(this.#name), exclusive: true, writableAll: true }, resolve);
     });
-    // The lock alone keeps no process alive.
+    // The lock must not keep the process alive.
     server.unref();
   }
 
@@ -125,7 +137,10 @@ export class DirectoryLock {
     return files.filter((file) => file.startsWith(PREFIX) && file !== this.#name);
   }
 
-  /** Whether another process has the lock, or gets it. Of two that compete, the lower name does. */
+  /**
+   * Whether another process holds the lock or is about to win it. If two processes compete, the one
+   * with the lower socket name wins.
+   */
   async #yieldsTo(other: string): Promise<boolean> {
     for (let asked = 0; asked < MAX_QUESTIONS; asked++) {
       const state = await this.#ask(other);
@@ -136,7 +151,10 @@ export class DirectoryLock {
     return true;
   }
 
-  /** `silent`: it was just closing its socket, so ask again. */
+  /**
+   * Queries the state of another process. `silent` means that the process was just closing its
+   * socket, and should be asked again.
+   */
   async #ask(other: string): Promise<State | "gone" | "silent"> {
     const socket = net.connect(this.#path(other));
     let isPaused = false;
@@ -150,11 +168,13 @@ export class DirectoryLock {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "ENOENT") return "gone";
-      // Another user's socket of 0.3 or earlier cannot be asked. It is almost always left over from a run under that user.
+      // A socket that version 0.3 or earlier created under another user cannot be queried. It is
+      // almost always a leftover from an earlier process of that user.
       if (code === "EACCES" || code === "EPERM") return "gone";
       if (code === "ECONNREFUSED") {
         if (await this.#mayBePaused(other)) return "held";
-        // Its process has exited without closing it. No other socket ever has this name, so it does no harm if it cannot be removed.
+        // The socket's process has exited without closing it. A failure to remove the file is
+        // harmless, because no other socket ever has this name.
         await disk.rm(join(this.#directory, other), { force: true }).catch(noop);
         return "gone";
       }
@@ -164,8 +184,10 @@ export class DirectoryLock {
   }
 
   /**
-   * macOS and BSD also refuse a connection if the backlog of a paused process is full, whereas Linux reports `EAGAIN`. On those
-   * systems, a socket's name ends with its process id. An id from before the last boot means nothing.
+   * Whether the process behind a socket that refuses connections may only be paused. macOS and BSD
+   * also refuse a connection if the backlog of a paused process is full, whereas Linux reports
+   * `EAGAIN`. On macOS and BSD, a socket's name therefore ends with its process id. An id from
+   * before the last boot is meaningless.
    */
   async #mayBePaused(other: string): Promise<boolean> {
     const pid = Number(/p(\d+)$/u.exec(other)?.[1] ?? 0);

@@ -1,10 +1,13 @@
 /**
- * Lets one process at a time use a directory on Windows, where Node.js cannot put a socket into a directory.
+ * A lock that lets one process at a time use a directory on Windows, where Node.js cannot create a
+ * socket in a directory.
  *
- *     listen on a pipe that is named after the directory ─┬─ the name is in use ─▶ give up
- *                                                         └─ held, until `release` or the end of the process
+ *     listen on a pipe that is named after the directory
+ *         ├─ the name is in use ─▶ give up
+ *         └─ otherwise ─▶ hold the lock until `release`, or until the process exits
  *
- * Pipes belong to one machine or container, so it does not keep out the processes of another.
+ * Pipes are local to one machine or container, so the lock does not exclude processes on other
+ * machines or in other containers.
  * @module
  */
 import crypto from "node:crypto";
@@ -18,26 +21,26 @@ export class PipeLock {
   readonly #prefix: string;
   #server: Server | undefined;
 
-  /** `prefix` stands before the name of the pipe. */
+  /** `prefix` is prepended to the name of the pipe. */
   constructor(directory: string, prefix = "\\\\.\\pipe\\") {
     this.#directory = directory;
     this.#prefix = prefix;
   }
 
-  /** Takes the lock if no other process has it. The directory exists. */
+  /** Acquires the lock if no other process holds it. The directory must exist. */
   async acquire(): Promise<LockOutcome> {
     if (this.#server !== undefined) return "held";
     const server = net.createServer((socket) => socket.destroy());
     try {
       const path = await this.#pipe();
       await new Promise<void>((resolve, reject) => {
-        // Workers of `node:cluster` would otherwise share the pipe.
+        // Without `exclusive`, the workers of `node:cluster` would share the pipe.
         server.on("error", reject).listen({ path, exclusive: true }, resolve);
       });
     } catch (error) {
       return (error as NodeJS.ErrnoException).code === "EADDRINUSE" ? "taken" : "unguarded";
     }
-    // The lock alone keeps no process alive.
+    // The lock must not keep the process alive.
     this.#server = server.unref();
     return "held";
   }
@@ -47,7 +50,7 @@ export class PipeLock {
     this.#server = undefined;
   }
 
-  /** The same for all ways to spell the directory. */
+  /** Returns the pipe's name, which is the same however the directory's path is spelled. */
   async #pipe(): Promise<string> {
     const directory = await disk.realpath(this.#directory);
     const hash = crypto.createHash("sha256").update(directory.toLowerCase());

@@ -1,14 +1,14 @@
 /**
- * Snapshots of maps as files of a directory, one for each map.
+ * Stores the snapshots of maps as files in a directory, with one snapshot file for each map.
  *
- *     flags.map                      the snapshot, with the log of a large map at its end
- *     flags.map.previous             the one before it
- *     flags.map.4711-1.new           the next, until it is on the disk; then it becomes flags.map
- *     flags.map.damaged              one that was damaged, for a person to look at
- *     .lock-1a2b3c4d5e6f             the socket of the process that uses the directory; none on Windows
+ *     flags.map              the snapshot; for a large map, the log is appended to it
+ *     flags.map.previous     the previous snapshot
+ *     flags.map.4711-1.new   the next snapshot, which is renamed to flags.map once it is on disk
+ *     flags.map.damaged      a damaged snapshot, kept for manual inspection
+ *     .lock-1a2b3c4d5e6f     the socket of the process that uses the directory (not on Windows)
  *
- * A crash in the middle of a write leaves a whole snapshot; what it leaves behind beside it is removed at the next
- * start. Files are readable by their owner alone.
+ * A crash in the middle of a write leaves an intact snapshot, and the next start removes the
+ * temporary file. The files are readable only by their owner.
  * @module
  */
 import disk from "node:fs/promises";
@@ -25,28 +25,32 @@ import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
 
 const OWNER_ONLY = 0o600;
-/** Without a lock, a newer temporary file may be another process's. No write takes an hour. */
+/**
+ * Without a lock, only temporary files older than this are removed, because a newer file may belong
+ * to another process. No write takes an hour.
+ */
 const ABANDONED_MS = HOUR_MS;
 /**
- * Pieces are gathered into fewer, larger writes, and encoding them blocks the event loop. The first
- * writes are small, because V8 has not compiled the encoder yet.
+ * Pieces are combined into fewer, larger writes, but the size is limited because encoding blocks
+ * the event loop. The first writes are small, because V8 has not compiled the encoder yet.
  */
 const WRITE_BYTES = { first: 1 << 14, most: 1 << 17 } as const;
 
 export class SnapshotFiles implements SnapshotStore {
   readonly directory: string;
-  /** A lock keeps other processes out. */
+  /** Always true, because a lock keeps other processes out of the directory. */
   readonly isExclusive: boolean = true;
   readonly #lock: DirectoryLock | PipeLock;
   readonly #foldsCase: boolean;
   #writes = 0;
   #hasWarned = false;
-  /** While the directory is this process's. */
+  /** Whether this process holds the directory's lock. */
   #isReady = false;
   #preparing: Promise<void> | undefined;
 
   /**
-   * @param foldsCase whether the file system may take `Flags` and `flags` for one name @default on macOS and Windows
+   * @param foldsCase Whether the file system may treat `Flags` and `flags` as the same name.
+   * @default true on macOS and Windows
    * @throws HearsayError `ERR_OPTION`
    */
   constructor(
@@ -103,7 +107,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   async appendSegment(map: string, length: number, pieces: Iterable<Uint8Array>): Promise<boolean> {
-    // A subclass may transform or copy what it writes.
+    // Do not bypass an overridden `write`, because a subclass may transform or copy what it writes.
     if (this.write !== SnapshotFiles.prototype.write) return false;
     await this.#prepare();
     const path = this.#path(map);
@@ -116,7 +120,8 @@ export class SnapshotFiles implements SnapshotStore {
       await this.#flush(() => file.datasync());
       return true;
     } catch (error) {
-      // The next attempt can then append too, which needs less room than a rewrite.
+      // Remove the partial segment, so that the next attempt can append too. Appending needs less
+      // disk space than a rewrite.
       await file.truncate(length).catch(noop);
       throw error;
     } finally {
@@ -134,7 +139,8 @@ export class SnapshotFiles implements SnapshotStore {
   async delete(map: string): Promise<void> {
     await this.#prepare();
     const path = this.#path(map);
-    // In this order, so that a crash in between cannot bring back the previous contents.
+    // Delete the previous snapshot first, so that a crash in between cannot bring back its
+    // contents.
     await disk.rm(previousOf(path), { force: true });
     await disk.rm(path, { force: true });
     await this.#syncDirectory();
@@ -155,7 +161,9 @@ export class SnapshotFiles implements SnapshotStore {
     }
   }
 
-  /** Makes the directory, takes its lock, and removes what a crash has left half written. */
+  /**
+   * Creates the directory, acquires its lock, and removes the partial files that a crash has left.
+   */
   async #prepare(): Promise<void> {
     if (this.#isReady) return;
     this.#preparing ??= this.#takeDirectory().finally(() => (this.#preparing = undefined));
@@ -188,7 +196,11 @@ export class SnapshotFiles implements SnapshotStore {
     return join(this.directory, fileOf(map, this.#foldsCase));
   }
 
-  /** The permission model of Node.js 26 disables `fsync`. `writeFlags` replaces it for files, but nothing does for directories. */
+  /**
+   * Calls `sync`, and warns once if that is denied, because the permission model of Node.js 26
+   * disables `fsync`. `writeFlags` provides a substitute for files, but there is none for
+   * directories.
+   */
   async #flush(sync: () => Promise<void>): Promise<void> {
     try {
       await sync();

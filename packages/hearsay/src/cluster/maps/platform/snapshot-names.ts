@@ -3,7 +3,10 @@
  * @module
  */
 
-/** Letters, digits, `-` and `_` as they are, all else as `%` and its bytes: no name leads out of the directory. */
+/**
+ * Returns the file name for a map. All characters except letters, digits, `-` and `_` are
+ * percent-encoded, so that no name can point outside the directory.
+ */
 export function fileOf(map: string, escapesCapitals: boolean): string {
   const escaped = escapesCapitals ? /%..|[.!'()*~A-Z]/gu : /[.!'()*~]/gu;
   const name = encodeURIComponent(map).replace(escaped, (one) => {
@@ -16,13 +19,13 @@ export function previousOf(file: string): string {
   return `${file}.previous`;
 }
 
-/** The map whose present or previous snapshot a file is. */
+/** Returns the name of the map whose current or previous snapshot is in this file. */
 export function mapOfFile(file: string): string | undefined {
   const name = /^(.*)\.map(?:\.previous)?$/su.exec(file)?.[1];
   try {
     return name && decodeURIComponent(name);
   } catch {
-    // The file of another program.
+    // The file belongs to another program.
     return undefined;
   }
 }

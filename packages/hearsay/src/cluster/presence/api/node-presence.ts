@@ -1,10 +1,13 @@
 /**
- * Keeps the table of presence in step with the other members, on one channel for all rooms.
+ * Keeps the presence table synchronized with the other members, over one channel for all rooms.
  *
- *     up ──▶ send all own entries, then each change        message ──▶ the sender's entries        down ──▶ drop them
+ *     up ───────▶ send all of this node's entries to the member, and then each change
+ *     message ──▶ update the sender's entries
+ *     down ─────▶ drop the member's entries
  *
- * The channel loses, repeats and reorders nothing between `up` and `down`. So there are no versions, repairs or timers here, and an
- * entry cannot outlast the conversation with the process that tracks it.
+ * The channel does not lose, duplicate or reorder messages between `up` and `down`. This module
+ * therefore needs no versions, repairs or timers, and an entry cannot outlive the conversation with
+ * the process that tracks it.
  * @see docs/guides/members.md#presence
  * @module
  */
@@ -20,12 +23,15 @@ import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
-/** The present state of an entry of the sender. A number alone says that the entry is gone. */
+/**
+ * The current state of one of the sender's entries. A row with only `ref` means that the entry was
+ * removed.
+ */
 type Row = readonly [ref: number, room?: string, key?: string, meta?: unknown];
 
 interface Message {
   readonly rows: readonly Row[];
-  /** The receiver has all entries of the sender now. */
+  /** Whether the receiver has all of the sender's entries once it has applied this message. */
   readonly isWhole: boolean;
 }
 
@@ -37,7 +43,7 @@ type Watcher = (changes: readonly PresenceChange[]) => void;
  */
 const MAX_TRACKED_BYTES: number = 32 << 20;
 /**
- * A message takes no further rows beyond this memory of their entries. Parsing one message must not
+ * A message is closed once its entries use this much memory, so that parsing one message does not
  * block the event loop.
  */
 const MESSAGE_BYTES: number = 256 << 10;
@@ -54,13 +60,16 @@ export class NodePresence implements Subsystem {
   readonly #channels: NodeChannels;
   readonly #readiness: Pick<Readiness, "hasUnreached">;
   readonly #watchers = new LazyMap<string, Set<Watcher>>();
-  /** The members that are up, each with whether all its entries have come. */
+  /** The members that are up, each with a flag that says whether all its entries have arrived. */
   readonly #members = new LazyMap<string, boolean>();
-  /** Own entries that have changed since the last message. */
+  /** The refs of this node's entries that have changed since the last message. */
   readonly #unsent = new LazySet<number>();
-  /** Calls of `ready` that wait for the entries of a member. */
+  /** The calls of `ready` that are waiting for the entries of a member. */
   readonly #changed = new Waiters();
-  /** Changes that wait for their watchers. A watcher may cause further ones, which must not overtake these. */
+  /**
+   * The changes that have not been delivered to their watchers yet. A watcher may cause further
+   * changes, which must not overtake the queued ones.
+   */
   readonly #pending: { room: string; watcher: Watcher; changes: readonly PresenceChange[] }[] = [];
   #channel: ReliableChannel<Message> | undefined;
   #refs = 0;
@@ -115,7 +124,8 @@ export class NodePresence implements Subsystem {
   }
 
   /**
-   * Adds an own entry, or with `ref` replaces one. Returns its number.
+   * Adds an entry of this node, or replaces the entry with the given `ref`. Returns the entry's
+   * `ref`.
    * @throws HearsayError `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   track(room: string, key: string, meta: string, ref: number = ++this.#refs): number {
@@ -132,7 +142,10 @@ export class NodePresence implements Subsystem {
     this.#flushSoon();
   }
 
-  /** The watcher gets what happens after this call, and nothing that the table has already. */
+  /**
+   * Adds a watcher. It receives only the changes that happen after this call, not the table's
+   * current contents.
+   */
   watch(room: string, watcher: Watcher): Unsubscribe {
     this.#collect();
     const watchers = this.#watchers.get(room) ?? new Set();
@@ -162,7 +175,7 @@ export class NodePresence implements Subsystem {
     }
   }
 
-  /** @throws Error for a message that no node sends; the channel reports it */
+  /** @throws Error for a malformed message, which the channel then reports */
   #receive({ rows, isWhole }: Message, member: string): void {
     this.#flushSoon();
     try {
@@ -191,7 +204,10 @@ export class NodePresence implements Subsystem {
     throw entry.member === this.#self ? this.calls.refused(error) : error;
   }
 
-  /** Changes of one turn share a message and a call of each watcher. */
+  /**
+   * Schedules a flush in a microtask, so that consecutive changes share one message and one call of
+   * each watcher.
+   */
   #flushSoon(): void {
     if (this.#isDue) return;
     this.#isDue = true;
@@ -203,9 +219,13 @@ export class NodePresence implements Subsystem {
     });
   }
 
-  /** A member that is not up yet gets the entries when it is. */
+  /**
+   * Sends the changed entries to all members. A member that is not up yet receives all entries when
+   * it comes up.
+   */
   #publish(): void {
-    // Deletions go first: a receiver must not be beyond the limit between two messages.
+    // Send deletions first, so that a receiver does not exceed the memory limit between two
+    // messages.
     const isGone = (ref: number): number => Number(!this.table.entry(this.#self, ref));
     const refs = [...this.#unsent].sort((a, b) => isGone(b) - isGone(a));
     this.#unsent.clear();
@@ -246,7 +266,10 @@ export class NodePresence implements Subsystem {
     }
   }
 
-  /** A member that is gone needs no entries, and when the channel closes, others drop all entries of this node. */
+  /**
+   * Reports a failed send, with two exceptions: a member that is gone needs no entries, and when
+   * the channel closes, the other members drop all entries of this node anyway.
+   */
   readonly #report = (error: HearsayError): void => {
     if (error.code !== "ERR_STATE" && error.code !== "ERR_UNKNOWN_MEMBER")
       this.#host.trouble(error);

@@ -1,5 +1,6 @@
 /**
- * Who is present in which room, by the member that tracks each entry. A member is the only writer of its entries, so nothing conflicts.
+ * Records which keys are present in which room, and which member tracks each entry. Each member is
+ * the only writer of its entries, so there are no conflicts.
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
@@ -7,11 +8,11 @@ import { LazyMap } from "../../../core/kernel/index.ts";
 /** One appearance of a key in a room, such as one tab of a user. */
 export interface PresenceEntry {
   readonly member: string;
-  /** Unique among all entries that the member has tracked. */
+  /** The entry's id, which is unique among all entries that the member has tracked. */
   readonly ref: number;
   readonly room: string;
   readonly key: string;
-  /** JSON; empty if there is none. */
+  /** The metadata as JSON, or an empty string if there is none. */
   readonly meta: string;
 }
 
@@ -27,15 +28,18 @@ interface MemberEntries {
   bytes: number;
 }
 
-/** Memory of an entry beside its texts. An estimate. */
+/** The estimated memory of an entry, excluding its strings. */
 const ENTRY_BYTES = 300;
 
 export class PresenceTable {
   readonly #isWatched: (room: string) => boolean;
   readonly #members = new LazyMap<string, MemberEntries>();
-  /** By room and key. */
+  /** The entries, keyed by room and then by key. */
   readonly #rooms = new LazyMap<string, Map<string, Set<PresenceEntry>>>();
-  /** In watched rooms: the keys that were touched since `takeChanges`, as they were then. */
+  /**
+   * For each watched room, the keys that have changed since the last `takeChanges`, with their
+   * entries at that time.
+   */
   readonly #before = new LazyMap<string, Map<string, readonly PresenceEntry[]>>();
 
   constructor(isWatched: (room: string) => boolean) {
@@ -50,7 +54,7 @@ export class PresenceTable {
     return [...(this.#members.get(member)?.entries.keys() ?? [])];
   }
 
-  /** The memory that the entries of its member would take with this one. */
+  /** Returns the memory that a member's entries would use after `put(entry)`. */
   bytesWith(entry: PresenceEntry): number {
     const replaced = this.entry(entry.member, entry.ref);
     const bytes = this.bytesOf(entry.member);
@@ -65,7 +69,7 @@ export class PresenceTable {
     return [...(this.#rooms.get(room)?.keys() ?? [])];
   }
 
-  /** In the same order on all nodes. */
+  /** Returns the entries of a key, in the same order on all nodes. */
   entries(room: string, key: string): PresenceEntry[] {
     return [...(this.#rooms.get(room)?.get(key) ?? [])].sort((a, b) => {
       if (a.member === b.member) return a.ref - b.ref;
@@ -73,7 +77,7 @@ export class PresenceTable {
     });
   }
 
-  /** Adds an entry, or replaces the one with its member and number. */
+  /** Adds an entry, or replaces the entry that has the same `member` and `ref`. */
   put(entry: PresenceEntry): void {
     this.remove(entry.member, entry.ref);
     this.#touch(entry);
@@ -99,7 +103,9 @@ export class PresenceTable {
     if (keys.size === 0) this.#rooms.delete(entry.room);
   }
 
-  /** By watched room: the keys whose metas differ from those at the last call. */
+  /**
+   * Returns, for each watched room, the keys whose `meta` values have changed since the last call.
+   */
   takeChanges(): Map<string, PresenceChange[]> {
     const changes = new Map<string, PresenceChange[]>();
     for (const [room, keys] of this.#before) {

@@ -1,5 +1,5 @@
 /**
- * Who is in one room, on all instances. Made by `node.presence`.
+ * Tracks who is present in one room, across all instances. `node.presence` creates it.
  *
  * A key, such as a user, is present while at least one live member tracks it.
  * @see docs/guides/members.md#presence
@@ -106,7 +106,11 @@ export class Presence<Meta = unknown> {
     return keys.map((key) => this.get(key) as Present<Meta>);
   }
 
-  /** @internal In no order. The agent lists a large room in parts. @deprecated Internal. */
+  /**
+   * Returns the keys in no particular order. The agent uses it to list a large room in parts.
+   * @internal
+   * @deprecated Internal.
+   */
   keys(): string[] {
     return this.#node.table.keys(this.room);
   }

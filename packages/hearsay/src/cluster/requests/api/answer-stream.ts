@@ -1,23 +1,23 @@
 /**
- * A streamed answer at its reader, with back-pressure.
+ * The reading side of a streamed answer, with back-pressure.
  *
- *     part ──▶ buffer ──next()──▶ program
- *                └─ taken ─▶ the other side may send more
+ *     part ──▶ buffer ──next()──▶ application
+ *                └─ consumed ─▶ the sender may send more
  *
- * The other side is at most `STREAM_WINDOW_BYTES` ahead, so the buffer is bounded.
+ * The sender is at most `STREAM_WINDOW_BYTES` ahead, so the buffer is bounded.
  * @module
  */
 import type { EncodedValue } from "../protocol/index.ts";
 import { decodeValue } from "./request-value.ts";
 
 export interface AnswerStreamDependencies {
-  /** The program has taken a part of so many bytes. */
+  /** Called when the application has consumed a part of this size. */
   take(bytes: number): void;
-  /** The program wants no more. */
+  /** Called when the application wants no more parts. */
   cancel(): void;
 }
 
-/** A value, and the bytes that it takes of the window. */
+/** A value, and the number of bytes that it occupies in the window. */
 type Part = EncodedValue & { readonly bytes: number };
 
 interface Reader<T> {
@@ -30,10 +30,10 @@ const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
 export class AnswerStream<T> implements AsyncIterableIterator<T> {
   readonly #dependencies: AnswerStreamDependencies;
   #parts: Part[] = [];
-  /** Those that wait for a part. */
+  /** The calls of `next` that are waiting for a part. */
   readonly #readers: Reader<T>[] = [];
   #isOver = false;
-  /** Thrown once, after the parts that came before it. */
+  /** The error of a failed stream. It is thrown once, after the parts that preceded it. */
   #failure: { readonly error: unknown } | undefined;
 
   constructor(dependencies: AnswerStreamDependencies) {
@@ -50,7 +50,7 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
     else this.#give(part, reader);
   }
 
-  /** The whole answer was one value. */
+  /** Ends the stream with an answer that consists of a single value. */
   finish(value: EncodedValue): void {
     this.push({ payload: value.payload, isJson: value.isJson, bytes: 0 });
     this.end();
@@ -82,7 +82,7 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
     });
   }
 
-  /** The program leaves its loop. */
+  /** Called when the application leaves its `for await` loop early. */
   return(): Promise<IteratorResult<T, undefined>> {
     this.#parts = [];
     this.#failure = undefined;

@@ -13,22 +13,25 @@ import { ValidationQueue } from "../../../runtime/schemas/validation-queue.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import { checkKind, isDefinition } from "../../../runtime/schemas/defined-calls.ts";
 
-/** Makes the call by name. */
+/** Sends a request to the handler with the given name. */
 type Send<Result> = (name: string, value: unknown) => Result;
 
 const DONE = { done: true, value: undefined } as const;
 
-/** The requests of one node. */
+/** Validates the requests of one node against their definitions. */
 export class DefinedCalls {
   readonly #after: After;
-  /** The outgoing requests of each definition. */
+  /** For each definition, the queue of its outgoing requests. */
   readonly #queues = new WeakMap<object, ValidationQueue>();
 
   constructor(after: After) {
     this.#after = after;
   }
 
-  /** A value that breaks the schema never reaches the handler. Its caller gets `ERR_HANDLER`, with the path. */
+  /**
+   * Returns the name and the handler to register. A value that violates the schema never reaches
+   * the handler, and the caller gets `ERR_HANDLER` with the path of the invalid field.
+   */
   nameAndHandler<Value, Answer>(
     given: string | RequestDefinition<Value, Answer>,
     fn: RequestHandler<Value>,
@@ -73,14 +76,15 @@ export class DefinedCalls {
     const sent = this.#send(given, value, (name, valid) => {
       if (!isCancelled) parts = send(name, valid);
     });
-    // `next` reports the refusal.
+    // Ignore a rejection here, because `next` reports it.
     sent?.catch(noop);
     const cancel = async (): Promise<typeof DONE> => {
       isCancelled = true;
       await parts?.return?.();
       return DONE;
     };
-    // No generator: its `return` would wait for an open `next`, and could not cancel the request.
+    // This is not a generator, because a generator's `return` would wait for a pending `next`, and
+    // so could not cancel the request.
     return {
       next: async () => {
         try {
@@ -97,7 +101,10 @@ export class DefinedCalls {
     };
   }
 
-  /** Validates the value as the handler will see it, and sends it after the earlier requests of the definition. */
+  /**
+   * Validates the value as the handler will see it, and sends it after the earlier requests of the
+   * definition.
+   */
   #send<Value, Answer, Result>(
     definition: RequestDefinition<Value, Answer>,
     value: unknown,
@@ -107,7 +114,8 @@ export class DefinedCalls {
     if (valueSchema === undefined) return send(name, value);
     const queue = this.#queueOf(definition);
     const validation = valueSchema.validate(asReceived(value), value);
-    // The caller may change its object while the request waits.
+    // Copy the value if the request has to wait, because the caller may modify its object
+    // meanwhile.
     const waits = validation instanceof Promise || queue.pending !== undefined;
     const sent = waits ? asReceived(value) : value;
     return queue.add(validation, (outcome) => (valueOf(outcome), send(name, sent)));
@@ -137,7 +145,7 @@ function asReceived(value: unknown): unknown {
   try {
     return decodeValue(encodeValue(value));
   } catch {
-    // The request itself reports what JSON would lose.
+    // Ignore the error here. Sending the request reports that JSON cannot represent the value.
     return value;
   }
 }

@@ -1,12 +1,14 @@
 /**
- * The functions of an application that answer requests, and the requests that they are handling.
+ * The application's request handlers, and the requests that they are handling.
  *
- *     requestReceived ──▶ is there a handler, and ──▶ it runs ──┬─ a value ─────▶ answer
- *                         is the key ours? else refuse          ├─ a generator ─▶ part, wait for room, part, … end
- *                                                               └─ it throws ───▶ refuse
- *     requestCancelled ─▶ its signal aborts, its answer is dropped
+ *     requestReceived ──▶ refuse, unless there is a handler and this node serves the key
+ *                      └▶ run the handler ─┬─ a value ─────▶ answer
+ *                                          ├─ a generator ─▶ part, wait for capacity, part, … end
+ *                                          └─ it throws ───▶ refuse
+ *     requestCancelled ─▶ abort the request's signal, and drop its answer
  *
- * A key of another member is ours if the machine grants it: all members before this node in line lack the handler.
+ * This node also serves another member's key if the state machine grants it, which requires that
+ * all members before this node in the key's preference list lack the handler.
  * @module
  */
 import {
@@ -33,26 +35,32 @@ export interface HandlerDependencies {
   /** @internal */
   readonly calls: Calls;
   readonly tracing?: Tracing | undefined;
-  /** Calls back when what has come behind the request at hand has been read. */
+  /** Calls back once the messages that arrived after the current request have been read. */
   whenRead(callback: () => void): void;
   command(command: RequestsCommand): void;
-  /** Whether this node owns a key of the requests of a name. */
+  /** Whether this node owns the key in the ring that routes the requests with this name. */
   isMine(name: string, key: string): boolean;
-  /** The members before this node in line for a key; `undefined` if it cannot serve the key in their place. */
+  /**
+   * Returns the members that precede this node in a key's preference list, or `undefined` if this
+   * node cannot serve the key in their place.
+   */
   before(name: string, key: string): readonly string[] | undefined;
-  /** A handler was added or removed. */
+  /** Called when a handler has been added or removed. */
   changed(name: string, isPresent: boolean): void;
-  /** Largest value of an answer, encoded. */
+  /** Returns the maximum size of an encoded answer. */
   maxValueBytes(): number;
 }
 
-/** Handlers of a node. More are refused with `ERR_OPTION`. */
+/** The number of request handlers of a node. More are refused with `ERR_OPTION`. */
 const MAX_HANDLERS = 1024;
 
-/** A request as hearsay's own handlers see it: they set `onCancel`, because `signal` costs more. */
+/**
+ * A request as hearsay's own handlers see it. They set `onCancel`, because `signal` is more
+ * expensive.
+ */
 export type CancellableRequest = ReceivedRequest & { onCancel: (() => void) | undefined };
 
-/** Thrown by hearsay's own handlers, for another failure than `ERR_HANDLER`. */
+/** Thrown by hearsay's own handlers to fail a request with a code other than `ERR_HANDLER`. */
 export class HandlerRefusal extends Error {
   readonly code: ErrorCode;
   readonly #hasRun: boolean;
@@ -63,7 +71,10 @@ export class HandlerRefusal extends Error {
     this.#hasRun = hasRun;
   }
 
-  /** `instanceof` would throw for a revoked proxy, and a handler may throw anything. */
+  /**
+   * Avoids `instanceof`, because a handler may throw anything, and `instanceof` throws for a
+   * revoked proxy.
+   */
   static is(thrown: unknown): thrown is HandlerRefusal {
     return typeof thrown === "object" && thrown !== null && #hasRun in thrown;
   }
@@ -74,13 +85,16 @@ export class HandlerRefusal extends Error {
 }
 
 export class Handlers {
-  /** Whether a request has come to this node as the owner of a key in a ring. */
+  /** Whether this node has received a request as the owner of a key in a ring. */
   hasServedKeys = false;
   readonly #dependencies: HandlerDependencies;
   readonly #byName = new Map<string, RequestHandler>();
   readonly #builtIn = new LazyMap<string, RequestHandler>();
   readonly #running = new IdTable<RunningRequest>();
-  /** The running requests as an ending node waits for them, and what ends each wait. */
+  /**
+   * The running requests that a node waits for while it shuts down, each with the function that
+   * ends the wait.
+   */
   readonly #awaited = new LazyMap<number, { readonly work: Work; readonly end: () => void }>();
   readonly #withoutKeys = new LazySet<string>();
 
@@ -105,7 +119,10 @@ export class Handlers {
     };
   }
 
-  /** Adds a handler that every node has, for `requestTo` only. It takes no name or capacity from the application. */
+  /**
+   * Adds a handler that every node has, and that only `requestTo` can reach. It neither reserves
+   * its name nor counts towards the application's limit of handlers.
+   */
   addBuiltIn(name: string, handler: RequestHandler): void {
     this.#builtIn.set(name, handler);
   }
@@ -117,7 +134,8 @@ export class Handlers {
   receive(event: RequestReceived): void {
     const running = new RunningRequest(event);
     this.#running.set(event.handling, running);
-    // What was cancelled while this process was paused is followed by its cancellation, and must not begin.
+    // Read the following messages first. If the request was cancelled while this process was
+    // paused, its cancellation is among them, and the handler must not start.
     this.#dependencies.whenRead(
       () => void this.#dependencies.calls.detached(() => this.#run(event, running)),
     );
@@ -128,14 +146,14 @@ export class Handlers {
     this.#end(handling);
   }
 
-  /** The requests that are running. */
+  /** Returns the requests that are running. */
   running(): Work[] {
     return this.#running.entries().map(([handling, running]) => {
       return this.#awaited.get(handling)?.work ?? this.#asWork(handling, running);
     });
   }
 
-  /** The handlers of these requests take no further requests for keys. */
+  /** Makes the handlers of these slow requests refuse further requests for keys. */
   refuseKeys(slow: readonly Work[]): void {
     for (const [handling, { work }] of this.#awaited) {
       const name = slow.includes(work) ? this.#running.get(handling)?.handler : undefined;
@@ -143,7 +161,9 @@ export class Handlers {
     }
   }
 
-  /** The key is granted, or there is room for another part of an answer. */
+  /**
+   * Resumes a request whose key has been granted, or whose stream has capacity for another part.
+   */
   resume(handling: number): void {
     this.#running.get(handling)?.resume();
   }
@@ -166,7 +186,7 @@ export class Handlers {
     return work;
   }
 
-  /** Returns false for one that has ended already, or was cancelled. */
+  /** Removes a request. Returns false if the request has already ended or was cancelled. */
   #end(handling: number): boolean {
     if (this.#awaited.size > 0) {
       this.#awaited.get(handling)?.end();
@@ -200,7 +220,7 @@ export class Handlers {
     }
     try {
       const returned = this.#traced(event, () => handler(decodeValue(event), running));
-      // Behind an asynchronous schema, a generator comes in a promise.
+      // With an asynchronous schema, a generator arrives wrapped in a promise.
       const answer = isStream(returned) ? returned : await returned;
       if (isStream(answer))
         await this.#traced(event, () => this.#sendParts(event, answer, running));
@@ -285,7 +305,10 @@ class RunningRequest implements ReceivedRequest {
   readonly isRetry: boolean;
   isCancelled = false;
   onCancel: (() => void) | undefined;
-  /** Made when it is asked for: most handlers never look at it, and it costs more than all else. */
+  /**
+   * The controller is created on first use, because most handlers never read `signal`, and it is
+   * the most expensive part of a request.
+   */
   #controller: AbortController | undefined;
   #resume: (() => void) | undefined;
   readonly #handler: string;
@@ -316,7 +339,7 @@ class RunningRequest implements ReceivedRequest {
     this.resume();
   }
 
-  /** Resolves when the machine lets the request go on, or has cancelled it. */
+  /** Resolves when the state machine lets the request continue, or has cancelled it. */
   suspend(): Promise<void> {
     return new Promise((resolve) => {
       this.#resume = resolve;

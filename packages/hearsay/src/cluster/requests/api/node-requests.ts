@@ -1,11 +1,13 @@
 /**
- * Requests of a node: turns calls into commands of the machine, and its events into promises and streams.
+ * The requests of a node. This module turns calls into commands of the state machine, and the
+ * machine's events into promises and streams.
  *
  *     request, requestTo, stream, streamFrom ──▶ machine ──▶ another member
  *                    ring.owner(key) ◀─ which owner now? ─┘
  *     handle ──▶ Handlers ◀──────────────────── machine ◀── another member, or this node itself
  *
- * The machine has the time limit and all further attempts. `HearsayNode` documents each method.
+ * The state machine enforces the timeout and makes all retries. `HearsayNode` documents each
+ * method.
  * @module
  */
 import { HearsayError, IdTable, Waiters } from "../../../core/kernel/index.ts";
@@ -25,7 +27,7 @@ import type { RequestHandler, RequestOptions } from "../../../runtime/options/re
 import { decodeValue, encodeArgument } from "./request-value.ts";
 import { activeTrace } from "../../../runtime/options/tracing.ts";
 
-/** What requests need of a `Ring`. */
+/** The parts of a `Ring` that requests need. */
 export interface KeyOwners {
   readonly options: { readonly policy: unknown };
   owner(key: string): string;
@@ -55,17 +57,17 @@ export interface NodeRequestsDependencies extends Omit<
   readonly self: string;
   now(): number;
   isLargeCluster(): boolean;
-  /** Whether the machine takes commands. */
+  /** Whether the state machine accepts commands. */
   isRunning(): boolean;
-  /** Whether the handler of a name checks by itself that this node owns the key. */
+  /** Whether the handler with this name checks by itself that this node owns the key. */
   checksOwner(name: string): boolean;
   /** See `Requests.endsLine`. */
   endsLine(name: string, member: string, rank: number): boolean;
   /** See `Requests.attemptsOf`. */
   attemptsOf(id: number): Attempts;
-  /** The ring whose owners get the requests of a name. */
+  /** Returns the ring whose owners receive the requests with this name. */
   ring(name: string): KeyOwners;
-  /** @throws HearsayError `ERR_STATE` while the node does not run */
+  /** @throws HearsayError `ERR_STATE` if the node is not running */
   command(command: RequestsCommand): void;
 }
 
@@ -73,7 +75,7 @@ export interface NodeRequestsDependencies extends Omit<
 interface PreparedRequest {
   readonly command: { -readonly [Field in keyof RequestCommand]: RequestCommand[Field] };
   readonly signal: AbortSignalLike | undefined;
-  /** Names the owner, in place of a ring. */
+  /** Returns the owner of the key. If set, it is used instead of a ring. */
   readonly ownerOf?: () => string;
   /** See `NodeRequests.survey`. */
   readonly isSurvey?: true;
@@ -86,11 +88,14 @@ interface OpenRequest {
   readonly fail: (error: unknown) => void;
   readonly ownerOf: PreparedRequest["ownerOf"];
   readonly isSurvey: boolean;
-  /** Takes the listener off the caller's signal. */
+  /** Removes the abort listener from the caller's signal. */
   readonly release: (() => void) | undefined;
 }
 
-/** Why this node names no owner now and will soon: it joins, has come back from a pause, or has just become the owner. */
+/**
+ * The reasons for a missing owner that will soon go away, for example because the node is joining,
+ * has resumed after a pause, or has just become the owner.
+ */
 const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
   "notReady",
   "notAgreed",
@@ -99,14 +104,21 @@ const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
   "handover",
 ]);
 
-// A quarter of the 20 ms that a turn may take.
-/** If `ownerOf` takes longer in a large cluster, as when it founds a ring, the request is sent in a later turn. */
+/**
+ * If `ownerOf` takes longer than this in a large cluster, for example because it bootstraps a ring,
+ * the request is sent in a later event-loop iteration. The value is a quarter of the 20 ms that an
+ * iteration may take.
+ */
 const SLOW_OWNER_MS = 5;
 
-// One of the first few nearly always has the handler, and eight reads reach the limit.
+// A preference list is read with `FIRST_COUNT` members at first, and with `GROWTH` times as many in
+// each further read. One of the first few members nearly always has the handler, and eight reads
+// reach `MAX_COUNT`.
 const FIRST_COUNT = 4;
 const GROWTH = 4;
-/** Owners of a key that a request considers; the limit of `ring.owners`. */
+/**
+ * The number of owners of a key that a request considers. This is also the limit of `ring.owners`.
+ */
 const MAX_COUNT = 65_536;
 
 export class NodeRequests implements Subsystem {
@@ -144,7 +156,10 @@ export class NodeRequests implements Subsystem {
     });
   }
 
-  /** `ownerOf` names the member for each attempt, and throws as `ring.owner` does. */
+  /**
+   * Like `request`, but `ownerOf` chooses the member for each attempt. `ownerOf` throws the same
+   * errors as `ring.owner`.
+   */
   requestVia(
     ownerOf: () => string,
     name: string,
@@ -165,8 +180,8 @@ export class NodeRequests implements Subsystem {
   }
 
   /**
-   * Like `requestTo`, for the questions of scrapes, the doctor and adapters. A member without a
-   * handler or an answer is a result of such a question, and does not count as a failed request.
+   * Like `requestTo`, for the queries of metric scrapes, the doctor and adapters. For such a query,
+   * a missing handler or answer is a normal result, so it does not count as a failed request.
    */
   survey(to: string, name: string, value: unknown, options: RequestOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
@@ -175,7 +190,7 @@ export class NodeRequests implements Subsystem {
     });
   }
 
-  /** The request is sent when the first value is asked for. */
+  /** The request is sent only when the caller asks for the first value. */
   stream(
     name: string,
     key: string,
@@ -199,7 +214,10 @@ export class NodeRequests implements Subsystem {
     return this.#stream(this.#toMember(to, name, value, options));
   }
 
-  /** Asks the other members to send no further requests. Resolves when they have all their answers, or this node has stopped. */
+  /**
+   * Asks the other members to send no further requests. Resolves when they have all their answers,
+   * or this node has stopped.
+   */
   drain(): Promise<void> {
     const drained = this.#drained.wait();
     this.#dependencies.command({ type: "drain" });
@@ -326,7 +344,10 @@ export class NodeRequests implements Subsystem {
     }
   }
 
-  /** Only the first attempt is put off, so a slow machine cannot starve a request. */
+  /**
+   * Returns the route of the first attempt. Only the first attempt can be postponed, so that a slow
+   * machine cannot starve a request.
+   */
   #firstRoute(command: RequestCommand, ownerOf: PreparedRequest["ownerOf"]): RequestRoute {
     const { now, isLargeCluster } = this.#dependencies;
     if (ownerOf === undefined || !isLargeCluster()) return this.#ownerOf(command, ownerOf);
@@ -350,7 +371,10 @@ export class NodeRequests implements Subsystem {
     }
   }
 
-  /** @throws HearsayError `ERR_NO_OWNER` if that will not change soon */
+  /**
+   * @throws HearsayError `ERR_NO_OWNER` if the key has no owner, and is not expected to have one
+   * soon
+   */
   #ownerOf(
     { handler, key = "" }: RequestCommand,
     ownerOf: PreparedRequest["ownerOf"],
@@ -378,7 +402,7 @@ export class NodeRequests implements Subsystem {
       const { members } = preferenceListOf(ring, key, (member) => member === self);
       return members.at(-1) === self ? members.slice(0, -1) : undefined;
     } catch (error) {
-      // This node names no owners now.
+      // This node currently cannot name any owners.
       if (error instanceof HearsayError) return undefined;
       throw error;
     }
@@ -416,7 +440,10 @@ export class NodeRequests implements Subsystem {
   }
 }
 
-/** A policy promises that only the owner acts for a key. */
+/**
+ * Whether a request may be passed on to the next member in the preference list. That is not allowed
+ * with a policy other than `all`, which promises that only the owner acts for a key.
+ */
 function passesKeysOn(ring: KeyOwners): boolean {
   return ring.options.policy === "all";
 }
@@ -438,9 +465,10 @@ function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): 
 }
 
 /**
- * The owner of a key and those next in line, up to the first for which `isLast` holds. Only the start
- * of this preference list is read, because a long list costs more to sort.
- * @throws HearsayError as `ring.owners` does
+ * Returns a key's preference list, which is its owner and the members next in line, up to the first
+ * member for which `isLast` is true. Only the start of the list is read, because a long list is
+ * more expensive to sort.
+ * @throws HearsayError the same errors as `ring.owners`
  */
 function preferenceListOf(
   ring: KeyOwners,

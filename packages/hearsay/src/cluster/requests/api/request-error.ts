@@ -1,5 +1,5 @@
 /**
- * Why a request has no answer.
+ * The error of a request that has failed.
  * @module
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
@@ -29,7 +29,7 @@ export class RequestError extends HearsayError {
     cause?: unknown,
     received?: unknown,
   ) {
-    // The message of a handler is the application's own text.
+    // A handler's error message is the application's own text, so it may have several lines.
     super(code, message, { cause, received, isMultiline: code === "ERR_HANDLER" });
     this.member = member;
     this.mayHaveRun = mayHaveRun;

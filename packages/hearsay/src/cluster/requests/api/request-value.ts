@@ -1,5 +1,6 @@
 /**
- * Values of requests and answers: bytes stay bytes, all else is JSON.
+ * Encodes the values of requests and answers. Bytes are sent unchanged, and all other values as
+ * JSON.
  * @module
  */
 import { decodeUtf8, encodeUtf8, writeAscii } from "../../../core/codec/index.ts";
@@ -9,22 +10,22 @@ import type { EncodedValue } from "../protocol/index.ts";
 
 const JSON_BYTES = /* @__PURE__ */ new Slab();
 
-/** @throws TypeError for what JSON would lose */
+/** @throws TypeError if JSON cannot represent the value without loss */
 export function encodeValue(value: unknown): EncodedValue {
   if (value === undefined) return { payload: undefined, isJson: false };
-  // A copy: what has been sent does not change when the caller goes on to use its buffer.
+  // Copy the bytes, so that the sent value does not change when the caller reuses its buffer.
   if (value instanceof Uint8Array) return { payload: new Uint8Array(value), isJson: false };
   return { payload: bytesOf(jsonText(value)), isJson: true };
 }
 
-/** Most JSON is ASCII, and needs one pass. */
+/** Encodes a string as UTF-8. Most JSON is ASCII, which needs only one pass. */
 function bytesOf(text: string): Uint8Array {
   const ascii = JSON_BYTES.room(text.length);
   return writeAscii(text, ascii) ? ascii : encodeUtf8(text);
 }
 
 /**
- * The same for an argument of a call.
+ * Like `encodeValue`, for the argument of a public call. It also enforces a size limit.
  * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`
  */
 export function encodeArgument(value: unknown, limit: number): EncodedValue {
@@ -41,10 +42,10 @@ export function encodeArgument(value: unknown, limit: number): EncodedValue {
   throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, details);
 }
 
-/** @throws SyntaxError for bytes that are no JSON, where they should be */
+/** @throws SyntaxError if the payload is marked as JSON but is not valid JSON */
 export function decodeValue({ payload, isJson }: EncodedValue): unknown {
   if (payload === undefined) return undefined;
   if (isJson) return JSON.parse(decodeUtf8(payload));
-  // Short values share a buffer, which is not the application's.
+  // Short values share an internal buffer, so the application gets a copy of them.
   return payload.length === payload.buffer.byteLength ? payload : payload.slice();
 }

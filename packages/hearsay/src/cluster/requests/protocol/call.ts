@@ -10,16 +10,18 @@ import { SELF } from "./partners.ts";
 
 export interface PendingCall {
   readonly command: RequestCommand;
-  /** The member of the latest attempt. */
+  /** The member to which the latest attempt was sent. */
   to: string;
   peer: PeerId;
-  /** Whether the next in line is asked if that member lacks the handler. */
+  /**
+   * Whether the request goes to the next member in the preference list if `to` lacks the handler.
+   */
   passesOn: boolean;
-  /** The line of the key, if the latest attempt has passed over the owner. */
+  /** The key's preference list, if the latest attempt has skipped the owner. */
   line: KeyLine | undefined;
-  /** Whether it waits until members have reported whether they have the handler. */
+  /** Whether the request is waiting for members to report whether they have the handler. */
   isSearching: boolean;
-  /** The number of the open attempt on the wire; 0 between two. */
+  /** The wire id of the attempt in flight, or 0 between attempts. */
   attempt: number;
   /** Whether a handler may have run in an earlier attempt. */
   isRetry: boolean;
@@ -27,12 +29,15 @@ export interface PendingCall {
   backoffMs: number;
   /** Why the latest attempt has failed. */
   lastError: string;
-  /** Why it is being recalled. */
+  /** Why the request was given up, and its attempt is being recalled from the session. */
   givenUp: "timeout" | "cancel" | undefined;
   hasParts: boolean;
-  /** Bytes of parts that the application has not read. */
+  /** The number of bytes of received parts that the application has not read. */
   untakenBytes: number;
-  /** Bytes that it has read, and that the other side does not know of yet. */
+  /**
+   * The number of bytes that the application has read, but that have not been reported to the
+   * responding node yet.
+   */
   takenBytes: number;
 }
 
@@ -57,14 +62,18 @@ export function newCall(command: RequestCommand, now: Instant): PendingCall {
 }
 
 /**
- * Exponential backoff between attempts. A fast first retry, and then the pace of gossip in a LAN.
+ * The bounds of the exponential backoff between attempts. The first retry is fast, and later
+ * retries slow down to the pace of gossip in a LAN.
  */
 const FIRST_BACKOFF_MS = 10;
 export const LONGEST_BACKOFF_MS = 200;
 
-/** Errors after which a key may have another owner, if nothing has run. */
+/**
+ * The errors after which a key may have a new owner, so that the request is retried if the handler
+ * has not run.
+ */
 const MOVED: ReadonlySet<string> = new Set(["ERR_NO_OWNER", "ERR_SEND", "ERR_UNKNOWN_MEMBER"]);
-/** Errors of a member that cannot serve a key. */
+/** The errors which show that a member cannot serve a key. */
 export const UNABLE: ReadonlySet<string> = new Set(["ERR_NO_HANDLER", "ERR_PEER_INCAPABLE"]);
 
 const SESSION_ENDS: Readonly<Record<SessionEnd, string>> = {
@@ -85,7 +94,9 @@ export function nextBackoffMs(previousMs: number): number {
   return Math.min(Math.max(2 * previousMs, FIRST_BACKOFF_MS), LONGEST_BACKOFF_MS);
 }
 
-/** A stream of answers that has begun is never requested again. */
+/**
+ * Whether another attempt may follow. A streamed answer that has begun is never requested again.
+ */
 export function mayRetry(call: PendingCall, failure: AttemptFailure): boolean {
   const isPassed = call.passesOn && UNABLE.has(failure.code);
   const hasMoved =
@@ -93,7 +104,9 @@ export function mayRetry(call: PendingCall, failure: AttemptFailure): boolean {
   return !call.hasParts && (isRetriedLoss(call, failure) || hasMoved);
 }
 
-/** The member was lost before it answered, and the caller allows the handler to run twice. */
+/**
+ * Whether the member was lost before it answered, and the caller allows the handler to run twice.
+ */
 export function isRetriedLoss({ command }: PendingCall, { code }: AttemptFailure): boolean {
   return code === "ERR_UNANSWERED" && command.retry === true;
 }

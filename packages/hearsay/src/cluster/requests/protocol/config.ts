@@ -35,8 +35,8 @@ export interface RequestsConfig {
 }
 
 /**
- * A node's total limit is so many times that for one member or handler. Seven can hang without
- * blocking the others.
+ * A node's total limit is this multiple of the limit for one member or handler. Seven members or
+ * handlers can therefore hang without blocking the others.
  */
 export const SHARES = 8;
 
@@ -51,11 +51,12 @@ export const REQUESTS_OPTIONS: OptionTable<RequestsConfig> = optionTable<Request
 );
 
 /**
- * Fills defaults and checks every rule.
+ * Fills in the defaults and validates all options.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveRequestsConfig(partial: Partial<RequestsConfig> = {}): RequestsConfig {
-  // The error for an unknown name has no prefix, unlike that for an invalid value.
+  // Check the names separately, because the error for an unknown name has no prefix, unlike the
+  // error for an invalid value.
   checkNames(partial, REQUESTS_OPTIONS.rows);
   return REQUESTS_OPTIONS.resolve(partial);
 }

@@ -5,19 +5,19 @@
 import type { ErrorCode, Thrown } from "../../../core/kernel/index.ts";
 import type { EncodedValue } from "./wire.ts";
 
-/** The owner of a key, followed by its successors. */
+/** The preference list of a key: its owner, followed by the members that would own it next. */
 export interface KeyLine {
   readonly members: readonly string[];
   /** Whether the ring has no further members. */
   readonly isWhole: boolean;
 }
 
-/** A request, as the asking node describes it. */
+/** A request, as the requesting node describes it. */
 export interface RequestCommand extends EncodedValue {
   readonly type: "request";
-  /** The id, which every event about the request repeats. Never use it twice. */
+  /** The id that every event about the request carries. It must never be reused. */
   readonly id: number;
-  /** Name of the member, which can be this node. */
+  /** The name of the receiving member, which can be this node. */
   readonly to: string;
   readonly handler: string;
   readonly key: string | undefined;
@@ -30,43 +30,60 @@ export interface RequestCommand extends EncodedValue {
    * each part.
    */
   readonly timeoutMs: number;
-  /** Whether to ask again when the member was lost before it answered. @default false */
+  /** Whether to retry if the member was lost before it answered. @default false */
   readonly retry?: boolean;
-  /** Whether `to` is the owner of the key. Before each further attempt, `requestOwnerWanted` asks for it again. @default false */
+  /**
+   * Whether `to` is the owner of the key. If so, a `requestOwnerWanted` event asks for the current
+   * owner before each further attempt.
+   * @default false
+   */
   readonly isOwned?: boolean;
-  /** Why the key has no owner at the moment; `to` is empty then. */
+  /** The reason why the key currently has no owner. If it is set, `to` is empty. */
   readonly noOwner?: string | undefined;
   /**
    * Whether the request goes to the key's next owner if `to` lacks the handler.
    * @default false
    */
   readonly passesOn?: boolean | undefined;
-  /** With `passesOn`: the line up to the first member for which `Requests.endsLine` holds. @default `to` alone */
+  /**
+   * The key's preference list, up to the first member for which `Requests.endsLine` is true. It is
+   * used only with `passesOn`.
+   * @default `to` alone
+   */
   readonly line?: KeyLine | undefined;
 }
 
 /** Where the next attempt of a request goes. */
 export type RequestRoute = Pick<RequestCommand, "to" | "noOwner" | "passesOn" | "line">;
 
-/** What an application asks of `Requests`. */
+/** The commands that an application sends to `Requests`. */
 export type RequestsCommand =
   | RequestCommand
   /** The answer to `requestOwnerWanted`. */
   | (RequestRoute & { readonly type: "route"; readonly id: number })
   /** The application has added or removed a handler. */
   | { readonly type: "handler"; readonly handler: string; readonly isPresent: boolean }
-  /** Asks to serve a key for which these members are `before` this node. `requestGranted` or `requestCancelled` follows. */
+  /**
+   * Asks for permission to serve a key although the members in `before` precede this node in the
+   * key's preference list. `requestGranted` or `requestCancelled` follows.
+   */
   | { readonly type: "claim"; readonly handling: number; readonly before: readonly string[] }
   /** Cancels the request. No event follows. */
   | { readonly type: "cancel"; readonly id: number }
   /** The application has read a part of this size, which frees buffer space. */
   | { readonly type: "take"; readonly id: number; readonly bytes: number }
-  /** Answers the request that `handling` names. */
+  /** Answers the request that `handling` identifies. */
   | (EncodedValue & { readonly type: "answer"; readonly handling: number })
-  /** Sends a part of the answer. `requestPartWanted` follows when there is room for the next. */
+  /**
+   * Sends a part of the answer. `requestPartWanted` follows when there is capacity for the next
+   * part.
+   */
   | (EncodedValue & { readonly type: "part"; readonly handling: number })
   | { readonly type: "end"; readonly handling: number }
-  /** This node leaves: asks its peers to send no further requests. `requestsDrained` follows when they have all their answers. */
+  /**
+   * Asks the peers to send no further requests, because this node is leaving. `requestsDrained`
+   * follows when they have all their answers.
+   */
   | { readonly type: "drain" }
   | {
       readonly type: "refuse";
@@ -78,10 +95,10 @@ export type RequestsCommand =
       readonly thrown?: Pick<Thrown, "name" | "code">;
     };
 
-/** A request of another member, or of this node itself. */
+/** A request has arrived from another member, or from this node itself. */
 export interface RequestReceived extends EncodedValue {
   readonly type: "requestReceived";
-  /** The id for the commands that answer it. */
+  /** The id by which commands refer to this request when they answer it. */
   readonly handling: number;
   readonly from: string;
   readonly handler: string;
@@ -90,7 +107,7 @@ export interface RequestReceived extends EncodedValue {
   /** The headers of the caller's trace. */
   readonly trace?: string | undefined;
   readonly isRetry: boolean;
-  /** Whether the caller has passed over the owner of the key. */
+  /** Whether the caller has skipped the owner of the key. */
   readonly isPassedOn: boolean;
 }
 
@@ -112,7 +129,7 @@ export type RequestsEvent =
 export interface RequestPart extends EncodedValue {
   readonly type: "requestPart";
   readonly id: number;
-  /** The number of bytes for the command `take`. */
+  /** The size of the part, which is passed back in the `take` command. */
   readonly bytes: number;
 }
 

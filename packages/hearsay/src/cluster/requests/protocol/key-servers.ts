@@ -1,17 +1,19 @@
 /**
- * Finds the member that serves a key: the first member in its line that has the handler. The line
- * of a key (its preference list) is its owner, and then the members that would own it next.
+ * Finds the member that serves a key, which is the first member in the key's preference list that
+ * has the handler. The preference list (`line` in the code) consists of the key's owner, followed
+ * by the members that would own the key next.
  *
- *     line of the key    agent ──▶ serf ──▶ bob ──▶ ann
- *     has the handler    no        no       yes     yes      bob serves it
+ *     preference list    agent ──▶ serf ──▶ bob ──▶ ann
+ *     has the handler    no        no       yes     yes      bob serves the key
  *
- * The caller chooses by what it remembers, and may be wrong. The receiver decides: it serves a key
- * of another member only if all before it have reported that they cannot. So two members do not go
- * on serving one key, even if callers have stale caches.
+ * The caller chooses a member from its cache, and may be wrong. The receiver has the final say: it
+ * serves another member's key only if all members before it have reported that they lack the
+ * handler. Two members therefore do not keep serving the same key, even if callers have stale
+ * caches.
  *
- * A node asks a member whether it has a handler when a key needs the answer, and the member then
- * reports changes by itself. An answer holds until the next one arrives, so a member that hangs or
- * has crashed blocks no key that it did not serve.
+ * A node asks a member whether it has a handler only when a request needs to know. From then on,
+ * the member reports changes without being asked. An answer stays valid until the next answer
+ * arrives, so a member that hangs or has crashed does not block keys that it was not serving.
  * @see docs/internals/messaging.md#finding-a-handler
  * @module
  */
@@ -41,7 +43,10 @@ type HandlerPresence = "unknown" | "present" | "absent";
 /** What this node knows about one handler of one member. */
 interface CachedPresence {
   presence: HandlerPresence;
-  /** When the latest question was sent, and when an answer came; `NEVER` before the first. */
+  /**
+   * The times at which the latest question was sent and the latest answer arrived. Both are
+   * initially `NEVER`.
+   */
   askedAt: Instant;
   answeredAt: Instant;
   /** Whether a question is unanswered. */
@@ -50,40 +55,40 @@ interface CachedPresence {
   isWatched: boolean;
 }
 
-/** Where a request goes; or why it must wait; or why it fails. */
+/** The member to which a request goes, or the reason why the request must wait or fails. */
 export type ServerChoice =
   | { readonly type: "member"; readonly name: string }
   | { readonly type: "wait" | "nobody"; readonly reason: string };
 
 /**
- * Age at which a cached answer is checked again, although its member reports changes: after a
- * restart, that member no longer knows whom to tell.
+ * The age at which a cached answer is checked again even though its member reports changes. The
+ * check is needed because a member that has restarted no longer knows whom to notify.
  */
 const RECHECK_WATCHED_MS = CONVERGENCE_MS;
 /**
- * Age at which a cached answer is checked again if its member does not report changes, or if the
- * answer seems wrong.
+ * The age at which a cached answer is checked again if its member does not report changes, or if
+ * the answer seems wrong.
  */
 const RECHECK_DOUBTED_MS = RESPONSE_MS;
 /**
- * If no member seems to have the handler, a request waits so long for them to confirm that. A hung
- * member delays the error only briefly.
+ * If no member seems to have the handler, a request waits this long for the members to confirm
+ * that. A hung member therefore delays the error only briefly.
  */
 const CONFIRM_MS = 2 * ROUND_TRIP_MS;
 /**
- * A search that has reached rank r asks the members up to this multiple of r. Few rounds, and few
- * needless questions.
+ * A search that has reached rank r asks all members up to this multiple of r. The factor keeps both
+ * the number of rounds and the number of needless questions low.
  */
 const SEARCH_GROWTH = 4;
 
 /**
- * Handler names for which a node remembers whether a given member has the handler. Beyond the
- * limit, the oldest name is forgotten (`tooManyRemembered`).
+ * The number of handler names for which a node remembers whether a given member has the handler.
+ * Beyond the limit, the oldest name is forgotten (`tooManyRemembered`).
  */
 const MAX_REMEMBERED_HANDLERS = 1024;
 /**
- * Handler names whose changes a node reports to one member. The member learns about further names
- * only when it asks (`tooManyWatched`). The limit equals `MAX_REMEMBERED_HANDLERS`.
+ * The number of handler names whose changes a node reports to one member. The member learns about
+ * further names only when it asks (`tooManyWatched`). The limit equals `MAX_REMEMBERED_HANDLERS`.
  */
 const MAX_WATCHED_HANDLERS = 1024;
 
@@ -106,9 +111,12 @@ export class KeyServers {
   readonly #partners: Partners;
   /** The names of this node's handlers. */
   private readonly handlers = new LazySet<string>();
-  /** The names that each member has asked for. It gets their changes until its session ends. */
+  /**
+   * For each member, the handler names that it has asked about. The member is notified of changes
+   * to these handlers until its session ends.
+   */
   private readonly watched = new LazyMap<PeerId, Set<string>>();
-  /** By member and handler. */
+  /** The cached answers, keyed by member and then by handler name. */
   private readonly cache = new LazyMap<PeerId, Map<string, CachedPresence>>();
 
   constructor(name: string, peers: Peers, members: LivingMembers, partners: Partners) {
@@ -118,14 +126,20 @@ export class KeyServers {
     this.#partners = partners;
   }
 
-  /** Whether a line may end at this member, because no request would pass it. The owner has rank 0. */
+  /**
+   * Whether a preference list may be cut off after this member, because no request would skip it.
+   * The owner has rank 0.
+   */
   endsLine(handler: string, member: string, rank: number): boolean {
     const presence = this.#presenceOf(handler, member);
-    // An owner gets the request without a question before it: most owners have the handler.
+    // The owner gets the request without being asked first, because most owners have the handler.
     return rank === 0 ? presence !== "absent" : presence === "present";
   }
 
-  /** Chooses for a request of this node, and asks the members that it must know more of. */
+  /**
+   * Chooses the member for one of this node's requests, and queries the members whose answers are
+   * still needed for the choice.
+   */
   choose(
     handler: string,
     { members, isWhole }: KeyLine,
@@ -148,15 +162,18 @@ export class KeyServers {
   }
 
   /**
-   * The receiver has refused a request that skipped these members, so their cached answers may be
-   * stale.
+   * Queries these members again. The receiver has refused a request that skipped them, so their
+   * cached answers may be stale.
    */
   recheck(handler: string, { members }: KeyLine, now: Instant, effects: Effects): void {
     for (const member of members)
       this.#ask(handler, member, now - RECHECK_DOUBTED_MS, now, effects);
   }
 
-  /** Why this node must not serve a key; `undefined` if it may. `before` has the members ahead of it in the key's line. */
+  /**
+   * Returns the reason why this node must not serve a key, or `undefined` if it may. `before` lists
+   * the members that precede this node in the key's preference list.
+   */
   whyNotServe(
     handler: string,
     before: readonly string[],
@@ -182,7 +199,10 @@ export class KeyServers {
     return reason;
   }
 
-  /** The application has added or removed a handler. */
+  /**
+   * Records that the application has added or removed a handler, and notifies the members that
+   * watch it.
+   */
   setHandler(handler: string, isPresent: boolean, effects: Effects): void {
     if (isPresent) this.handlers.add(handler);
     else this.handlers.delete(handler);
@@ -200,8 +220,8 @@ export class KeyServers {
   }
 
   /**
-   * A request has failed because the member cannot serve the handler. The question subscribes to
-   * changes.
+   * Called when a request has failed because the member lacks the handler. This node still asks the
+   * member, because the question subscribes to changes.
    */
   onMissing(peer: PeerId, handler: string, now: Instant, effects: Effects): void {
     const entry = this.#entryOf(peer, handler, effects);
@@ -219,7 +239,9 @@ export class KeyServers {
     this.#close(peer, entry, effects);
   }
 
-  /** Call it after `Partners.forget`, which has ended the count of the open questions. */
+  /**
+   * Call this after `Partners.forget`, which has already discarded the count of pending questions.
+   */
   onSessionDown(peer: PeerId, reason: SessionEnd): void {
     this.watched.delete(peer);
     for (const entry of this.cache.get(peer)?.values() ?? []) {
@@ -233,7 +255,10 @@ export class KeyServers {
     this.cache.delete(peer);
   }
 
-  /** A request never fails on cached answers alone: a handler may just have been added. */
+  /**
+   * Asks the members to confirm that they lack the handler. A request never fails because of cached
+   * answers alone, since a handler may just have been added.
+   */
   #confirmNobody(
     handler: string,
     line: readonly string[],
@@ -244,7 +269,8 @@ export class KeyServers {
     let silent: string | undefined;
     for (const [rank, member] of line.entries()) {
       const peer = this.#peerToAsk(member);
-      // Only the owner is asked for each request, or a loop of them would keep all members busy.
+      // Only the owner is asked anew for every request. Otherwise, a loop of failing requests would
+      // keep all members busy.
       const since = rank === 0 ? beganAt : beganAt - RECHECK_DOUBTED_MS;
       const answeredAt =
         peer === undefined ? now : (this.cache.get(peer)?.get(handler)?.answeredAt ?? NEVER);
@@ -278,7 +304,10 @@ export class KeyServers {
     return peer !== undefined && this.#peers.understands(peer, REQUESTS_CHANNEL) ? peer : undefined;
   }
 
-  /** Asks a member, unless a question is open or was sent at `since` or later. */
+  /**
+   * Asks a member whether it has a handler, unless a question is pending or was sent at `since` or
+   * later.
+   */
   #askPeer(peer: PeerId, handler: string, since: number, now: Instant, effects: Effects): void {
     const entry = this.#entryOf(peer, handler, effects);
     if (entry.isAsking || (entry.askedAt !== NEVER && entry.askedAt >= since)) return;

@@ -1,10 +1,11 @@
 /**
- * The peers that this node exchanges requests with, and how a node that leaves finds out that it has answered them all.
+ * Tracks the peers with which this node exchanges requests, so that a leaving node can find out
+ * when it has answered all their requests.
  *
  *     leaving node   leaving ──────────▶   each partner sends no further request,
  *                            ◀── released  and confirms when it has all its answers
  *
- * Gossip about the leave is not enough, because requests can still be on their way.
+ * Gossip about the leave is not enough, because requests can still be in flight.
  * @module
  */
 import { NO_PEER } from "../../../core/kernel/index.ts";
@@ -14,31 +15,34 @@ import type { RequestsMessage } from "./wire.ts";
 
 export type Effects = SessionEffects<RequestsMessage>;
 
-/** Stands for this node in place of a peer. */
+/** The peer id that stands for this node itself. */
 export const SELF: PeerId = NO_PEER;
 
 interface Partner {
-  /** Open requests to it, and from it. */
+  /** The numbers of pending requests to this peer (`asked`) and from it (`handled`). */
   asked: number;
   handled: number;
   /** Whether the send queue to this peer is full, so that new requests get `ERR_QUEUE_FULL`. */
   isFull: boolean;
-  /** `leaving`: it has announced that it leaves. `released`: this node has confirmed that. */
+  /**
+   * `leaving` means that the peer has announced its leave, and `released` that this node has
+   * confirmed the announcement.
+   */
   departure: "none" | "leaving" | "released";
 }
 
 export class Partners {
-  /** From the first request until the session ends. */
+  /** A peer is a partner from the first request until its session ends. */
   private readonly partners = new Map<PeerId, Partner>();
   private hasLeft = false;
-  /** While this node drains: the partners that have not released it yet. */
+  /** The partners that have not released this node yet. It is set only while this node drains. */
   private awaited: Set<PeerId> | undefined;
 
   get(peer: PeerId): Readonly<Partner> | undefined {
     return this.partners.get(peer);
   }
 
-  /** A request has begun or ended. */
+  /** Counts a request that has begun or ended. */
   count(peer: PeerId, side: "asked" | "handled", change: 1 | -1, effects: Effects): void {
     const partner = change === 1 ? this.#partnerOf(peer, effects) : this.partners.get(peer);
     if (partner === undefined) return;
@@ -55,7 +59,10 @@ export class Partners {
     if (partner !== undefined) partner.isFull = isFull;
   }
 
-  /** This node leaves. The event `requestsDrained` follows when all partners have released it. */
+  /**
+   * Announces that this node is leaving. The `requestsDrained` event follows when all partners have
+   * released it.
+   */
   drain(effects: Effects): void {
     this.hasLeft = true;
     this.awaited = new Set([...this.partners.keys()].filter((peer) => peer !== SELF));
@@ -66,7 +73,7 @@ export class Partners {
   onLeaving(peer: PeerId, effects: Effects): void {
     const partner = this.#partnerOf(peer, effects);
     partner.departure = "leaving";
-    // Its end must be noticed: a new process at its address takes requests again.
+    // Watch for the peer's exit, because a new process at its address accepts requests again.
     effects.expect(peer, true);
     this.#release(peer, partner, effects);
   }
@@ -78,13 +85,13 @@ export class Partners {
     effects.notify({ type: "requestsDrained" } satisfies RequestsEvent);
   }
 
-  /** The peer is a member again. */
+  /** Called when the peer is a member again. */
   onReturned(peer: PeerId): void {
     const partner = this.partners.get(peer);
     if (partner !== undefined) partner.departure = "none";
   }
 
-  /** The session with a peer has ended. */
+  /** Called when the session with a peer has ended. */
   forget(peer: PeerId, effects: Effects): void {
     this.partners.delete(peer);
     this.onReleased(peer, effects);

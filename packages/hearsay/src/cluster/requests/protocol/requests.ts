@@ -1,24 +1,25 @@
 /**
- * Requests from one member to another. Each gets an answer, a stream of answers, or a reason why
- * there is none.
+ * Requests from one member to another. Each request gets an answer, a stream of answers, or an
+ * error.
  *
  *     command request ──▶ caller ──── session ────▶ receiver ──▶ event requestReceived
  *     event answered  ◀── caller ◀─── session ───── receiver ◀── command answer
  *
- * The caller keeps each request from its call to its outcome. One time limit covers all attempts.
+ * The caller tracks each request until its outcome is known. One timeout covers all attempts.
  *
- *     attempt ──answer, end, a failure that is final──▶ done
- *      │ ▲ └─part─▶ the application reads it; the time limit restarts when it has read all
- *      │ └── to the same member, or to the owner that the application names now ◀─┐
- *      ├─nothing has run and the receiver may have changed; or lost, with `retry`─▶ backoff
- *      ├─the member lacks the handler ─▶ the next in line for the key, see `KeyServers`
+ *     attempt ─┬─ answer, end or final failure ─▶ done
+ *              ├─ part ─▶ the timeout restarts when the application has read all parts
+ *              ├─ the handler has not run and the receiver may have changed, or the member was
+ *              │  lost and `retry` is set ─▶ back off, then try the same member or the new owner
+ *              └─ the member lacks the handler ─▶ try the key's next owner, see `KeyServers`
  *
- * - The session delivers each attempt once, whatever happens to connections. If the session ends,
- *   the request fails, and says whether the handler may have run.
- * - A request to a member without this protocol or without sessions fails with `ERR_PEER_INCAPABLE`.
- * - Requests of a node to itself take the same path without a session.
- * - An answer in parts can be `STREAM_WINDOW_BYTES` ahead of the program that reads it. Then the
- *   handler waits (back-pressure).
+ * - The session delivers each attempt once, even if connections break. If the session ends, the
+ *   request fails, and the error says whether the handler may have run.
+ * - A request to a member without this protocol or without sessions fails with
+ *   `ERR_PEER_INCAPABLE`.
+ * - A node's requests to itself take the same code path, but without a session.
+ * - A streamed answer can be at most `STREAM_WINDOW_BYTES` ahead of the application that reads it.
+ *   Beyond that, the handler waits (back-pressure).
  *
  * @see docs/messaging.md#requests
  * @module
@@ -67,36 +68,39 @@ export interface RequestsOptions {
   readonly name: string;
   /** The peer table that all protocols of a node share. */
   readonly peers: Peers;
-  /** Largest message on a link. @default 1 MiB */
+  /** The maximum size of a message on a link. @default 1 MiB */
   readonly maxFrameBytes?: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<RequestsConfig>;
-  /** The live members, if several tenants of a node share them. @internal */
+  /** The live members, if several protocols of a node share the list. @internal */
   readonly members?: LivingMembers;
 }
 
 interface HandledRequest {
   readonly handling: number;
   readonly peer: PeerId;
-  /** The id of the request at the asking node. */
+  /** The id of the request at the requesting node. */
   readonly id: number;
   readonly handler: string;
-  /** Bytes that the asking node can take; below 0 after a large part. */
+  /**
+   * The number of bytes that the requesting node can still accept. It is negative after a large
+   * part.
+   */
   roomBytes: number;
 }
 
 type Reply = Extract<RequestsCommand, { type: "answer" | "part" | "end" | "refuse" }>;
 
 /**
- * Bytes of a message for names and numbers, at most. Rounded up from the limits of handler, key and
- * trace.
+ * The bytes of a message that are reserved for everything but the value. The number is rounded up
+ * from the size limits of the handler name, the key and the trace.
  */
 const MARGIN_BYTES = 2048;
 
 export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   readonly name = "requests";
   readonly wire: TenantWire<RequestsMessage>;
-  /** Largest value of a request or of an answer, encoded. */
+  /** The maximum size of the encoded value of a request or an answer. */
   readonly maxValueBytes: number;
   readonly #name: string;
   readonly #peers: Peers;
@@ -105,17 +109,17 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   private readonly partners = new Partners();
   private readonly servers: KeyServers;
 
-  /** The requests of this node, by their id and by the number of their open attempt. */
+  /** This node's requests, keyed by their id and by the id of their attempt in flight. */
   private readonly calls = new IdTable<PendingCall>();
   private readonly byAttempt = new IdTable<PendingCall>();
-  /** The end of each call, or of its backoff. */
+  /** The time at which each call times out, or at which its backoff ends. */
   private readonly deadlines = new Deadlines<number>();
   private attempts = 0;
 
   /** The requests that the application is handling, by `handling` and by the caller's id. */
   private readonly handled = new IdTable<HandledRequest>();
   private readonly handledByPeer = new LazyMap<PeerId, IdTable<HandledRequest>>();
-  /** How many requests each handler has. */
+  /** The number of running requests of each handler. */
   private readonly running = new LazyMap<string, number>();
   private handlings = 0;
 
@@ -137,12 +141,18 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     return this.deadlines.next;
   }
 
-  /** Whether the line of a key in a command may end at this member. The owner has rank 0. */
+  /**
+   * Whether the preference list in a command may be cut off after this member. A `rank` of 0 stands
+   * for the owner.
+   */
   endsLine(handler: string, member: string, rank: number): boolean {
     return this.servers.endsLine(handler, member, rank);
   }
 
-  /** For a request that waits for its owner: the last member that was asked, and whether an earlier attempt may have run. */
+  /**
+   * Describes a request that is waiting for an owner: the last member that was asked, and whether
+   * an earlier attempt may have run.
+   */
   attemptsOf(id: number): Pick<RequestFailed, "member" | "mayHaveRun"> {
     const call = this.calls.get(id);
     return { member: call?.to || undefined, mayHaveRun: call?.isRetry === true };
@@ -261,7 +271,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     else effects.post(peer, message);
   }
 
-  // The caller.
+  // The caller's side.
 
   #ask(command: RequestCommand, now: Instant, effects: Effects): void {
     const call = newCall(command, now);
@@ -274,7 +284,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     this.#route(command.id, command, now, effects);
   }
 
-  /** Makes the next attempt; or, if there is `noOwner`, waits for one. */
+  /** Makes the next attempt, or backs off if the route has `noOwner`. */
   #route(id: number, route: RequestRoute, now: Instant, effects: Effects): void {
     const call = this.calls.get(id);
     if (call === undefined || call.attempt !== 0) return;
@@ -287,7 +297,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     const choice = this.servers.choose(handler, route.line, beganAt, now, effects);
     if (choice.type === "member") {
       if (choice.name !== route.to) call.line = route.line;
-      // A long backoff during a search does not mean that the receiver has missed an update.
+      // Reset the backoff, because `#onAnswer` takes a long backoff as a sign that the receiver has
+      // missed an update. A long backoff during a search is no such sign.
       if (call.isSearching) call.backoffMs = 0;
       call.isSearching = false;
       return this.#attempt(call, choice.name, now, effects);
@@ -302,7 +313,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     );
   }
 
-  /** The application has read a part. */
+  /** Records that the application has read a part. */
   #take(id: number, bytes: number, now: Instant, effects: Effects): void {
     const call = this.calls.get(id);
     if (call === undefined || call.attempt === 0) return;
@@ -329,7 +340,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     if (message.type === "part") return this.#onPart(call, message, effects);
     if (message.type === "refusal") {
       const { code, words, hasRun } = message;
-      // Gossip has had time, and the two still see different members: one of them has missed an update.
+      // Gossip has had time to spread, but the two nodes still see different members, so one of the
+      // nodes has missed an update.
       const isStale = code === "ERR_NO_OWNER" && call.backoffMs === LONGEST_BACKOFF_MS;
       if (isStale && peer !== SELF) effects.signal({ type: "backlog", peer, isStale });
       const failure = { code: code as ErrorCode, message: words, mayHaveRun: hasRun };
@@ -357,7 +369,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     }
   }
 
-  /** The session has said whether an attempt that was given up had been sent. */
+  /** Called when the session reports whether an abandoned attempt had already been sent. */
   #onRecalled(attempt: number, wasSent: boolean, now: Instant, effects: Effects): void {
     const call = this.byAttempt.get(attempt);
     if (call === undefined) return;
@@ -417,7 +429,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     else effects.post(peer, message, MAIN_FLOW, attempt);
   }
 
-  /** Why a request cannot be sent. */
+  /** Returns the reason why a request cannot be sent, or `undefined` if it can be. */
   #whyUnsendable(to: string, peer: PeerId | undefined): Rejection | undefined {
     if (peer === undefined) return unknownMember(to);
     if (peer !== SELF && !this.#peers.understands(peer, REQUESTS_CHANNEL)) {
@@ -506,7 +518,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     this.partners.count(call.peer, "asked", -1, effects);
   }
 
-  // The receiver.
+  // The receiver's side.
 
   #onRequest(peer: PeerId, message: RequestMessage, now: Instant, effects: Effects): void {
     const { id, handler, key, payload, isJson, isStream, isRetry, trace } = message;
@@ -537,7 +549,10 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     );
   }
 
-  /** Lets the handler run for a key of another member, or refuses the request: then its caller tries again. */
+  /**
+   * Lets the handler run for another member's key, or refuses the request so that its caller tries
+   * again.
+   */
   #claim(handling: number, before: readonly string[], now: Instant, effects: Effects): void {
     const row = this.handled.get(handling);
     if (row === undefined) return;
@@ -551,7 +566,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     notify({ type: "requestCancelled", handling }, effects);
   }
 
-  /** Sends what the handler has given. */
+  /** Sends the handler's result to the caller. */
   #reply(reply: Reply, now: Instant, effects: Effects): void {
     const row = this.handled.get(reply.handling);
     if (row === undefined) return;
@@ -564,7 +579,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     if (row.roomBytes > 0) notify({ type: "requestPartWanted", handling }, effects);
   }
 
-  /** The asking node has room again. */
+  /** Called when the requesting node has capacity for more parts. */
   #onMore(peer: PeerId, id: number, bytes: number, effects: Effects): void {
     const row = this.handledByPeer.get(peer)?.get(id);
     if (row === undefined) return;

@@ -3,5 +3,8 @@
  * @module
  */
 
-/** The name of the requests that carry calls, and of the ring that has the policy and tags of all maps. */
+/**
+ * The name of the requests that carry map updates to a leader. It is also the name of the ring that
+ * defines the policy and tags for all maps.
+ */
 export const UPDATE_REQUESTS = "hearsay.maps";

@@ -1,20 +1,20 @@
 /**
- * Messages of requests in sessions, each `08 6a kind [fields]`.
+ * The messages of requests. They travel in sessions, each as `08 6a kind [fields]`.
  *
- *     asker    request ──────────────▶            handler
- *                      ◀────────────── answer     or refusal
+ *     requester   request ──────────────▶            handler
+ *                         ◀────────────── answer     or refusal
  *
- *     asker    request (isStream) ───▶            handler
- *                      ◀── part, part, … ── end   or refusal
- *              more ─────────────────▶            room for further parts
+ *     requester   request (isStream) ───▶            handler
+ *                         ◀── part, part, … ── end   or refusal
+ *                 more ─────────────────▶            grants capacity for further parts
  *
- *     asker    cancel ───────────────▶            the answer is no longer needed
+ *     requester   cancel ───────────────▶            the answer is no longer needed
  *
- *     asker    request (isQuestion) ─▶            see `KeyServers`
- *                      ◀────────────── presence   now, and at each change
+ *     requester   request (isQuestion) ─▶            see `KeyServers`
+ *                         ◀────────────── presence   sent immediately, and at each change
  *
- *     asker            ◀────────────── leaving    see `Partners`
- *              released ─────────────▶
+ *     requester           ◀────────────── leaving    see `Partners`
+ *                 released ─────────────▶
  *
  * @module
  */
@@ -34,15 +34,18 @@ import type { Channel, ErrorCode, MessageType, Thrown } from "../../../core/kern
 
 export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
 
-// Each request carries the name, the key and the trace.
+// These limits are small because every request carries the handler name, the key and the trace.
 /** Bytes of a handler's name. Longer ones are refused with `ERR_OPTION`. */
 export const MAX_HANDLER_BYTES = 128;
 /** Bytes of a request's key. Longer ones are refused with `ERR_OPTION`. */
 export const MAX_REQUEST_KEY_BYTES = 1024;
-// The default size of a frame on a link.
-/** Bytes of a request or an answer, with 2 KiB for names and numbers. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. */
+// This limit equals the default maximum size of a frame on a link.
+/**
+ * Bytes of a request or an answer, including 2 KiB that are reserved for names and numbers. Larger
+ * ones are refused with `ERR_MESSAGE_TOO_LARGE`.
+ */
 export const MAX_REQUEST_BYTES: number = 1 << 20;
-// Room for any message that people read.
+// This limit is enough for any message that is meant for humans.
 /** Bytes of a handler's error message that the caller gets. The rest is truncated. */
 export const MAX_WORDS_BYTES = 4096;
 /**
@@ -51,101 +54,107 @@ export const MAX_WORDS_BYTES = 4096;
  */
 const MAX_LABEL_BYTES = 384;
 /**
- * Bytes of an answer in parts that may be under way, or wait for the application. A larger window
- * is faster on long links, and holds more memory.
+ * The number of bytes of a streamed answer that may be in flight or waiting for the application. A
+ * larger window is faster on links with high latency, but uses more memory.
  */
 export const STREAM_WINDOW_BYTES: number = 256 << 10;
-/** What a part counts toward that window beside its payload: the same as in a session. */
+/**
+ * The overhead that each part counts towards the window in addition to its payload. Sessions count
+ * the same overhead.
+ */
 const PART_BYTES = 128;
 
-/** An encoded value: `undefined` has no bytes. */
+/** An encoded value. The value `undefined` has no payload. */
 export interface EncodedValue {
   readonly payload: Uint8Array | undefined;
-  /** Whether the bytes are JSON. Otherwise they are the value. */
+  /** Whether the payload is encoded JSON. Otherwise, the payload itself is the value. */
   readonly isJson: boolean;
 }
 
-/** Asks a handler of another member. */
+/** A request to a handler of another member. */
 export interface RequestMessage extends EncodedValue {
   readonly type: "request";
-  /** Counts the requests of the asker. */
+  /** A sequence number that the requester assigns. */
   readonly id: number;
-  /** Name of the handler. */
+  /** The name of the handler. */
   readonly handler: string;
-  /** The key of a request to its owner. */
+  /** The key, if the request is addressed to the owner of a key. */
   readonly key: string | undefined;
-  /** Whether the asking node reads the answer in parts. */
+  /** Whether the requester reads the answer as a stream of parts. */
   readonly isStream: boolean;
   /** Whether a handler may have run for this request before. */
   readonly isRetry: boolean;
-  /** Whether the members before the receiver in line for the key seem to lack the handler. */
+  /**
+   * Whether the members that precede the receiver in the key's preference list seem to lack the
+   * handler.
+   */
   readonly isPassedOn?: boolean | undefined;
-  /** Whether it only asks if the receiver has the handler. */
+  /** Whether the message only asks if the receiver has the handler. */
   readonly isQuestion?: boolean | undefined;
   /** The headers of the caller's trace, as JSON. */
   readonly trace?: string | undefined;
 }
 
-/** Whether the sender has a handler. */
+/** Reports whether the sender has a handler. */
 export interface PresenceMessage {
   readonly type: "presence";
   readonly handler: string;
   readonly isPresent: boolean;
 }
 
-/** The whole answer. */
+/** A complete answer that is not streamed. */
 export interface AnswerMessage extends EncodedValue {
   readonly type: "answer";
   readonly id: number;
 }
 
-/** One value of an answer in parts. */
+/** One value of a streamed answer. */
 export interface AnswerPart extends EncodedValue {
   readonly type: "part";
   readonly id: number;
 }
 
-/** The answer in parts is complete. */
+/** Marks the end of a streamed answer. */
 export interface AnswerEnd {
   readonly type: "end";
   readonly id: number;
 }
 
-/** There is no answer, or no further part. */
+/** Reports that the request has failed, so that no answer or further part follows. */
 export interface RefusalMessage {
   readonly type: "refusal";
   readonly id: number;
-  /** A code of `HearsayError`. */
+  /** The code of the `HearsayError`. */
   readonly code: string;
   readonly words: string;
   /** Whether the handler has begun to run. */
   readonly hasRun: boolean;
-  /** The name and the code of what the handler threw. */
+  /** The name and the code of the error that the handler threw. */
   readonly thrownName?: string | undefined;
   readonly thrownCode?: string | undefined;
-  /** Whether that code was a number. */
+  /** Whether `thrownCode` was originally a number. */
   readonly isNumeric?: boolean | undefined;
 }
 
-/** The asking node has room for so many more bytes. */
+/** Reports that the requester has capacity for this many more bytes. */
 export interface MoreMessage {
   readonly type: "more";
   readonly id: number;
   readonly bytes: number;
 }
 
-/** The asking node has cancelled the request. */
+/** Reports that the requester has cancelled the request. */
 export interface CancelMessage {
   readonly type: "cancel";
   readonly id: number;
 }
 
-/** The sender leaves the cluster, and wants no further requests. */
+/** Announces that the sender is leaving the cluster, and wants no further requests. */
 export interface LeavingMessage {
   readonly type: "leaving";
 }
 
-/** The sender has all its answers from the node that leaves. */
+/** Confirms that the sender has received all its answers from the leaving node. */
 export interface ReleasedMessage {
   readonly type: "released";
 }
@@ -242,12 +251,12 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   PRESENCE,
 ];
 
-/** Bytes that a part takes of its stream's window. */
+/** Returns the number of bytes that a part occupies in its stream's window. */
 export function roomFor({ payload }: AnswerPart): number {
   return PART_BYTES + (payload?.length ?? 0);
 }
 
-/** A refusal, with texts that fit. */
+/** Builds a refusal, and truncates its strings to their limits. */
 export function refusalOf(
   request: number,
   code: ErrorCode,
@@ -270,12 +279,17 @@ export function refusalOf(
   };
 }
 
-/** Cuts a text to `maxBytes` of valid UTF-8. One UTF-16 unit takes at most three bytes. */
+/**
+ * Truncates a string to at most `maxBytes` of valid UTF-8. One UTF-16 code unit takes at most three
+ * bytes.
+ */
 function fitted(given: string, maxBytes: number): string {
   return cutText(given, Math.floor(maxBytes / 3)).replaceAll(/\p{Surrogate}/gu, "\uFFFD");
 }
 
-/** What the handler threw, if it did. */
+/**
+ * Returns the name and code of the handler's error, or `undefined` if the handler did not throw.
+ */
 export function readThrown(refusal: RefusalMessage): Pick<Thrown, "name" | "code"> | undefined {
   const { code, thrownName: name, thrownCode, isNumeric } = refusal;
   if (code !== "ERR_HANDLER") return undefined;

@@ -1,5 +1,5 @@
 /**
- * Makes the calls of an arbiter that the machine asks for. Each call has a timeout.
+ * Makes the arbiter calls that the state machine requests. Each call has a timeout.
  * @module
  */
 import { describeThrown, HearsayError, later, within } from "../../../core/kernel/index.ts";
@@ -11,7 +11,7 @@ import type { ReportTrouble } from "../../../runtime/events/lasting-troubles.ts"
 
 interface ArbiterCall {
   readonly version: string | undefined;
-  /** Without it, the call is a read. */
+  /** The value to write. Without a value, the call is a read. */
   readonly value: string | undefined;
 }
 
@@ -28,12 +28,18 @@ interface RingStatus {
 /** The arbiter that the users of a ring have chosen. */
 export interface ArbiterChoice {
   readonly arbiter: Arbiter;
-  /** Set if the arbiter is the node's database; called for each failure that soon follows another. */
+  /**
+   * Called for each failure that soon follows another failure. It is set only if the arbiter is the
+   * node's database.
+   */
   readonly onDatabaseFailing: ((message: string) => void) | undefined;
 }
 
 export class ArbiterClient {
-  /** Replaced when the ring is reopened. A call that is in flight ends with the previous arbiter. */
+  /**
+   * The choice is replaced when the ring is reopened. A call that is in flight still completes with
+   * the previous arbiter.
+   */
   choice: ArbiterChoice;
   readonly #ring: string;
   readonly #clock: Clock;
@@ -43,7 +49,7 @@ export class ArbiterClient {
   #failedAt = -Infinity;
   /** Whether the latest call has failed or was slow. */
   #isTroubled = false;
-  /** The arbiter whose latest answer had the record. */
+  /** The arbiter whose latest answer contained the ring's record. */
   #recordKeeper: Arbiter | undefined;
   /** Aborts the call that is in flight. */
   #controller: AbortController | undefined;
@@ -64,14 +70,15 @@ export class ArbiterClient {
     this.#group = group;
   }
 
-  /** Does not call back after `end`. */
+  /** Calls the arbiter and passes the outcome to `done`. `done` is not called after `end`. */
   call(request: ArbiterCall, done: (outcome: ArbiterOutcome) => void): void {
     const clock = this.#clock;
     const { arbiter } = this.choice;
     const controller = (this.#controller = new AbortController());
     const { signal } = controller;
     const calledAt = clock.now();
-    // Half a lease. A later answer would grant leases that have nearly expired.
+    // The timeout is half a lease, because a later answer would grant leases that have nearly
+    // expired.
     const limitMs = Math.round(this.#leaseMs / 2);
     const onTimeout = (): never => {
       controller.abort(new HearsayError("ERR_TIMEOUT", `no answer within ${limitMs} ms`));
@@ -110,7 +117,10 @@ export class ArbiterClient {
     return this.#group()?.needsLeader !== false;
   }
 
-  /** A user who has passed `database` has never heard of an arbiter. */
+  /**
+   * The word for the arbiter in messages. A user who has only set `database` does not know the term
+   * "arbiter".
+   */
   get #noun(): string {
     return this.choice.onDatabaseFailing === undefined ? "arbiter" : "database";
   }
@@ -136,7 +146,8 @@ export class ArbiterClient {
   #reportFailure(cause: unknown): void {
     const { message } = describeThrown(cause);
     const now = this.#clock.now();
-    // Reads may succeed between the failures, as when commits wait for a standby.
+    // Ignore successes in between: reads may succeed while writes keep failing, for example when
+    // commits wait for a standby.
     if (now - this.#failedAt < 2 * this.#leaseMs) this.choice.onDatabaseFailing?.(message);
     this.#failedAt = now;
     const failed = `of ring ${this.#ring} has failed: ${message}`;

@@ -1,5 +1,5 @@
 /**
- * What rings, locks, updates and durable maps need of their node.
+ * What rings, locks, updates and durable maps need from their node.
  * @module
  */
 import type { Membership } from "../../../gossip/swim/index.ts";

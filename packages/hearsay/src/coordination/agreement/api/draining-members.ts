@@ -1,5 +1,6 @@
 /**
- * Knows which members are draining: they will exit soon, so they own keys only if no other member can.
+ * Tracks which members are draining. They will exit soon, so they own keys only if no other member
+ * can.
  * @see docs/internals/lifecycle.md
  * @module
  */
@@ -24,8 +25,9 @@ export class DrainingMembers {
   }
 
   /**
-   * The members that give up their keys in rings without a policy. Each node computes those owners by itself, so this
-   * rule must match that of 0.6: no key moves beside a composed node, which has channels but no drain state.
+   * Returns the members that give up their keys in rings without a policy. Each node computes the
+   * owners of such rings by itself, so this rule must match that of version 0.6: no key moves while
+   * the cluster contains a composed node, which has channels but no drain state.
    */
   withoutKeys(members: readonly MemberView[]): ReadonlySet<string> {
     const ignoresDrains = (member: MemberView): boolean =>

@@ -1,7 +1,8 @@
 /**
- * This node's part in the agreement of one ring: turns calls into commands of the machine, and its events into callbacks.
+ * This node's part in the agreement of one ring. A group turns calls into commands of the state
+ * machine, and the machine's events into callbacks.
  *
- *     new ──the node is ready, and the disk is read──▶ open ──close──▶ leaving ──removed from the view──▶ gone
+ *     new ──node ready, disk read──▶ open ──close──▶ leaving ──removed from the view──▶ gone
  *
  * @module
  */
@@ -34,23 +35,32 @@ import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CoordinationHost } from "./coordination-host.ts";
 
 export interface ClaimOptions {
-  /** Begins with its kind: `job:`, `lock:` or `tick:`. */
+  /** The key of the claim, which begins with its kind: `job:`, `lock:` or `tick:`. */
   readonly key: string;
   readonly ttlMs?: number;
-  /** When the call of a tick began. The ring may open much later, and must cover the whole wait. */
+  /**
+   * The time at which the call for a tick began. The ring may open much later, and its memory of
+   * ticks must cover the whole wait.
+   */
   readonly askedAt?: Instant;
-  /** For a tick: the time before `askedAt` that the ring's memory must also cover. */
+  /** For a tick, the period before `askedAt` that the ring's memory of ticks must also cover. */
   readonly lookbackMs?: number | undefined;
   readonly rebalances?: boolean;
   readonly isTry?: boolean;
-  /** Whether the claim and its release share a write with others. See `Groups.post`. */
+  /**
+   * Whether the claim and its release are batched into one write with other commands. See
+   * `Groups.post`.
+   */
   readonly isBatched?: boolean;
   /** Whether no caller waits for the grant. */
   readonly isOptional?: boolean;
-  /** A granted claim that passes its grant to this one, and is released. */
+  /** A granted claim that passes its grant on to this claim, and is then released. */
   readonly replaces?: ClaimHandle | undefined;
   granted(token: number): void;
-  /** If the claim was granted, the caller must end its work and then release the claim. */
+  /**
+   * Called when the claim ends. If it was granted, the caller must stop its work and then release
+   * the claim.
+   */
   ended(why: ClaimEnd): void;
 }
 
@@ -69,7 +79,10 @@ interface Claim {
 
 type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
 
-/** See `headStartMs`. More than a claim takes in a LAN, and too short to delay a job noticeably. */
+/**
+ * See `headStartMs`. The delay is longer than a claim takes in a LAN, but too short to delay a job
+ * noticeably.
+ */
 const HEAD_START_MS = 200;
 
 const NOT_READ: Halt = {
@@ -86,7 +99,7 @@ export class Group {
   /** Set by a user of the ring that needs nothing but `ring.once`. */
   isOnlyForTicks = false;
   readonly #groups: GroupContext;
-  /** `undefined` if its votes are kept in memory only. */
+  /** The vote file, or `undefined` if this node keeps its votes in the ring only in memory. */
   readonly #file: VoterFile | undefined;
   readonly #claims = new LazyMap<number, Claim>();
   readonly #watchers = new Set<() => void>();
@@ -94,7 +107,7 @@ export class Group {
   #phase: "new" | "loading" | "open" | "closed" = "new";
   /** Without a policy, agreement starts only with the first claim. */
   #isDormant: boolean;
-  /** Whether this node drains, and has asked to leave the view. It still follows the leader. */
+  /** Whether this node is draining and has asked to leave the view. It still follows the leader. */
   #hasSteppedDown = false;
   /** When this node last made a claim while it was draining. */
   #claimedAt = -Infinity;
@@ -120,7 +133,8 @@ export class Group {
     if (state === undefined) return [];
     const wallMs = state.wallOrigin + this.#groups.clock.now();
     let used = 0;
-    // An idle ring keeps its expired ticks, but removes them as soon as it needs their room.
+    // Expired ticks are not counted. An idle ring keeps them, but removes them as soon as it needs
+    // the capacity.
     for (const { isTaken, grantedAtMs = wallMs, ttlMs } of state.replicated?.grants.values() ??
       []) {
       if (!isTaken || wallMs < grantedAtMs + TICK_MEMORY_FACTOR * ttlMs) used++;
@@ -131,7 +145,9 @@ export class Group {
     ];
   }
 
-  /** What the machine knows of the ring, while that is open there. */
+  /**
+   * The state machine's state of the ring, or `undefined` unless the ring is open in the machine.
+   */
   get state(): Readonly<RingState> | undefined {
     return this.#phase === "open"
       ? this.#groups.host.running?.agreement.ring(this.name)
@@ -147,34 +163,40 @@ export class Group {
     return this.#claims.size >= MAX_CLAIMS;
   }
 
-  /** Whether a member of a version before 0.5 is alive. This node then acts in no group. */
+  /**
+   * Whether a member with a version before 0.5 is alive. If so, this node does not act in any
+   * group.
+   */
   get isBlocked(): boolean {
     return this.#groups.oldMembers.length > 0;
   }
 
-  /** Whether this node has a view, and with a policy a lease that lasts. */
+  /** Whether this node has a view and, if the ring has a policy, an unexpired lease. */
   get mayAct(): boolean {
     return this.#phase === "open" && this.hasLease;
   }
 
-  /** Like `mayAct`, and also after `close`: the machine keeps the lease until the last holder has returned. */
+  /**
+   * Like `mayAct`, but it can still be true after `close`, because the state machine keeps the
+   * lease until the last holder of a grant has finished.
+   */
   get hasLease(): boolean {
     const { host, clock } = this.#groups;
     return !this.isBlocked && host.running?.agreement.mayAct(this.name, clock.now()) === true;
   }
 
-  /** For how many ms it may act at least, by its own clock. */
+  /** The minimum number of milliseconds for which this node may still act, by its own clock. */
   get leaseMs(): number {
     return this.mayAct ? (this.state?.leaseUntil ?? Infinity) - this.#groups.clock.now() : 0;
   }
 
-  /** Whether it has the tags of the ring. */
+  /** Whether this node has the tags that the ring requires. */
   get isEligible(): boolean {
     const local = this.#groups.host.running?.membership.local;
     return local !== undefined && !this.isClosed && hasTags(local, this.options);
   }
 
-  /** Whether it takes its share of the keys. */
+  /** Whether this node owns its share of the keys. */
   get isMember(): boolean {
     const { state } = this;
     return (
@@ -189,13 +211,16 @@ export class Group {
     return state?.role.leader === undefined && this.isEligible;
   }
 
-  /** False while the ring serves only ticks that are rows. A missing leader or lease is then no reason for a `trouble` event. */
+  /**
+   * Whether the ring needs a leader. This is false while the ring serves only ticks that are
+   * claimed as database rows. A missing leader or lease is then no reason for a `trouble` event.
+   */
   get needsLeader(): boolean {
     if (!this.isOnlyForTicks || this.options.claimsRows !== true || this.isBlocked) return true;
     return [...this.#claims.values()].some(({ options }) => options.isOptional !== true);
   }
 
-  /** Why it may not act, or has no coordinator. */
+  /** The reason why this node may not act, or has no leader. */
   get halt(): Halt {
     if (this.isBlocked) return oldMembersHalt(this.#groups.oldMembers);
     if (this.#phase === "loading") return NOT_READ;
@@ -205,18 +230,23 @@ export class Group {
     return halt ?? notJoined(host.running?.seeds);
   }
 
-  /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */
+  /**
+   * The leader that this node follows. After `close`, or while this node's disk is failing, it is
+   * the last leader that was announced.
+   */
   get coordinator(): string | undefined {
     if (!this.isClosed && this.state?.disk.isFailing !== true) return this.state?.role.leader;
     return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.leaderName;
   }
 
-  /** Whether its votes and its replicated state outlive the process. */
+  /**
+   * Whether this node's votes and replicated state are stored on disk, and so outlive the process.
+   */
   get hasDisk(): boolean {
     return this.#file !== undefined;
   }
 
-  /** The member that has the grant of a key, as far as this node knows. */
+  /** Returns the member that holds the grant for a key, as far as this node knows. */
   holderOf(key: string): string | undefined {
     const replicated = this.mayAct ? this.state?.replicated : undefined;
     const run = replicated?.grants.get(key)?.run;
@@ -226,8 +256,8 @@ export class Group {
   }
 
   /**
-   * How long this node delays its claim, so that the voter which rendezvous hashing prefers comes
-   * first. This spreads jobs and ticks over the healthy members.
+   * Returns how long this node delays its claim, so that the voter that rendezvous hashing prefers
+   * can claim first. This spreads jobs and ticks over the healthy members.
    */
   headStartMs(name: string): number {
     const { replicated, run } = this.state ?? {};
@@ -238,19 +268,22 @@ export class Group {
     return voters.some((voter) => voter.name === first && voter.run !== run) ? HEAD_START_MS : 0;
   }
 
-  /** Calls back when view, lease, grants or the tags of this node may have changed. */
+  /** Calls back when the view, the lease, the grants or this node's tags may have changed. */
   watch(watcher: () => void): Unsubscribe {
     this.#watchers.add(watcher);
     return () => void this.#watchers.delete(watcher);
   }
 
-  /** Calls back before this node asks to be removed. Records of that call still reach the next coordinator. */
+  /**
+   * Calls back before this node asks to be removed from the view. Records that the callback writes
+   * still reach the next leader.
+   */
   beforeRetiring(callback: () => void): void {
     this.#beforeRetiring = callback;
   }
 
   /**
-   * Asks for a job, a lock or a tick. No callback comes before this has returned.
+   * Claims a job, a lock or a tick. No callback is called before this method has returned.
    * @throws HearsayError `ERR_QUEUE_FULL`
    */
   claim(options: ClaimOptions): ClaimHandle {
@@ -273,14 +306,14 @@ export class Group {
     return claim;
   }
 
-  /** Starts agreement, also without a policy. */
+  /** Starts agreement, even if the ring has no policy. */
   wake(): void {
     if (!this.#isDormant) return;
     this.#isDormant = false;
     if (this.state?.isDormant === true) this.#open(undefined);
   }
 
-  /** The node has become ready, or its tags have changed. */
+  /** Called when the node has become ready, or its tags have changed. */
   refresh(): void {
     const { host, readiness } = this.#groups;
     const file = this.#file;
@@ -288,7 +321,8 @@ export class Group {
     if (!this.isEligible || this.#hasSteppedDown) this.#beforeRetiring();
     if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
     if (this.#phase !== "new" || readiness.by === undefined) return;
-    // Another policy replaces the machine's state, and with it the grants of holders that still run.
+    // Opening the ring with a different policy would replace the state machine's state, including
+    // the grants of holders that are still running. Wait until those holders have finished.
     const former = host.running.agreement.ring(this.name);
     if (former !== undefined && former.rule !== this.options.rule && hasWork(former)) return;
     if (file === undefined) return this.#openIfSafe(undefined);
@@ -296,7 +330,10 @@ export class Group {
     void file.read().then((saved) => this.#phase === "loading" && this.#openIfSafe(saved));
   }
 
-  /** Only members of the view get locks and ticks, so a draining node is a member while it uses them. */
+  /**
+   * Decides whether a draining node stays in the view. Only members of the view get locks and
+   * ticks, so the node stays a member while it uses them.
+   */
   reviewDrain(): void {
     const { isDraining, clock } = this.#groups;
     const { state } = this;
@@ -307,7 +344,7 @@ export class Group {
     if (isEligible !== state.wanted.isEligible || weight !== state.wanted.weight) this.refresh();
   }
 
-  /** The machine leaves the view when all grants are released. */
+  /** Closes the group. The state machine leaves the view once all grants are released. */
   close(): void {
     const wasOpen = this.#phase === "open";
     if (wasOpen) this.#beforeRetiring();
@@ -340,7 +377,10 @@ export class Group {
     return { isEligible, weight: this.options.locks === "standby" ? 0 : weight };
   }
 
-  /** Whether enough voters stay for the ring to work without the draining members. Standby voters would leave with the last user. */
+  /**
+   * Whether enough voters remain for the ring to work without the draining members. Standby voters
+   * do not count, because they would leave with the ring's last user.
+   */
   #hasSuccessors({ replicated, rule }: Readonly<RingState>): boolean {
     const { host, draining } = this.#groups;
     const { membership } = host.need();
@@ -353,8 +393,9 @@ export class Group {
   }
 
   /**
-   * A node that reaches no seed may be partitioned, and acting alone would cause a split brain. An
-   * arbiter prevents that, and so do a list of all instances and a replicated state that needs other voters.
+   * Opens the ring unless that could cause a split brain. A node that reaches no seed may be
+   * partitioned, and must not act alone. Opening is still safe with an arbiter, with a list of all
+   * instances, or with a saved state that needs other voters.
    */
   #openIfSafe(saved: Uint8Array | undefined): void {
     const { host, readiness } = this.#groups;
@@ -393,8 +434,9 @@ export class Group {
   }
 
   /**
-   * While an old member is alive, the machine has no claims of this node. So work resumes with a
-   * new fencing token, which is greater than those that the old member has drawn meanwhile.
+   * While a member with a version before 0.5 is alive, this node withdraws all its claims from the
+   * state machine. Work therefore resumes with a new fencing token, which is greater than any token
+   * that the old member has issued meanwhile.
    */
   #onOldMembers(): void {
     for (const claim of Array.from(this.#claims.values())) {
@@ -405,7 +447,10 @@ export class Group {
     this.deliver({ type: "ringChanged", ring: this.name });
   }
 
-  /** The claim gets a new id, because a grant for the released one may be in flight. */
+  /**
+   * Withdraws a claim so that it can be sent again later. The claim gets a new id, because a grant
+   * for the old id may be in flight.
+   */
   #withdraw(claim: Claim): void {
     const { id } = claim;
     if (!this.#claims.delete(id)) return;
@@ -428,10 +473,14 @@ export class Group {
     this.#submit(claim, { type: "claim", ring: this.name, claim: asked, waitedMs, lookbackMs });
   }
 
-  /** The machine keeps a tick until all know that it is taken. */
+  /**
+   * Delivers a grant. A tick needs no release, because the state machine keeps it until all members
+   * know that it is taken.
+   */
   #grant(id: number, token: number): void {
     const claim = this.#claims.get(id);
-    // The listener of an earlier event may have closed the ring. Nobody else would release this grant.
+    // A listener of an earlier event may have closed the ring. Release the grant here, because
+    // nothing else would.
     if (claim === undefined) return this.#command({ type: "release", id });
     claim.phase = "granted";
     if (claim.options.ttlMs !== undefined) this.#claims.delete(id);
@@ -448,9 +497,10 @@ export class Group {
     const { id } = claim;
     if (!this.#claims.delete(id)) return;
     this.#submit(claim, { type: "release", ring: this.name, id });
-    // The machine may not have got the claim that was to replace it.
+    // Also release the replaced claim, because the state machine may never have received the claim
+    // that was meant to replace it.
     claim.options.replaces?.release();
-    // A group with another policy may be waiting for this holder.
+    // A group with a different policy may be waiting for this holder to finish.
     if (this.isClosed) this.#groups.refresh();
   }
 

@@ -1,5 +1,6 @@
 /**
- * This node's part in agreement: its groups, and the disk and the arbiters that the machine asks for.
+ * This node's part in agreement. It manages the node's groups, and performs the disk accesses and
+ * arbiter calls that the state machine requests.
  * @module
  */
 import type { AgreementCommand, AgreementEvent, RingState } from "../protocol/index.ts";
@@ -25,12 +26,12 @@ import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CoordinationHost } from "./coordination-host.ts";
 import type { ReportTrouble } from "../../../runtime/events/lasting-troubles.ts";
 
-/** Kept until the machine has left the ring. */
+/** A group and its resources, which are kept until the state machine has left the ring. */
 interface Entry {
   readonly group: Group;
   readonly file: VoterFile | undefined;
   readonly arbiter: ArbiterClient | undefined;
-  /** Policies of other members that were reported. */
+  /** The differing policies of other members that have already been reported. */
   readonly otherRules: Set<string>;
 }
 
@@ -58,12 +59,21 @@ export class Groups implements Subsystem {
   readonly host: CoordinationHost;
   readonly clock: Clock;
   readonly readiness: Readiness;
-  /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
+  /**
+   * Whether the node has given up its keys. Its handlers may still be running, so the other members
+   * do not get the keys yet.
+   */
   isLeaving = false;
-  /** Whether the other members know that this node is draining. It then votes only in rings that need it. */
+  /**
+   * Whether the other members know that this node is draining. It then votes only in rings that
+   * need it.
+   */
   isDraining = false;
   readonly draining: DrainingMembers = new DrainingMembers();
-  /** Resolves when the messages of `post` are sent; `undefined` if none waits. */
+  /**
+   * Resolves when the messages that `post` has queued are sent. It is `undefined` if no message is
+   * queued.
+   */
   sent: Promise<void> | undefined;
   /** The latest repeated failure of a ring whose arbiter is the database. */
   databaseFailure: { readonly at: Instant; readonly message: string } | undefined;
@@ -75,7 +85,7 @@ export class Groups implements Subsystem {
   readonly #left = new Waiters();
   #onAsked: (ring: string, rule: string) => void = noop;
   #count = 0;
-  /** Whether it has left a ring, whose last messages may still be in flight. */
+  /** Whether this node has left any ring. The last messages of that ring may still be in flight. */
   #hasLeftAny = false;
   #hasReportedCopy = false;
   #isOver = false;
@@ -112,7 +122,7 @@ export class Groups implements Subsystem {
     return this.host.running?.agreement.cluster.oldMembers ?? [];
   }
 
-  /** An id for a claim or a record, unique in this node. */
+  /** Returns an id for a claim or a record that is unique within this node. */
   nextId(): number {
     return ++this.#count;
   }
@@ -122,7 +132,10 @@ export class Groups implements Subsystem {
     if (agreement !== undefined) driver?.command(agreement.name, command);
   }
 
-  /** Like `command`, but the messages of all commands are sent together when the running code has ended. */
+  /**
+   * Like `command`, but the messages of all posted commands are sent together after the currently
+   * running code has finished.
+   */
   post(command: AgreementCommand): void {
     const { driver, agreement } = this.host.running ?? {};
     if (agreement === undefined) return;
@@ -137,9 +150,10 @@ export class Groups implements Subsystem {
   }
 
   /**
-   * Begins this node's part in the ring of this name. If the node is still leaving that ring, it
-   * stays in it.
-   * @param isDormant whether it waits for `wake`, or for another member
+   * Starts this node's participation in the ring with this name. If the node is still leaving that
+   * ring, it stays in the ring.
+   * @param isDormant Whether agreement starts only when `wake` is called or another member uses the
+   * ring.
    */
   open(
     name: string,
@@ -166,23 +180,29 @@ export class Groups implements Subsystem {
     return group;
   }
 
-  /** The program has reopened a ring that this node has not left yet. Its new arbiter applies. */
+  /**
+   * Called when the application reopens a ring that this node has not left yet. The new arbiter
+   * replaces the previous arbiter.
+   */
   reopened(name: string, options: ResolvedRingOptions): void {
     const client = this.#entries.get(name)?.arbiter;
     if (client !== undefined) client.choice = this.#arbiterChoice(options) ?? client.choice;
   }
 
-  /** The vote file of a ring that is not open here; `undefined` if this node keeps its votes in memory. */
+  /**
+   * Returns the vote file of a ring that is not open on this node, or `undefined` if this node
+   * keeps its votes in memory.
+   */
   storedVotes(name: string): VoterFile | undefined {
     return this.#files.areUsed ? this.#files.open(name) : undefined;
   }
 
-  /** Calls back when another member founds or coordinates a ring that is not open here. */
+  /** Calls back when another member bootstraps or leads a ring that is not open on this node. */
   watchAsked(watcher: (ring: string, rule: string) => void): void {
     this.#onAsked = watcher;
   }
 
-  /** The policy of a ring that other members have founded. */
+  /** Returns the policy of a ring that other members have bootstrapped. */
   announcedRule(name: string): string | undefined {
     return this.host.running?.agreement.cluster.hintOf(name)?.rule;
   }
@@ -191,7 +211,10 @@ export class Groups implements Subsystem {
     return this.host.running?.agreement.hasCrashedLedger(name) === true;
   }
 
-  /** Resolves with whether a view of any member has this name. */
+  /**
+   * Removes a member from all views, for `forceLeave`. Resolves with whether a view on any member
+   * contains this name.
+   */
   dismiss(name: string): Promise<boolean> {
     if (this.host.running === undefined) return Promise.resolve(false);
     const id = this.nextId();
@@ -201,7 +224,10 @@ export class Groups implements Subsystem {
     });
   }
 
-  /** Closes all groups, the first time that it is called. Resolves when this node is in no view; `undefined` if it is in none. */
+  /**
+   * Closes all groups on the first call. Returns a promise that resolves when this node has left
+   * all views, or `undefined` if there is nothing to wait for.
+   */
   leave(): Promise<void> | undefined {
     if (this.#isOver) return undefined;
     this.#isOver = true;
@@ -211,12 +237,18 @@ export class Groups implements Subsystem {
     return this.#left.wait();
   }
 
-  /** A draining node leaves the views that no longer need it, and returns to those that need it again. */
+  /**
+   * Makes a draining node leave the views that no longer need it, and rejoin those that need it
+   * again.
+   */
   reviewDrain(): void {
     for (const { group } of this.#entries.values()) group.reviewDrain();
   }
 
-  /** Whether an exit would cost a ring a vote or its leader. Without other members, only ticks and an arbiter's record matter. */
+  /**
+   * Whether any ring would lose a voter or its leader if this node exited. If the node is alone,
+   * only rings with ticks or with an arbiter's record count.
+   */
   isNeeded(isAlone: boolean): boolean {
     return this.#inView.some(({ name }) => {
       const {
@@ -234,12 +266,12 @@ export class Groups implements Subsystem {
     });
   }
 
-  /** Whether a ring is open whose ticks no arbiter keeps. */
+  /** Whether any open ring keeps its ticks in memory, because it has no arbiter. */
   get hasDataInMemory(): boolean {
     return [...this.#entries.values()].some(({ group }) => group.options.rule !== "arbiter");
   }
 
-  /** The rings whose ticks end with their last member. */
+  /** The rings whose remembered ticks are lost when their last member exits. */
   get withTicksInMemory(): string[] {
     const inMemory = this.#inView.filter(({ state, options }) => {
       return options.rule !== "arbiter" && state?.kind === "program";
@@ -251,7 +283,9 @@ export class Groups implements Subsystem {
       .map(({ name }) => name);
   }
 
-  /** Whether a ring with a policy counts on this node's vote, and can still agree on its removal. */
+  /**
+   * Whether a ring with a policy counts on this node's vote, and can still agree on its removal.
+   */
   get hasLease(): boolean {
     const agreement = this.host.running?.agreement;
     return this.#inView.some(({ name }) => agreement?.ring(name)?.leaseUntil !== undefined);
@@ -262,7 +296,7 @@ export class Groups implements Subsystem {
     return this.#inView.filter(({ options }) => options.rule !== "all").map(({ name }) => name);
   }
 
-  /** The node has become ready, or its tags have changed. */
+  /** Called when the node has become ready, or its tags have changed. */
   refresh(): void {
     for (const { group } of this.#entries.values()) group.refresh();
   }
@@ -311,7 +345,10 @@ export class Groups implements Subsystem {
     return arbiter && { arbiter, onDatabaseFailing };
   }
 
-  /** Tells the machine of the vote files of maps, which count also while a map is not open. */
+  /**
+   * Passes the vote files of maps to the state machine, because their votes count even while a map
+   * is not open.
+   */
   #readVotes(): void {
     this.command({ type: "readingVotes", isReading: true });
     this.#files.readAll(
@@ -373,7 +410,10 @@ export class Groups implements Subsystem {
     }
   }
 
-  /** Votes in a ring of locks until it needs no standby, or until the program opens it. */
+  /**
+   * Joins a lock ring as a standby voter, until the ring needs no standby or the application opens
+   * it.
+   */
   #standBy(name: string, policy: string): void {
     this.#sweep();
     if (this.#entries.has(name) || (policy !== "majority" && policy !== "oldest")) return;
@@ -386,7 +426,7 @@ export class Groups implements Subsystem {
     group.watch(review);
   }
 
-  /** Forgets the groups that are closed, and that the machine has left. */
+  /** Forgets the groups that are closed and whose rings the state machine has left. */
   #sweep(): void {
     const agreement = this.host.running?.agreement;
     for (const [name, { group, file, arbiter }] of this.#entries) {
@@ -398,7 +438,10 @@ export class Groups implements Subsystem {
     }
   }
 
-  /** Reports once, because the cause is the directory and not the ring. */
+  /**
+   * Reports a copied voter id. There is only one report for all rings, because the cause is the
+   * snapshot directory.
+   */
   #reportCopy(ring: string, member: string): void {
     if (this.#hasReportedCopy) return;
     this.#hasReportedCopy = true;
@@ -431,7 +474,7 @@ function memoryLost({
   cause,
   names,
 }: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
-  // An arbiter's record that was deleted names no leader.
+  // `names` can be empty, because no leader is known after an arbiter's record was deleted.
   const some = listed(names) || "its previous leader";
   const detail = {
     restarted: `continues without the state of ${some}, which exited or closed it`,

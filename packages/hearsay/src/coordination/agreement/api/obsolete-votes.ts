@@ -1,5 +1,6 @@
 /**
- * Deletes the vote files of job and lock rings that have ended, so that jobs with ever new names do not fill the disk.
+ * Deletes the vote files of job and lock rings that have ended, so that jobs with constantly
+ * changing names do not fill the disk.
  * @see docs/protocols/recovery.md
  * @module
  */
@@ -8,7 +9,10 @@ import { ringKindOf, votesObsoleteAtMs } from "../protocol/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { VoterFiles } from "./voter-file.ts";
 
-/** Long enough for a node that has just started to learn which rings continue on other members. */
+/**
+ * The interval is long enough for a node that has just started to learn which rings continue on
+ * other members.
+ */
 const SWEEP_INTERVAL_MS = 10 * MINUTE_MS;
 
 export class ObsoleteVotes {
@@ -16,18 +20,21 @@ export class ObsoleteVotes {
   readonly #clock: Clock;
   readonly #isInUse: (ring: string) => boolean;
   readonly #candidates = new Set<string>();
-  /** Set while a sweep is scheduled or running. */
+  /** Cancels the sweep's timer. It is set while a sweep is scheduled or running. */
   #cancel: (() => void) | undefined;
   #isOver = false;
 
-  /** @param isInUse whether a ring is open on this node or on another member */
+  /** @param isInUse Returns whether a ring is open on this node or on another member. */
   constructor(files: VoterFiles, clock: Clock, isInUse: (ring: string) => boolean) {
     this.#files = files;
     this.#clock = clock;
     this.#isInUse = isInUse;
   }
 
-  /** Call it for each file that the node finds at its start, and for each ring that it leaves. */
+  /**
+   * Call this for each vote file that the node finds at startup, and for each ring that the node
+   * leaves.
+   */
   consider(ring: string): void {
     if (this.#isOver || ringKindOf(ring) === "map") return;
     this.#candidates.add(ring);
@@ -46,7 +53,10 @@ export class ObsoleteVotes {
     this.#cancel ??= this.#clock.wake(at, () => void this.#sweep());
   }
 
-  /** Takes one file at a time, and stops at a failure, so that a broken disk causes one report per sweep. */
+  /**
+   * Processes one file at a time and stops at the first failure, so that a broken disk causes only
+   * one report per sweep.
+   */
   async #sweep(): Promise<void> {
     for (const ring of Array.from(this.#candidates)) {
       if (this.#isInUse(ring) || !this.#candidates.delete(ring)) continue;

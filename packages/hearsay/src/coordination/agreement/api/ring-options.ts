@@ -45,11 +45,11 @@ export interface RingOptions {
 export interface ResolvedRingOptions extends OwnerRules {
   readonly policy: RingPolicy;
   readonly rule: QuorumRule;
-  /** Set in a ring that a lock has opened, and that takes standby voters. */
+  /** This node's role in a ring that a lock has opened. Such a ring accepts standby voters. */
   readonly locks?: "user" | "standby";
-  /** Set if the arbiter is that of the node's database, which then also has the ticks. */
+  /** Set if the arbiter is the node's database, which then also stores the ticks. */
   readonly claimsRows?: boolean;
-  /** The same string for the same options. */
+  /** A string that is equal for equal options. */
   readonly fingerprint: string;
 }
 
@@ -59,7 +59,7 @@ export interface ResolvedRingOptions extends OwnerRules {
  */
 const MAX_RING_BYTES = 128;
 
-/** The row of the option `tags`, which jobs and locks also have. @internal */
+/** The definition of the `tags` option, which jobs and locks also have. @internal */
 export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOptions["tags"]>(
   "an object of strings",
   (name, tags) => {
@@ -72,7 +72,7 @@ export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOpt
   undefined,
 );
 
-/** The row of the option `ring` of jobs and locks. @internal */
+/** The definition of the `ring` option of jobs and locks. @internal */
 export const RING_NAME_OPTION: OptionRow<string | undefined> = option.parsed<string | undefined>(
   `a string of 1 to ${MAX_RING_BYTES} bytes`,
   (_, name) => (checkRingName(name), name as string),
@@ -123,8 +123,8 @@ export function checkRingName(name: unknown): void {
 }
 
 /**
- * A ring that is open already keeps its options. A caller that opens it again may leave them out or
- * give the same.
+ * Checks the options of a ring that is opened again. An open ring keeps its options, so the caller
+ * must either omit them or pass the same options.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkSameRing(

@@ -1,9 +1,10 @@
 /**
- * `ring.once` with a database: a tick belongs to the call that inserts its row.
+ * Implements `ring.once` with a database. A tick belongs to the call that inserts its row.
  *
  *     head start ──▶ read the ring's record ──▶ claim the row ──▶ true or false
- *                              └──▶ the ring's grant ──┘   while nodes without the database take part
+ *                              └──▶ the ring's grant ──┘
  *
+ * The ring's grant is needed only while nodes without the database take part.
  * @see docs/internals/rings.md#ticks-as-rows
  * @module
  */
@@ -23,7 +24,10 @@ import type { Tick } from "./tick.ts";
 import { claimInRing } from "./ticks.ts";
 import { detached } from "../../../runtime/host/clock.ts";
 
-/** The timeout of the first attempt. It doubles after each timeout, so that a slow database still answers. */
+/**
+ * The timeout of the first attempt. It doubles after each timeout, so that a call to a slow
+ * database eventually succeeds.
+ */
 const FIRST_TIMEOUT_MS = 2 * RESPONSE_MS;
 /** The longest pause between two attempts to claim a tick. */
 const MAX_PAUSE_MS = 2 * RESPONSE_MS;
@@ -34,13 +38,16 @@ const TWO_32 = 0x1_0000_0000;
 interface Call extends Tick {
   readonly group: Group;
   readonly controller: AbortController;
-  /** Whether other members may count on this call to run the tick. It then outlasts the close of its ring. */
+  /**
+   * Whether other members may be relying on this call to run the tick. If so, the call continues
+   * even if its ring is closed.
+   */
   mayOwn: boolean;
   /** The last failure of the database. */
   failure: unknown;
 }
 
-/** Ends a call that leaves the tick to other members. */
+/** The abort reason of a call that leaves the tick to other members. */
 const YIELDED: unique symbol = Symbol("yielded");
 
 export class RowTicks {
@@ -97,7 +104,10 @@ export class RowTicks {
     }
   }
 
-  /** The node closes: waiting calls are false, and the shutdown waits for claims that are in flight. */
+  /**
+   * Called when the node closes. Waiting calls resolve with `false`, and the shutdown waits for the
+   * returned claims, which are still in flight.
+   */
   endAll(): Work[] {
     this.#isOver = true;
     return [...this.#calls].flatMap(([call, result]) => {
@@ -108,7 +118,7 @@ export class RowTicks {
     });
   }
 
-  /** Ends a call that must not claim its tick, or need not. */
+  /** Ends a call that must not claim its tick, or no longer needs to. */
   #review(call: Call): void {
     const { group } = call;
     if (call.mayOwn) return;
@@ -160,7 +170,8 @@ export class RowTicks {
       const { cluster } = host.need().agreement;
       const route = state && tickRouteOf(state, cluster, record?.value, call);
       if (route === "row" || route === "ringThenRow") return route;
-      // The ring opens only when the node is ready, which waits for the registrations of killed instances to expire.
+      // Try to do without the ring. It opens only when the node is ready, and readiness waits for
+      // the registrations of killed instances to expire.
       if (state === undefined && group.isEligible) {
         const wallMs =
           (clock.wallMs?.() ?? 1000 * clock.epochSeconds()) - (clock.now() - call.askedAt);
@@ -171,15 +182,16 @@ export class RowTicks {
   }
 
   /**
-   * Lists a tick as taken in the ring, without waiting. The other members then need not ask the
-   * database, and a node without the database that joins later does not run the tick again.
+   * Marks a tick as taken in the ring, without waiting for the result. The other members then need
+   * not query the database, and a node without the database that joins later does not run the tick
+   * again.
    */
   #tellRing({ group, name, ttlMs }: Call): void {
     if (!group.mayAct || group.isFull) return;
     group.claim({ key: tickKey(name), ttlMs, isOptional: true, granted: noop, ended: noop });
   }
 
-  /** Repeats a call of the database until it succeeds, or the call of `once` ends. */
+  /** Retries a database call until it succeeds, or until the call of `once` ends. */
   async #retry<T>(call: Call, attempt: (options: AbortOptions) => Promise<T>): Promise<T> {
     const { clock } = this.#groups;
     const { signal } = call.controller;

@@ -1,6 +1,6 @@
 /**
- * Reports the calls of `ring.once` that were false although no other member is known to have run
- * the tick.
+ * Reports the calls of `ring.once` that resolved with `false` although no other member is known to
+ * have run the tick.
  * @module
  */
 import { HearsayError, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
@@ -35,9 +35,10 @@ export class SkippedTicks {
     this.#trouble = trouble;
   }
 
-  /** Calls that end together share a report. */
+  /** Records a skipped tick. Calls that end at the same time share one report. */
   add(key: string, why: SkipReason, cause?: string): void {
-    // Without a quorum or the database, every call times out, for as long as that lasts.
+    // Throttle the reports of timeouts, because every call times out for as long as the quorum or
+    // the database is unavailable.
     if (isTimeout(why) && this.#clock.now() - this.#lateReportedAt < REPORT_INTERVAL_MS) return;
     if (this.#keys[why].push(key) === 1)
       void Promise.resolve().then(() => this.#report(why, cause));

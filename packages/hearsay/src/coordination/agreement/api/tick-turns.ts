@@ -10,25 +10,28 @@ import { isTaken } from "./tick.ts";
 import type { Tick } from "./tick.ts";
 
 /**
- * Calls of `ring.once` that a node has in flight in one ring, or in its database. Further calls are
- * queued. The limit leaves half of `MAX_CLAIMS` to jobs and locks.
+ * The number of `ring.once` calls that a node has in flight in one ring, or in its database.
+ * Further calls are queued. The limit leaves half of `MAX_CLAIMS` to jobs and locks.
  */
 export const MAX_TICKS_IN_FLIGHT = 2048;
 /**
- * Calls of `ring.once` that a node queues for one ring, or for its database. More are refused with
- * `ERR_QUEUE_FULL`.
+ * The number of `ring.once` calls that a node queues for one ring, or for its database. More are
+ * refused with `ERR_QUEUE_FULL`.
  */
 export const MAX_QUEUED_TICKS = 64_000;
 
 export class TickTurns {
   #inFlight = 0;
   readonly #queued = new Set<() => boolean>();
-  /** A new iterator for each turn would have to skip all deleted entries again. */
+  /**
+   * The iterator over `#queued` is reused, because a new iterator would have to skip all deleted
+   * entries again.
+   */
   #cursor: Iterator<() => boolean, undefined> | undefined;
 
   /**
-   * Calls `decide` when the tick has its turn. The wait counts toward `ttlMs`, because a later
-   * claim could repeat a tick that has been forgotten.
+   * Calls `decide` when it is the tick's turn. The time in the queue counts toward `ttlMs`, because
+   * a later claim could repeat a tick that has already been forgotten.
    * @throws HearsayError `ERR_QUEUE_FULL`; the signal's reason
    */
   async run(
@@ -47,7 +50,7 @@ export class TickTurns {
     }
   }
 
-  /** Resolves with whether the call has got a turn. */
+  /** Waits in the queue, and resolves with whether the call got its turn. */
   #wait(group: Group, tick: Tick, clock: Clock, { signal }: AbortOptions): Promise<boolean> {
     if (this.#queued.size >= MAX_QUEUED_TICKS) {
       const message = `${MAX_QUEUED_TICKS} calls of once() are already queued, so ring ${group.name} refuses another: await some of them`;
@@ -61,9 +64,11 @@ export class TickTurns {
     const deadline = { clock, at: later(tick.askedAt, tick.ttlMs), onTimeout };
     return waitFor<boolean>(
       ({ resolve }) => {
-        // An old member may run the tick now, so this node must not run it after that member exits.
+        // A member with a version before 0.5 may run the tick now, so this node must not run it
+        // after that member exits.
         const review = (): void => void ((group.isClosed || group.isBlocked) && resolve(false));
-        // After a pause of the process, a turn can come before the overdue timer.
+        // Check the deadline, because after a pause of the process the call's turn can come before
+        // its overdue timer fires.
         const takeTurn = (): boolean => {
           const isInTime = clock.now() < deadline.at;
           resolve(isInTime || onTimeout());

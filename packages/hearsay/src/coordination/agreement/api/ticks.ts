@@ -1,5 +1,6 @@
 /**
- * `ring.once`: work that has a name of its own each time, such as a tick of a cron task, goes to one member.
+ * Implements `ring.once`, which gives a uniquely named piece of work, such as one tick of a cron
+ * task, to one member.
  * @module
  */
 import { MAX_TICKS } from "../protocol/index.ts";
@@ -37,7 +38,7 @@ export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = callOpt
   Resolved<OnceOptions, "ttlMs">
 >(
   {
-    // The default is far longer than the clocks of members differ.
+    // The default is far greater than the difference between the clocks of members.
     ttlMs: option.integer(SECOND_MS, DAY_MS, 5 * MINUTE_MS),
     signal: SIGNAL_OPTION,
   },
@@ -55,7 +56,10 @@ interface RingClaimOptions extends AbortOptions {
 /** Each ring has its own queue, so that a halted ring delays no other ring. */
 const TURNS = /* @__PURE__ */ new WeakMap<Group, TickTurns>();
 
-/** Resolves with whether the ring grants the tick to this call. @throws HearsayError `ERR_QUEUE_FULL` */
+/**
+ * Resolves with whether the ring grants the tick to this call.
+ * @throws HearsayError `ERR_QUEUE_FULL`
+ */
 export function claimInRing(
   group: Group,
   tick: Tick,
@@ -78,7 +82,8 @@ function claimNow(
   const reportLate = (): void =>
     group.skipped.add(name, "late", group.isHalted ? group.halt.words : undefined);
   const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
-    // An old member may run the tick now, so this node must not run it when that member has gone.
+    // A member with a version before 0.5 may run the tick now, so this node must not run it after
+    // that member exits.
     if (group.isBlocked) {
       group.wake();
       return resolve(false);
@@ -107,7 +112,7 @@ function claimNow(
       const isLost = handle === undefined && isTaken(group, tick);
       if (group.isClosed || group.isBlocked || isLost) resolve(false);
     });
-    // Most members see meanwhile that the tick is taken, and need not ask.
+    // During the head start, most members see that the tick is taken, and need not claim it.
     const cancel =
       headStartMs === 0 ? void claim() : clock.wake(later(clock.now(), headStartMs), claim);
     return () => {

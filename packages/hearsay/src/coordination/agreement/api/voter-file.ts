@@ -1,8 +1,11 @@
 /**
- * The file in which a voter keeps its votes and its replicated state, beside the snapshots of maps: `state`, then its CRC-32.
+ * The file in which a voter keeps its votes and its replicated state. It is stored with the
+ * snapshots of maps, and contains `state` followed by its CRC-32.
  *
- * A failed write is retried, and the node does not vote until it succeeds. So the file always has all that the node has promised.
- * A write never replaces a state that this process has not read: it belongs to an earlier process, or to one that shares the store.
+ * A failed write is retried, and the node does not vote until the write succeeds. The file
+ * therefore always contains everything that the node has promised. A write never replaces a state
+ * that this process has not read, because such a state belongs to an earlier process or to another
+ * process that shares the store.
  * @see docs/internals/maps.md#votes-on-disk
  * @module
  */
@@ -15,11 +18,17 @@ import { noop } from "../../../runtime/noop.ts";
 import { causeOf } from "../../../runtime/events/lasting-troubles.ts";
 import type { Lasting, ReportTrouble } from "../../../runtime/events/lasting-troubles.ts";
 
-/** `failed` follows each attempt that fails. Then one of the other two ends the write. */
+/**
+ * The callbacks of a write. `failed` is called after each failed attempt, and either `saved` or
+ * `found` ends the write.
+ */
 export interface WriteOutcomes {
   saved(): void;
   failed(): void;
-  /** Nothing was written: the file was unreadable at first, and has this state of an earlier process. */
+  /**
+   * Called instead of `saved` if the file was unreadable at first, and turns out to contain this
+   * state of an earlier process. Nothing was written.
+   */
   found(state: Uint8Array): void;
 }
 
@@ -39,14 +48,15 @@ export class VoterFiles {
     this.#trouble = trouble;
   }
 
-  /** Whether the node has, or may have had, its votes in its store. */
+  /** Whether the node keeps its votes in its snapshot store, or may have done so before. */
   get areUsed(): boolean {
     return this.#storage?.store.isExclusive === true;
   }
 
   /**
-   * Reads all vote files, and retries until that succeeds or until `end`.
-   * @param onKnown called when no unread votes are this node's: all files are read, or another process has the directory
+   * Reads all vote files, and retries until that succeeds or `end` is called.
+   * @param onKnown Called once this node has no unread votes, because all files have been read or
+   * another process has locked the directory.
    */
   readAll(found: (ring: string, state: Uint8Array) => void, onKnown: () => void): void {
     const storage = this.#storage;
@@ -83,7 +93,7 @@ export class VoterFiles {
     this.#storage?.stop();
   }
 
-  /** `undefined` if the votes stay in memory. */
+  /** Returns the vote file of a ring, or `undefined` if the votes stay in memory. */
   open(ring: string): VoterFile | undefined {
     const storage = this.#storage;
     if (storage?.store.isExclusive === true) return new VoterFile(ring, storage, this.#trouble);
@@ -117,12 +127,17 @@ export class VoterFile {
   readonly #store: SnapshotStore;
   readonly #storage: ReplicaStorage;
   readonly #trouble: ReportTrouble;
-  /** The state that this process has last read or written; `undefined` until the file could be read. */
+  /**
+   * The state that this process has last read or written. It is `undefined` until the file has been
+   * read successfully.
+   */
   #known: { readonly state: Uint8Array | undefined } | undefined;
-  /** The state of the latest write, which may have reached the file although it has failed. */
+  /**
+   * The state of the latest write, which may have reached the file even if the write has failed.
+   */
   #attempted: Uint8Array | undefined;
   #writes = 0;
-  /** The cause of the latest failure, until an access succeeds. */
+  /** The cause of the latest failure. It is cleared when an access succeeds. */
   #failure: string | undefined;
   #isTaken = false;
   #isOver = false;
@@ -130,7 +145,8 @@ export class VoterFile {
 
   constructor(ring: string, storage: ReplicaStorage, trouble: ReportTrouble) {
     this.#ring = ring;
-    // A ring's name can be too long for a file's. The state has it whole, and is not used for another ring.
+    // The file name is a hash, because a ring's name can be too long for a file name. The state
+    // contains the full name, so it is never used for a different ring.
     const name = encodeUtf8(ring);
     const hashes = [name, name.toReversed()].map((bytes) => checksumOf(bytes).toString(16));
     this.#name = `${FILE_PREFIX}${hashes.join("-")}`;
@@ -139,7 +155,10 @@ export class VoterFile {
     this.#trouble = trouble;
   }
 
-  /** `undefined` if there is no intact file, or it is unreadable at present. */
+  /**
+   * Resolves with the stored state, or with `undefined` if there is no intact file or it currently
+   * cannot be read.
+   */
   read(): Promise<Uint8Array | undefined> {
     return this.#enqueue(async () => {
       try {
@@ -154,7 +173,10 @@ export class VoterFile {
     });
   }
 
-  /** Like `read`, but retries while the file is unreadable and not another process's, until `end`. */
+  /**
+   * Like `read`, but retries while the file is unreadable, until `end` is called. It does not retry
+   * if another process has locked the directory.
+   */
   async readPatiently(): Promise<Uint8Array | undefined> {
     const state = await this.read();
     if (this.#known !== undefined || this.#isTaken || this.#isOver) return state;
@@ -176,7 +198,10 @@ export class VoterFile {
     });
   }
 
-  /** Deletes the file if its state passes the test, with no access in between. Resolves with `false` after a failure, which it reports. */
+  /**
+   * Deletes the file if `isObsolete` is true for its state, with no other access between the test
+   * and the deletion. Reports a failure, and then resolves with `false`.
+   */
   deleteIf(isObsolete: (state: Uint8Array) => boolean): Promise<boolean> {
     return this.#enqueue(async () => {
       try {
@@ -213,7 +238,7 @@ export class VoterFile {
     });
   }
 
-  /** Replaces an earlier write that is still being retried. */
+  /** Writes the state. This supersedes an earlier write that is still being retried. */
   write(state: Uint8Array, outcomes: WriteOutcomes): void {
     const number = ++this.#writes;
     this.#cancel();
@@ -231,12 +256,15 @@ export class VoterFile {
     this.#cancel();
   }
 
-  /** `access` never rejects. */
+  /** Runs `access` after the earlier accesses to the file. `access` must never reject. */
   #enqueue<T>(access: () => Promise<T>): Promise<T> {
     return this.#storage.inOrder(this.#name, access);
   }
 
-  /** Returns the state of an earlier process, if it finds one. */
+  /**
+   * Makes one attempt to write. If the file contains the unread state of an earlier process,
+   * returns that state instead.
+   */
   async #write(state: Uint8Array): Promise<"saved" | "failed" | Uint8Array> {
     try {
       const stored = await this.#load();
@@ -263,7 +291,7 @@ export class VoterFile {
     return "saved";
   }
 
-  /** `undefined` if there is no intact file. */
+  /** Reads the state from the store, or returns `undefined` if there is no intact file. */
   async #load(): Promise<Uint8Array | undefined> {
     const bytes = await readLatest(this.#store, this.#name);
     if (bytes === undefined) return undefined;
@@ -291,17 +319,23 @@ export class VoterFile {
   }
 }
 
-/** Whether another process has locked the directory, and so answers for its votes. */
+/**
+ * Whether another process has locked the directory, and is therefore responsible for the votes in
+ * it.
+ */
 function isTaken(error: unknown): boolean {
   return error instanceof HearsayError && error.received === "taken";
 }
 
-/** A crash during a write can leave only the previous file, which then has all that was promised. */
+/**
+ * Reads the file, or else its previous version. A crash during a write can leave only the previous
+ * version, which then contains everything that was promised.
+ */
 async function readLatest(store: SnapshotStore, name: string): Promise<Uint8Array | undefined> {
   return (await store.read(name)) ?? (await store.readPrevious?.(name));
 }
 
-/** `undefined` if the file is damaged. */
+/** Returns the state without its checksum, or `undefined` if the file is damaged. */
 function intactStateOf(bytes: Uint8Array): Uint8Array | undefined {
   const state = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
   return isSame(trailerOf(state), bytes.subarray(state.length)) ? state : undefined;
