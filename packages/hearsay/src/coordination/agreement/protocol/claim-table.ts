@@ -14,7 +14,7 @@ export class ClaimTable<Claim extends TokenClaim> {
   }
 
   private readonly all = new Map<number, Claim>();
-  /** By key, the ids of the waiters in the order of their arrival. No queue is empty. */
+  /** The ids of the waiting claims for each key, in order of arrival. No queue is empty. */
   private readonly queues = new Map<string, Set<number>>();
   private readonly unqueued = new Set<number>();
 
@@ -49,8 +49,10 @@ export class ClaimTable<Claim extends TokenClaim> {
   }
 
   /**
-   * The claims that are in no queue, and at most one waiter of each queue, in the order of the calls.
-   * @param choose returns the id of that waiter; by default, the first
+   * Returns the claims that are not queued, and at most one waiter from each queue, in the order of
+   * the calls.
+   * @param choose returns the id of the waiter to include for a key; the default is the first
+   * waiter
    */
   active(choose?: (key: string) => number | undefined): Claim[] {
     const ids = [...this.unqueued];

@@ -1,20 +1,23 @@
 /**
- * Agreement decides which node may act: leader election, views, leases, and grants of jobs, locks
- * and ticks, as one pure machine.
+ * The agreement protocol decides which node may act. It implements leader election, views, leases,
+ * and the grants of jobs, locks and ticks as one pure state machine.
  *
- * From the top down. Each layer imports only the layers below it, and returns decisions to those above.
+ * The layers are listed from the top down. Each layer imports only the layers below it, and returns
+ * its decisions to the layers above.
  *
- *     agreement, ring-inputs   the protocol of a node, and the inputs of one ring
- *     group/                   candidate, leader and follower, which connect the folders below; start at `roles.ts`
- *     arbiter/                 a store outside the cluster in place of quorums
- *     grants/                  leases, and the jobs, locks and ticks that depend on them
- *     recovery/                when a ring may start, or continue without a quorum; start at `recovery.ts`
- *     consensus/               the rules of votes, commits and checkpoints, and the vote file
- *     ring-state, leader-state what a node and a leader keep, and which file owns each part
- *     cluster-state            what a node knows of the cluster's members
- *     events, wire             the commands and events, and the messages
- *     replicated-state         what the members agree on
- *     quorums                  the quorum policies
+ *     agreement, ring-inputs    the protocol of a node, and the inputs of one ring
+ *     group/                    candidate, leader and follower, which connect the folders below;
+ *                               start at `roles.ts`
+ *     arbiter/                  a store outside the cluster that replaces quorums
+ *     grants/                   leases, and the jobs, locks and ticks that depend on them
+ *     recovery/                 when a ring may start, or continue without a quorum;
+ *                               start at `recovery.ts`
+ *     consensus/                the rules for votes, commits and checkpoints, and the vote file
+ *     ring-state, leader-state  the state of a node and of a leader, and the owner of each part
+ *     cluster-state             a node's knowledge of the cluster's members
+ *     events, wire              the commands and events, and the messages
+ *     replicated-state          the state that the members agree on
+ *     quorums                   the quorum policies
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * The latest list of a discovery provider that lists every instance, and when addresses left it.
+ * The latest list from a discovery provider that lists every instance, and the times at which
+ * addresses were dropped from the list.
  * @module
  */
 import { LazyMap, LazySet, OUTAGE_MS } from "../../../core/kernel/index.ts";
@@ -10,15 +11,21 @@ export class InstanceList {
   /** Whether this node has such a provider. Seeds and fixed lists name only some instances. */
   isExpected = false;
   latest: InstanceListing | undefined = undefined;
-  /** When the first list was asked for. */
+  /** The time when the first list was requested. */
   since: Instant = Infinity as Instant;
   private readonly droppedAt = new LazyMap<Address, Instant>();
-  /** When members joined whose address has not been listed since. */
+  /** The join time of each member whose address has not been listed since it joined. */
   private readonly joinedAt = new LazyMap<Address, Instant>();
-  /** The addresses of the latest list that had this node. A list without it proves no absence. */
+  /**
+   * The addresses in the latest list that included this node. A list without this node does not
+   * prove that any instance is absent.
+   */
   private trusted: Set<Address> = new LazySet();
 
-  /** Returns whether the list differs from the previous one in more than its time. */
+  /**
+   * Stores a new list. Returns whether its content, ignoring timestamps, differs from the previous
+   * list.
+   */
   update(listing: InstanceListing | undefined): boolean {
     const before = this.latest;
     this.isExpected = true;
@@ -43,9 +50,9 @@ export class InstanceList {
   }
 
   /**
-   * Whether an exact list has lost a member. A member that was never listed has either exited
-   * between two lists or, if it stayed for long, belongs to another list.
-   * @param aliveAt when the member last counted as alive
+   * Whether an exact list has dropped a member. A member that was never listed has either exited
+   * between two lists or, if it stayed alive for a long time, belongs to another list.
+   * @param aliveAt the time when the member last counted as alive
    */
   hasLost(address: Address, aliveAt: Instant): boolean {
     const { isExact, hasSelf, asOf = -Infinity, overdue = [] } = this.latest ?? {};
@@ -60,12 +67,17 @@ export class InstanceList {
     return this.trusted.has(address);
   }
 
-  /** `undefined` if the address is listed, or never was. */
+  /**
+   * Returns the time when an address was dropped from the list, or `undefined` if it is still
+   * listed or was never listed.
+   */
   unlistedSince(address: Address): Instant | undefined {
     return this.droppedAt.get(address);
   }
 
-  /** When an address other than these last left the list. */
+  /**
+   * Returns the latest time at which an address that is not in `except` was dropped from the list.
+   */
   lastDroppedAt(except: ReadonlySet<Address>): Instant {
     const drops = [...this.droppedAt].filter(([address]) => !except.has(address));
     return Math.max(...drops.map(([, at]) => at)) as Instant;

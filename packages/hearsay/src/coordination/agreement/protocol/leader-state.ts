@@ -1,5 +1,5 @@
 /**
- * What a leader keeps during its term, as plain data.
+ * The state of a leader during its term, as plain data.
  *
  * The state consists of parts. `LeaderState` is read-only, including its collections. Each part has
  * one owner, which is the only file that uses `Owning` with that part.
@@ -10,15 +10,18 @@ import { ClaimTable } from "./claim-table.ts";
 import type { KeyClaim, MemberSettings, Witnesses } from "./wire.ts";
 import type { Grant, ReplicatedChange, StateEpoch, ReplicatedRecord } from "./replicated-state.ts";
 
-/** A claim as the leader keeps it. */
+/** The leader's copy of a claim. */
 export interface QueuedClaim extends KeyClaim {
-  /** With `isTry`: the round that the lock's holder must answer, and until when. */
+  /**
+   * For a claim with `isTry`, the heartbeat round that the lock's holder must answer, and the
+   * deadline for that answer.
+   */
   check?: { readonly round: number; readonly endsAt: Instant };
   readonly since: Instant;
   token: number;
 }
 
-/** A stamp of a follower, and when the leader got it. */
+/** A timestamp from a follower's clock, and the time when the leader received it. */
 interface Stamp {
   readonly stamp: number;
   readonly at: Instant;
@@ -29,36 +32,41 @@ export interface Follower {
   readonly voterId: number;
   readonly run: number;
   settings: MemberSettings;
-  /** The latest version and round of this term that it has answered. */
+  /** The latest version and the latest round of this term that the follower has acknowledged. */
   version: number;
   round: number;
   missedHeartbeats: number;
-  /** The last version that it commits by itself. See `early-commit.ts`. */
+  /** The latest version that the follower may commit by itself. See `early-commit.ts`. */
   earlyVersion?: number;
   latest: Stamp;
-  /** Becomes a lease when a quorum has answered that round. */
+  /** A timestamp that becomes a lease when a quorum has answered `round`. */
   offer: (Stamp & { readonly round: number }) | undefined;
-  /** The stamp of a lease that the next heartbeat brings. */
+  /** The timestamp of a granted lease, which the next heartbeat delivers. */
   granted: number | undefined;
-  /** When the leader sent the latest heartbeat for which this follower has made a promise. */
+  /**
+   * The time when the leader sent the latest heartbeat for which this follower has made a promise.
+   */
   readStamp: number;
   readonly claims: ClaimTable<QueuedClaim>;
 }
 
-/** Fixed at the election. */
+/** The values that are fixed at the election. */
 interface TermConstants {
   readonly electedAt: Instant;
-  /** The leader grants no job or lock before this: a lost commit may have granted it to another member. */
+  /**
+   * The leader grants no job or lock before this time, because a lost commit may have granted it to
+   * another member.
+   */
   readonly grantsAt: Instant;
-  /** When all leases of earlier terms have ended. */
+  /** The time by which all leases of earlier terms have expired. */
   readonly inheritedEndAt: Instant;
 }
 
-/** When the leader has work to do. Owner: `consensus/leader-schedule.ts`. */
+/** The schedule of the leader's work. Owner: `consensus/leader-schedule.ts`. */
 export interface LeaderSchedule {
   /** Whether the replicated state may need a change. */
   isDue: boolean;
-  /** When the leader next checks its timeouts. */
+  /** The time when the leader next checks its timeouts. */
   reviewAt: Instant;
 }
 
@@ -67,7 +75,10 @@ export interface CheckpointState {
   readonly checkpoint: {
     series: string;
     number: number;
-    /** Records that leave the replicated state when all members have kept the next checkpoint; `undefined` if none is named. */
+    /**
+     * The keys of the records that are removed from the replicated state when all members have
+     * stored the next checkpoint. It is `undefined` if no checkpoint is pending.
+     */
     covered: Set<string> | undefined;
     dueAt: Instant;
   };
@@ -81,30 +92,36 @@ export interface HeartbeatState {
   heartbeats: number;
   unconfirmedHeartbeats: number;
   heartbeatAt: Instant;
-  /** An extra round, for a follower without a lease. */
+  /** The time of an extra round for a follower that has no lease. */
   extraRoundAt: Instant;
-  /** Heartbeats that still renew the read lease, and about when the promises for it end. */
+  /**
+   * The number of further heartbeats that renew the read lease. `promisesEndAt` is the approximate
+   * time when the voters' promises for that lease expire.
+   */
   readHeartbeats: number;
   promisesEndAt: Instant;
-  /** By run, when the leases of this term end. */
+  /** The expiry time of each lease of this term, keyed by the member's `run` id. */
   readonly leasesEndAt: Map<number, Instant>;
 }
 
 /** Owner: `grants/grant-index.ts`. */
 export interface GrantIndex {
-  /** By key, when a tick may be forgotten. */
+  /** The time when each tick may be forgotten, indexed by the tick's key. */
   readonly ticksEndAt: Deadlines<string>;
   /** The keys of all grants other than taken ticks. */
   readonly openGrants: Set<string>;
 }
 
-/** What the next grants must respect, apart from the replicated state. Owner: `grants/next-grants.ts`. */
+/**
+ * The constraints on the next grants that are not part of the replicated state. Owner:
+ * `grants/next-grants.ts`.
+ */
 export interface GrantConstraints {
-  /** New tokens must exceed this. */
+  /** New tokens must exceed this value. */
   floor: number;
   /** The last token that a follower has brought from the other side of a split brain. */
   strangersFloor: number;
-  /** Ticks of other replicated states that followers have brought. */
+  /** The ticks that followers have brought from other replicated states. */
   offeredTicks: readonly Grant[];
 }
 
@@ -116,31 +133,37 @@ export interface TryState {
 
 /** Owner: `grants/key-weights.ts`. */
 export interface EvictionHistory {
-  /** By run, its latest eviction for silence, while that is recent. */
+  /** The latest recent eviction of each silent member, keyed by the member's `run` id. */
   readonly evictions: Map<number, { readonly until: Instant; readonly isRepeated: boolean }>;
 }
 
-/** Up to which version the arbiter has the replicated state's ticks. Owner: `arbiter/arbitration.ts`. */
+/**
+ * Tracks the version up to which the arbiter has the ticks of the replicated state. Owner:
+ * `arbiter/arbitration.ts`.
+ */
 export interface RecordProgress {
-  /** The version of the swap in flight. */
+  /** The version of the replicated state whose ticks the swap in flight writes. */
   recordingVersion: number;
-  /** The version of the arbiter's record. */
+  /** The version of the replicated state whose ticks the arbiter's record contains. */
   recordedVersion: number;
 }
 
 /** Owner: `group/next-view.ts`. */
 export interface ViewProgress {
-  /** The leader admits no member before this. */
+  /** The leader admits no member before this time. */
   admitsAt: Instant;
-  /** By run, the version in which its weight changed. */
+  /** The version in which each member's weight changed, keyed by the member's `run` id. */
   readonly reweighedIn: Map<number, number>;
 }
 
 /** What the leader has published and committed. Owner: `group/leadership.ts`. */
 export interface PublicationState {
-  /** The first change of this term, which followers that register can use in place of a snapshot. */
+  /**
+   * The first change of this term. A follower that registers may get this change instead of a full
+   * snapshot.
+   */
   opening: ReplicatedChange | undefined;
-  /** The latest committed version; 0 before the first of this term. */
+  /** The latest committed version, or 0 before the first commit of this term. */
   committedVersion: number;
   isPriorCommitSent: boolean;
   /** The last version that granted a tick. */
@@ -157,18 +180,24 @@ export interface TransferState {
   resignsAt: Instant | undefined;
 }
 
-/** What the members have told the leader. Owner: `group/leader.ts`. */
+/** The information that the members have reported to the leader. Owner: `group/leader.ts`. */
 export interface LeaderRoster {
   readonly followers: Map<string, Follower>;
-  /** Members of the view that have said that they do not have the ring open. */
+  /** The members of the view that have reported that they do not have the ring open. */
   readonly closed: Set<string>;
-  /** Before the last member leaves: the members that were asked whether they have just opened the ring. */
+  /**
+   * The poll before the last member leaves, which asks the other members whether they have just
+   * opened the ring.
+   */
   finalPoll: { readonly pending: Set<string>; readonly endsAt: Instant } | undefined;
-  /** Members outside the ring that have it open, and get its ticks when it ends. */
+  /**
+   * The members outside the view that have the ring open. They inherit the ring's ticks when it
+   * ends.
+   */
   readonly heirs: Set<string>;
 }
 
-/** A command `record`. */
+/** A queued `record` command. */
 export interface QueuedWrite {
   readonly id: number;
   readonly records: readonly ReplicatedRecord[];
@@ -183,7 +212,7 @@ export interface WriteQueue {
   writing: number[];
 }
 
-/** All parts, as their owners see them. */
+/** All parts of the leader's state, in their writable form. */
 export interface LeaderParts
   extends
     TermConstants,
@@ -201,7 +230,10 @@ export interface LeaderParts
     LeaderRoster,
     WriteQueue {}
 
-/** `Readonly` alone would still allow `Map.set` and `Array.push`. The elements of a collection keep their type. */
+/**
+ * `Readonly` alone would still allow `Map.set` and `Array.push`. The elements of a collection keep
+ * their type.
+ */
 type ReadOnly<T> =
   T extends Map<infer Key, infer Value>
     ? ReadonlyMap<Key, Value>
@@ -215,7 +247,10 @@ type ReadOnly<T> =
             ? T
             : { readonly [Field in keyof T]: ReadOnly<T[Field]> };
 
-/** Read-only, so that the compiler refuses a change outside the file that owns the part. */
+/**
+ * The leader's state. It is read-only, so that the compiler rejects a change outside the file that
+ * owns the part.
+ */
 export type LeaderState = ReadOnly<LeaderParts>;
 
 /** The state as the owner of `Part` sees it: only that part is writable. */

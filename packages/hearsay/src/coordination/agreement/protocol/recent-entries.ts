@@ -1,11 +1,11 @@
 /**
- * A bounded memory of members, processes and rings.
+ * Size-limited maps of recently seen members, processes and rings.
  * @module
  */
 
 /**
- * Departed members, exited processes, and rings of other nodes that the consensus protocol
- * remembers. Beyond the limit, the oldest entry is forgotten.
+ * The maximum number of departed members, of exited processes, and of other nodes' rings that the
+ * consensus protocol remembers. Beyond the limit, the oldest entry is forgotten.
  */
 const MAX_REMEMBERED = 4096;
 
@@ -22,7 +22,8 @@ export function keepRecent<Key, Value>(
   for (const [oldest, kept] of memory) {
     memory.delete(oldest);
     if (needed?.has(oldest) !== true) return;
-    // At the end, the next call does not pass over the key again.
+    // Move a needed key to the end of the map, so that the next call does not have to skip it
+    // again.
     memory.set(oldest, kept);
   }
 }

@@ -1,18 +1,24 @@
 /**
- * What the members of a ring agree on: its view, its grants, and records of other protocols.
+ * The state that the members of a ring agree on: the ring's view, its grants, and the records of
+ * other protocols.
  *
- * The leader publishes one change at a time. A node has only the latest replicated state that it has accepted, as in Elasticsearch's
- * cluster coordination; there is no log.
+ * The leader publishes one change at a time. As in Elasticsearch's cluster coordination, a node
+ * stores only the latest replicated state that it has accepted; there is no log.
  * @module
  */
 
-/** What follows when the process of a member exits. */
+/** The properties of a member's process that determine the consequences of its exit. */
 export interface MemberProcess {
-  /** Evidence of an exit names this id. */
+  /** The id by which evidence of an exit identifies the process. */
   readonly id: string;
-  /** Its votes are on a disk, so another process may return with them. */
+  /**
+   * Whether the process stores its votes on a disk, so that another process may return with them.
+   */
   readonly hasDisk: boolean;
-  /** Work under its leases can continue after it has exited, as that of an agent's clients does. */
+  /**
+   * Whether work under its leases can continue after the process has exited, like the work of an
+   * agent's clients.
+   */
   readonly hasExternalWork: boolean;
 }
 
@@ -20,18 +26,26 @@ export interface MemberProcess {
 export interface ViewMember {
   readonly name: string;
   /**
-   * The voter's id. It lasts as long as its votes are remembered: with a disk, beyond the process
-   * and its name.
+   * The voter's id. It lasts as long as the votes are remembered, so with a disk it outlives the
+   * process and its name.
    */
   readonly voterId: number;
-  /** Identifies the holder of leases and grants: one opening of the ring in one process. */
+  /**
+   * The id of the holder of leases and grants. It identifies one opening of the ring in one
+   * process.
+   */
   readonly run: number;
   readonly weight: number;
-  /** The weight that all members are known to have accepted; 0 for a newcomer. */
+  /** The weight that all members are known to have accepted, or 0 for a new member. */
   readonly settledWeight: number;
-  /** False for a silent member that has lost its vote, and keeps its keys until its lease ends. */
+  /**
+   * False for a silent member that has lost its vote but keeps its keys until its lease expires.
+   */
   readonly isVoter: boolean;
-  /** Missing until the member has a process id, and in votes that 0.3 has stored. */
+  /**
+   * The member's process. It is missing until the member has a process id, and in vote files that
+   * version 0.3 wrote.
+   */
   readonly process?: MemberProcess | undefined;
 }
 
@@ -41,41 +55,50 @@ export interface Grant {
   readonly run: number;
   readonly claim: number;
   readonly token: number;
-  /** How long a tick is remembered; 0 for jobs and locks. */
+  /**
+   * For a tick, the time to live that determines how long it is remembered. It is 0 for jobs and
+   * locks.
+   */
   readonly ttlMs: number;
-  /** The holder is asked to end its work and release it. */
+  /** Whether the holder is asked to stop its work and release the grant. */
   readonly isRecalled: boolean;
-  /** The tick has run, or may have. */
+  /** Whether the tick has run, or may have run. */
   readonly isTaken: boolean;
-  /** For a tick: the time of the grant or later, in ms since 1970. Missing in a replicated state from version 0.4. */
+  /**
+   * For a tick, the time of the grant or a later time, in ms since 1970. It is missing in a
+   * replicated state from version 0.4.
+   */
   readonly grantedAtMs?: number | undefined;
 }
 
-/** A value of another protocol; `undefined` removes it. */
+/** A key-value pair of another protocol. The value `undefined` removes the key. */
 export interface ReplicatedRecord {
   readonly key: string;
   readonly value: Uint8Array | undefined;
 }
 
-/** Each is `series.number`, or empty if there is none. It includes the lower numbers of its series. */
+/**
+ * The ids of the checkpoints. Each id has the form `series.number`, or is empty if there is no such
+ * checkpoint. A checkpoint includes all checkpoints with lower numbers in its series.
+ */
 export interface Checkpoints {
-  /** Records from before it have left the replicated state. */
+  /** The last completed checkpoint. Earlier records were compacted out of the replicated state. */
   readonly base: string;
   readonly next: string;
 }
 
-/** The place of a replicated state in the history of its ring. */
+/** The position of a replicated state in the history of its ring. */
 export interface StatePosition {
   /**
-   * When the ring was bootstrapped, with some random bits. If a split brain has bootstrapped a ring twice,
-   * the older one continues.
+   * The time when the ring was bootstrapped, with some random bits. If a split brain has
+   * bootstrapped a ring twice, the older ring continues.
    */
   readonly historyId: number;
   readonly term: number;
   readonly version: number;
   /**
-   * Random for each publication: under the policy `all`, two sides can reach the same term and
-   * version.
+   * A random id for each publication, because under the policy `all`, two sides of a partition can
+   * reach the same term and version.
    */
   readonly id: number;
 }
@@ -85,77 +108,90 @@ export interface StatePosition {
  * @see docs/protocols/one-time-values.md
  */
 export interface StateEpoch {
-  /** Random. */
+  /** A random id. */
   readonly id: number;
-  /** Which rows of a map count as this epoch's although they do not name it. */
+  /** Which rows of a map count as written in this epoch, although they do not carry its id. */
   readonly adopts: "none" | "undecided" | "unmarked" | "all";
-  /** A checkpoint that a recovery has removed from the replicated state. A leader whose store lacks it starts a new epoch. */
+  /**
+   * A checkpoint that a recovery has removed from the replicated state. A leader whose store lacks
+   * this checkpoint starts a new epoch.
+   */
   readonly checkpoint?: string | undefined;
   /**
-   * Set if replicas may have had rows that the replicated state lacked. It is 0 until a leader has merged
-   * those rows, and then that leader's term.
+   * This field is set if replicas may have had rows that the replicated state lacked. It is 0 until
+   * a leader has merged those rows, and is then that leader's term.
    */
   readonly mergedIn?: number | undefined;
 }
 
-/** Where a ring has last continued the history of a replica that did not vote. */
+/** The point at which a ring last continued the history of a replica that did not vote. */
 export interface StateOrigin {
   /** The position of that replica's replicated state. */
   readonly position: StatePosition;
-  /** The first term after it, which is at least the time in ms since 1970. */
+  /** The first term after that position, which is at least the wall clock time in ms since 1970. */
   readonly term: number;
 }
 
 export interface ReplicatedState {
   position: StatePosition;
-  /** The oldest first. The array is replaced, never changed. */
+  /** The members of the view, starting with the oldest. The array is replaced, never modified. */
   members: readonly ViewMember[];
   /**
-   * The previous view, until this replicated state is known to be committed. Until then both need a quorum
-   * (joint consensus).
+   * The previous view, which is kept until this replicated state is known to be committed. Until
+   * then, decisions need a quorum of both views (joint consensus).
    */
   prior: readonly ViewMember[] | undefined;
   readonly grants: Map<string, Grant>;
-  /** Change it only with `setRecord`. */
+  /** Change this map only with `setRecord`. */
   readonly records: Map<string, Uint8Array>;
-  /** The bytes of all values in `records`. */
+  /** The total size of the values in `records`, in bytes. */
   recordBytes: number;
   lastToken: number;
-  /** The live peers before 0.5, so that a later leader also applies `oldMembersTokenBound`. */
+  /**
+   * The live peers that run a version before 0.5. They are replicated so that a later leader also
+   * applies `oldMembersTokenBound`.
+   */
   elders: readonly string[];
-  /** Missing under the policy `all`, and in a replicated state from version 0.4. */
+  /**
+   * The current epoch. It is missing under the policy `all`, and in a replicated state from version
+   * 0.4.
+   */
   epoch: StateEpoch | undefined;
   origin: StateOrigin | undefined;
 }
 
-/** The difference from the replicated state with the id `baseId`; a whole state if that is 0. */
+/**
+ * A delta against the replicated state with the id `baseId`, or a complete state if `baseId` is 0.
+ */
 export interface ReplicatedChange {
   readonly position: StatePosition;
   readonly baseId: number;
-  /** Given unless it is the view of the base. */
+  /** The previous view. It is omitted if it equals the view of the base state. */
   readonly prior: readonly ViewMember[] | undefined;
-  /** New members, and new states of others. */
+  /** The members that are new or have changed. */
   readonly members: readonly ViewMember[];
-  /** Runs that are no members any more. */
+  /** The `run` ids of the removed members. */
   readonly removed: readonly number[];
   readonly grants: readonly Grant[];
   readonly released: readonly string[];
   readonly records: readonly ReplicatedRecord[];
   readonly lastToken: number;
   readonly elders: readonly string[];
-  /** Given unless it is the epoch of the base. */
+  /** The epoch. It is omitted if it equals the epoch of the base state. */
   readonly epoch?: StateEpoch | undefined;
-  /** Only in a whole replicated state. */
+  /** This field is present only in a complete replicated state. */
   readonly origin?: StateOrigin | undefined;
 }
 
-/** The name of a map's ring is this prefix and the name of its store. */
+/** The name of a map's ring is this prefix followed by the name of the map's store. */
 export const MAP_RING_PREFIX = "hearsay.maps/";
 
-/** The ring of a map orders its updates. The ring of a program grants keys, jobs, locks and ticks. */
+/**
+ * The ring of a map orders its updates. The ring of a program grants keys, jobs, locks and ticks.
+ */
 export type RingKind = "map" | "program";
 
-/** For a ring that is not open. An open ring has `RingState.kind`. */
+/** Derives the kind of a ring from its name. For an open ring, use `RingState.kind`. */
 export function ringKindOf(name: string): RingKind {
   return name.startsWith(MAP_RING_PREFIX) ? "map" : "program";
 }
@@ -206,7 +242,7 @@ export function setRecord(replicated: ReplicatedState, { key, value }: Replicate
   else replicated.records.set(key, value);
 }
 
-/** A snapshot, for a node that lacks the previous replicated state. */
+/** Returns a snapshot of the whole state, for a node that lacks the previous replicated state. */
 export function snapshotOf(replicated: ReplicatedState): ReplicatedChange {
   const { position, members, lastToken, elders, epoch, origin } = replicated;
   const grants = [...replicated.grants.values()];
@@ -217,8 +253,9 @@ export function snapshotOf(replicated: ReplicatedState): ReplicatedChange {
 }
 
 /**
- * The entry that keeps the vote of an evicted member in the view. It has no weight, and no process
- * has its run, so nodes of all versions count its vote and give it no keys or grants.
+ * Returns the entry that keeps the vote of an evicted member in the view. The entry has no weight,
+ * and no process has its `run` id, so nodes of all versions count its vote but give it no keys or
+ * grants.
  */
 export function placeholderOf(voter: ViewMember): ViewMember {
   return isPlaceholder(voter)
@@ -230,12 +267,15 @@ export function isPlaceholder({ run, voterId }: ViewMember): boolean {
   return run === voterId;
 }
 
-/** The views that must each give a quorum. */
+/** Returns the views that each need a quorum. */
 export function viewsOf({ members, prior }: ReplicatedState): (readonly ViewMember[])[] {
   return prior === undefined || prior === members ? [members] : [members, prior];
 }
 
-/** Whether a node at `one` must not lose its replicated state to a node at `other`. */
+/**
+ * Whether the state at position `one` takes precedence over the state at position `other`, so that
+ * `other` must not replace it.
+ */
 export function isAhead(one: StatePosition, other: StatePosition): boolean {
   if (one.historyId === 0 || other.historyId === 0) return one.historyId !== 0;
   if (one.historyId !== other.historyId) return one.historyId < other.historyId;

@@ -1,5 +1,5 @@
 /**
- * Dispatches the inputs of one ring to its roles. `advance` runs after each.
+ * Dispatches the inputs of one ring to its roles. `advance` runs after each input.
  * @module
  */
 import { assertNever, earlier, NEVER } from "../../../core/kernel/index.ts";
@@ -89,7 +89,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
       settings.dropsUnlisted = command.dropsUnlisted === true;
       settings.takesStandbys = command.takesStandbys === true;
       settings.claimsRows = command.claimsRows === true;
-      // The ring was still closing, and its new user needs all records.
+      // The ring was reopened while it was still closing, and its new user needs all records.
       markAllRecordsChanged(ring);
       reportRecords(step);
       return want(step, {
@@ -151,7 +151,10 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
   }
 }
 
-/** A notice may be out of date, so the node follows only the leader's own answer. */
+/**
+ * A notice may be out of date, so the node asks the leader directly, and follows it only after it
+ * has answered.
+ */
 export function onNotice(step: RingStep, { leaderName, term }: Notice): void {
   const { ring, self } = step;
   if (leaderName === self || (leaderName === ring.role.leader && term === ring.term)) return;
@@ -165,7 +168,7 @@ export function onMemberUp(step: RingStep, name: string): void {
   if (step.cluster.participates(name) && !lead.followers.has(name)) announceTo(step, [name]);
 }
 
-/** The member has died or left, or the session with it has ended. */
+/** Called when the member has died or left, or when the session with it has ended. */
 export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
   ring.role.election?.pending.delete(name);
@@ -183,7 +186,9 @@ export function onDegradedChanged(step: RingStep): void {
   else markDue(lead);
 }
 
-/** A process has certainly exited. Membership may not have declared its member dead yet. */
+/**
+ * Called when a process has certainly exited. Membership may not have declared its member dead yet.
+ */
 export function onExit(step: RingStep): void {
   const { ring, cluster } = step;
   for (const member of ring.replicated?.members ?? []) {
@@ -224,7 +229,10 @@ function hasNoVoteToGiveUp(ring: RingState): boolean {
   return ring.disk.isFailing || (keepsState(ring) && isOnlyRestored(ring));
 }
 
-/** Whether this node follows `from` without heartbeats, so that only a message can end its leadership. */
+/**
+ * Whether this node follows `from` without heartbeats, so that only a message can show that `from`
+ * is no longer the leader.
+ */
 function trustsAsLeader({ ring, self }: RingStep, from: string): boolean {
   return from === ring.role.leader && from !== self && !isLeased(ring.rule);
 }

@@ -1,7 +1,9 @@
 /**
- * All that a node knows of one ring, as plain data, and the step in which one input changes it.
+ * A node's complete state for one ring, as plain data, and the context (`RingStep`) in which one
+ * input changes that state.
  *
- * The state consists of parts. Each part has one owner, which is the only file that uses the part's writable type.
+ * The state consists of parts. Each part has one owner, which is the only file that uses the part's
+ * writable type.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -29,21 +31,28 @@ import type {
 } from "./wire.ts";
 import type { LeaderState } from "./leader-state.ts";
 
-/** Why discovery's list, or the list of seeds, forbids a bootstrap or a recovery. */
+/** The reason why discovery's list, or the list of seeds, forbids a bootstrap or a recovery. */
 export type ListObstacle =
   | { readonly type: "noList" | "staleList" }
   | { readonly type: "unanswered" | "silentSeeds"; readonly addresses: readonly Address[] };
 
-/** `roles.ts` has the transitions. A role reads as `undefined` in the fields of the other roles. */
+/**
+ * The node's role. `roles.ts` has the transitions. The fields of the other roles read as
+ * `undefined`.
+ */
 type RingRole = Readonly<
   | { type: "leaderless"; leader?: never; election?: never; lead?: never }
   | { type: "candidate"; election: Election; leader?: never; lead?: never }
   | { type: "follower"; leader: string; election?: never; lead?: never }
-  // `leader` is this node's name, as soon as the disk has the first replicated state of the term.
+  // `leader` is set to this node's name as soon as the first replicated state of the term is on
+  // disk.
   | { type: "leader"; lead: LeaderState; leader?: string; election?: never }
 >;
 
-/** Read-only, so that the compiler refuses an assignment outside the file that owns the part. */
+/**
+ * The state of one ring. It is read-only, so that the compiler rejects an assignment outside the
+ * file that owns the part.
+ */
 export interface RingState
   extends
     Readonly<RingSettings>,
@@ -60,13 +69,13 @@ export interface RingState
   readonly kind: RingKind;
   readonly rule: QuorumRule;
   readonly run: number;
-  /** The wall clock when the monotonic one was 0. */
+  /** The wall clock time at which the monotonic clock was 0. */
   readonly wallOrigin: number;
   /** Owner: `arbiter/`. */
   readonly arbitration: Arbitration;
   /** Owner: `group/voter-state.ts`. Other files request a write with `persist`. */
   readonly disk: Disk;
-  /** Messages in order. Each waits until the disk has `count` changes. */
+  /** The outgoing messages, in order. Each message waits until `count` changes are on disk. */
   readonly outbox: {
     readonly to: string;
     readonly message: RingMessage;
@@ -76,7 +85,7 @@ export interface RingState
   }[];
 }
 
-/** What the program has asked for. Owner: `ring-inputs.ts`. */
+/** The settings that the program has requested. Owner: `ring-inputs.ts`. */
 export interface RingSettings {
   /** See `OpenRingCommand.dropsUnlisted`. */
   dropsUnlisted: boolean;
@@ -87,10 +96,10 @@ export interface RingSettings {
   wanted: MemberSettings;
 }
 
-/** The node's part in the ring. Owner: `group/roles.ts`. */
+/** The node's role in the ring. Owner: `group/roles.ts`. */
 export interface RoleState {
   role: RingRole;
-  /** Since when the node has had no leader. */
+  /** The time since which the node has had no leader. */
   leaderlessSince: Instant;
   isDormant: boolean;
   hasLeft: boolean;
@@ -100,80 +109,119 @@ export interface RoleState {
 export interface AcceptorState {
   voterId: number;
   formerVoterId: number;
-  /** Whether an absent member may still count on the former voter. The vote file is then kept. */
+  /**
+   * Whether an absent member may still be waiting for the former voter. If so, the vote file is
+   * kept.
+   */
   mayBeAwaited: boolean;
-  /** The node accepts nothing of an earlier term. */
+  /** The current term. The node accepts nothing from an earlier term. */
   term: number;
   replicated: ReplicatedState | undefined;
-  /** Voters that have continued the ring after this replicated state, while this node did not have it open. */
+  /**
+   * The voters that have continued the ring after this replicated state, while this node did not
+   * have the ring open.
+   */
   successors: RingSuccessors | undefined;
   isCommitted: boolean;
   /** The view of the last replicated state that is known to be committed. */
   committed: readonly ViewMember[] | undefined;
-  /** Records that have changed since then; `undefined` if any may have. */
+  /**
+   * The keys of the records that have changed since they were last reported, or `undefined` if any
+   * record may have changed.
+   */
   changedRecords: string[] | undefined;
 }
 
-/** What outlasts one election attempt. Owner: `consensus/campaign-state.ts`. */
+/**
+ * The state that persists from one election attempt to the next. Owner:
+ * `consensus/campaign-state.ts`.
+ */
 export interface CampaignState {
-  /** The election timer: when the node gives up its leader or its attempt, or begins one. */
+  /**
+   * The election timer. At this time, the node gives up on its leader or on its current attempt, or
+   * starts a new attempt.
+   */
   campaignAt: Instant;
   campaignedAt: Instant;
-  /** Until then, this node keeps its leadership even if it is degraded. */
+  /** Until this time, the node keeps its leadership even if it is degraded. */
   transfersPausedUntil?: Instant;
-  /** Attempts at an election in all, and failed ones since it last had a leader. */
+  /**
+   * The total number of election attempts. `failures` counts the failed attempts since the node
+   * last had a leader.
+   */
   attempts: number;
   failures: number;
   highestTerm: number;
-  /** Members that did not answer its last attempt, and have sent nothing since. */
+  /** The members that did not answer the node's last attempt, and have sent nothing since. */
   unanswered: Set<string>;
-  /** Members that answered the last failed election, but may still open the ring. */
+  /**
+   * The members that answered in the last failed election, but are still starting and may yet open
+   * the ring.
+   */
   starting: readonly string[];
-  /** In a large cluster, the members that have shown that they have the ring open, since it had a leader. */
+  /**
+   * In a large cluster, the members that have shown that they have the ring open since this node
+   * last had a leader.
+   */
   readonly contacts: Set<string>;
 }
 
-/** Why the ring cannot start or recover yet. Owner: `recovery/findings.ts`. */
+/** The reasons why the ring cannot start or recover yet. Owner: `recovery/findings.ts`. */
 export interface RecoveryFindings {
-  /** Members without which the node may not bootstrap the ring; empty if others have a replicated state, but no leader. */
+  /**
+   * The members without which the node may not bootstrap the ring. The list is empty if other
+   * members have a replicated state, but no leader.
+   */
   awaited: readonly string[] | undefined;
   obstacle: ListObstacle | undefined;
-  /** While this node has no replicated state: a member that has shown one, and that state's history id. */
+  /**
+   * A member that has reported a replicated state while this node had none, and that state's
+   * history id.
+   */
   sighted: { readonly name: string; readonly historyId: number } | undefined;
 }
 
-/** Signs of a recovery without this node. Owner: `recovery/later-state.ts`. */
+/** Evidence of a recovery that took place without this node. Owner: `recovery/later-state.ts`. */
 export interface LaterStateFields {
-  /** A member that has shown a replicated state of a later term. See `later-state.ts`. */
+  /** A member that has reported a replicated state with a later term. See `later-state.ts`. */
   laterState: { readonly name: string; readonly position: StatePosition } | undefined;
-  /** When this node last accepted a new record, in ms since 1970; 0 if never. */
+  /** The time when this node last accepted a new record, in ms since 1970, or 0 if it never has. */
   recordedAtMs: number;
 }
 
 /** The leases that the node holds or has helped to grant. Owner: `grants/follower-leases.ts`. */
 export interface FollowerLeases {
-  /** The end of its lease; `undefined` if it has none. */
+  /** The expiry time of this node's lease, or `undefined` if it has no lease. */
   leaseUntil: Instant | undefined;
-  /** The latest end of the leases that this node has helped to grant. */
+  /** The latest expiry time of the leases that this node has helped to grant. */
   leasesEndAt: Instant;
-  /** The longest `graceMs` of a leader. */
+  /** The longest `graceMs` that any leader has sent. */
   graceMs: number;
   lastHeartbeat: { readonly term: number; readonly round: number };
   promise: LeasePromise | undefined;
 }
 
-/** What the node has asked of the leader. Owner: `grants/own-claims.ts`. */
+/** The node's requests to the leader. Owner: `grants/own-claims.ts`. */
 export interface OwnRequests {
-  /** Differs from `wanted` while the node still holds grants. */
+  /**
+   * The settings that the node has reported to the leader. They can differ from `wanted` while the
+   * node still holds grants.
+   */
   told: MemberSettings;
-  /** The node has asked to be removed, and does not act until the removal is committed or cancelled. */
+  /**
+   * Whether the node has asked to be removed. It then does not act until the removal is committed
+   * or cancelled.
+   */
   isRetired: boolean;
   readonly claims: ClaimTable<OwnClaim>;
 }
 
 /** Lower bounds for fencing tokens. Owner: `grants/token-floor.ts`. */
 export interface TokenFloors {
-  /** New fencing tokens must exceed this: the last one of a replicated state that this node has given up. */
+  /**
+   * New fencing tokens must exceed this value, which is the last token of a replicated state that
+   * this node has discarded.
+   */
   floor: number;
   /** Like `floor`, for a replicated state from the other side of a split brain. */
   strangersFloor: number;
@@ -181,7 +229,10 @@ export interface TokenFloors {
 
 /** What the node remembers of earlier rings. Owner: `grants/tick-memory.ts`. */
 export interface InheritedTicks {
-  /** Ticks of other replicated states that no committed state of this ring is known to have. */
+  /**
+   * The ticks from other replicated states that no committed state of this ring is known to
+   * contain.
+   */
   ticks: readonly Grant[];
   readonly memory: TickMemory;
 }
@@ -191,7 +242,10 @@ export interface LeasePromise {
   readonly holder: LeaseHolder;
   readonly term: number;
   endsAt: Instant;
-  /** What waits for the end: a vote, or this node's own campaign. */
+  /**
+   * The vote that is held back until the promise ends. `isCampaignDue` marks that this node's own
+   * campaign waits too.
+   */
   vote: { readonly candidate: string; readonly term: number; readonly attempt: number } | undefined;
   isCampaignDue: boolean;
 }
@@ -200,17 +254,25 @@ export interface LeasePromise {
 export interface TickMemory {
   /** Calls that began before this instant are skipped. */
   since: Instant;
-  /** The policy of a ring that was seen with this name, and not seen to end; else empty. */
+  /**
+   * The policy of a ring with this name that was seen and is not known to have ended. It is empty
+   * if there is no such ring.
+   */
   heldUnder: string;
   /** An upper bound of that ring's tokens, extrapolated back to the monotonic time 0. */
   tokenOrigin: number;
-  /** Members that this node has waited for, because they may have had the ring. */
+  /** The members that this node has waited for, because they may have been running the ring. */
   readonly awaited: Set<string>;
-  /** The last ring that has ended. Late messages from its members are no evidence. */
+  /**
+   * The last ring that has ended. Late messages from its members are no evidence of a running ring.
+   */
   ended: Pick<StatePosition, "historyId" | "term">;
-  /** When this node learned of that end. */
+  /** The time when this node learned that the ring in `ended` had ended. */
   endedAt?: Instant;
-  /** For a node that claims rows: when it last saw a ring of this name with another policy, in ms since 1970. */
+  /**
+   * For a node that claims rows, the time when it last saw a ring of this name with another policy,
+   * in ms since 1970.
+   */
   otherPolicyAt?: number;
 }
 
@@ -218,78 +280,103 @@ export interface OwnClaim extends KeyClaim {
   /** See the command `claim`. */
   readonly lookbackMs: number;
   readonly since: Instant;
-  /** `ending`: it has lost its grant, and its work may still run. A tick is `held` until the replicated state says that it is taken. */
+  /**
+   * `ending` means that the claim has lost its grant, but its work may still be running. A tick
+   * stays `held` until the replicated state marks it as taken.
+   */
   phase: "waiting" | "held" | "ending";
   token: number;
 }
 
 export interface Election {
-  /** 0 during the pre-vote. */
+  /** The term of the vote, or 0 during the pre-vote. */
   readonly term: number;
   /** Whether all members of the cluster are asked. */
   readonly isWide: boolean;
-  /** Its pre-vote has found no other ring, so a quorum need not wait for the slowest disk to store its vote. */
+  /**
+   * Whether the pre-vote has found no rival ring. A quorum then need not wait for the slowest disk
+   * to store its vote.
+   */
   readonly isUnrivaled: boolean;
   readonly startedAt: Instant;
   readonly asked: Set<string>;
   readonly pending: Set<string>;
   readonly answers: Map<string, RingStatus>;
-  /** After a loss of voters: when any read lease has ended. */
+  /**
+   * After a loss of voters, the time by which any read lease has expired, so that the candidate may
+   * win.
+   */
   winsAt?: Instant;
   /** If the attempt fails, no further attempt can succeed before this time. */
   retryAt?: Instant;
 }
 
-/** What a leader keeps at an arbiter. The record is stored as JSON, so its field names cannot change. */
+/**
+ * The record that a leader stores at an arbiter. It is stored as JSON, so its field names cannot
+ * change.
+ */
 export interface LeaderRecord {
   readonly term: number;
   readonly round: number;
   /** The leader's name. */
   readonly coordinator: string;
   readonly run: number;
-  /** The ids of the voters that have all commits. None if the ring has ended. */
+  /** The ids of the voters that have all commits. The list is empty if the ring has ended. */
   readonly seats: readonly number[];
-  /** No greater token was given. */
+  /** An upper bound of the fencing tokens that have been granted. */
   readonly ceiling: number;
-  /** Missing in a record that 0.3 has stored. */
+  /** The recent ticks. This field is missing in a record that version 0.3 wrote. */
   readonly memory?: RecordedTicks | undefined;
-  /** When a node that claims no rows may last have run a tick, in ms since 1970: see `tick-rows.ts`. */
+  /**
+   * The last time when a node that does not claim rows may have run a tick, in ms since 1970: see
+   * `tick-rows.ts`.
+   */
   readonly sharedAt?: number;
-  /** A candidate asks the leader to resign: see `contested-record.ts`. */
+  /** Whether a candidate asks the leader to resign: see `contested-record.ts`. */
   readonly isContested?: boolean;
 }
 
 export interface RecordedTicks {
-  /** The period before the write for which `ticks` is complete; absent if ticks are missing. */
+  /**
+   * The period before the write for which `ticks` is complete. It is absent if some ticks are
+   * missing.
+   */
   readonly memoryMs?: number;
-  /** The writer's wall clock, by which the ticks of an abandoned record expire. */
+  /**
+   * The writer's wall clock time, which determines when the ticks of an abandoned record expire.
+   */
   readonly wallMs?: number;
-  /** Names by their `ttlMs`, the newest first. */
+  /**
+   * The names of the ticks, grouped by their `ttlMs`. In each group, the newest tick comes first.
+   */
   readonly ticks?: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface Arbitration {
-  /** The latest record that this node has read or written, and since when it knows that value. */
+  /**
+   * The version and value of the latest record that this node has read or written. `leader` is the
+   * parsed value, and `seenAt` is the time when this node first saw that value.
+   */
   version: string | undefined;
   value: string | undefined;
   leader: LeaderRecord | undefined;
   seenAt: Instant;
-  /** Whether members with more state may be alive although the record does not change. */
+  /** Whether members with a later state may be alive although the record does not change. */
   isDoubted: boolean;
-  /** When this node last wrote that value again, without a failed call since. */
+  /** The time when this node last rewrote the unchanged value. A failed call clears it. */
   touchedAt: Instant | undefined;
-  /** When its last successful swap as a leader began. */
+  /** The start time of this node's last successful swap as the leader. */
   wroteAt: Instant;
   calls: number;
   /** The call in flight: a read, a touch, or a compare-and-swap for `leader`. */
   call:
     | { readonly leader: LeaderRecord | undefined; readonly isSwap: boolean; readonly at: Instant }
     | undefined;
-  /** A swap without an answer, which may have taken effect. */
+  /** A swap that got no answer, and may or may not have taken effect. */
   inDoubt: LeaderRecord | undefined;
-  /** After a failure, no call before this. */
+  /** After a failed call, the leader makes no further call before this time. */
   pausedUntil: Instant;
-  /** The term whose leader has handed over to this node. */
+  /** The term whose leader has transferred leadership to this node. */
   handedOver: number;
 }
 
@@ -299,15 +386,18 @@ interface Disk {
   isFailing: boolean;
   /** Whether the replicated state may outlive a graceful leave. See `kept-states.ts`. */
   keepsState: boolean;
-  /** Changes so far, those that the disk is asked for, and those that it has. */
+  /**
+   * The number of changes so far. `asked` counts the changes whose write was requested, and `saved`
+   * counts those that are on disk.
+   */
   count: number;
   asked: number;
   saved: number;
-  /** When the write in flight began. */
+  /** The time when the write in flight began. */
   askedAt: Instant;
 }
 
-/** One input at one ring. */
+/** The context in which one ring processes one input. */
 export interface RingStep {
   readonly self: string;
   readonly ring: RingState;
@@ -316,23 +406,23 @@ export interface RingStep {
   readonly now: Instant;
   readonly rng: Rng;
   readonly notify: (event: RingEvent) => void;
-  /** This node has begun or ceased to depend on that member. */
+  /** Reports that this node has started or stopped depending on a member. */
   readonly relink: (name: string) => void;
   /** Asks for evidence that the process of a member has exited. */
   readonly inquire: (name: string, process: string) => void;
-  /** Sends all members a notice of this leader. */
+  /** Sends all members a notice that this node is the leader. */
   readonly spreadNotice: () => void;
 }
 
-/** What a function needs that only looks at a ring. */
+/** The part of `RingStep` that a read-only function needs. */
 export type RingFacts = Pick<RingStep, "ring" | "cluster" | "timing" | "now">;
 
-/** The same for a function that judges an election. */
+/** The part of `RingStep` that a function needs to evaluate an election. */
 export type CandidateFacts = RingFacts & Pick<RingStep, "self">;
 
 type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
 
-/** Sends a message of the present term, unless it names another. */
+/** Sends a message with the current term, unless `body` has its own term. */
 export function sendTo(step: RingStep, to: string, body: Body<RingMessage>): void {
   sendToEach(step, [to], body);
 }
@@ -355,7 +445,7 @@ export function sendToEach(
     });
 }
 
-/** Marks the state as changed. Messages from now on wait until the disk has it. */
+/** Marks the state as changed. Later messages are held back until the change is on disk. */
 export function persist({ disk }: RingState): void {
   if (disk.isUsed) disk.count++;
 }
@@ -364,18 +454,19 @@ export function statePositionOf({ replicated }: RingState): StatePosition {
   return replicated?.position ?? NO_POSITION;
 }
 
-/** A number of 48 bits, never 0. */
+/** Returns a random 48-bit number that is never 0. */
 export function drawId(rng: Rng): number {
   return rng.below(0x1_0000) * 0x1_0000_0000 + rng.below(0xffff_ffff) + 1;
 }
 
 /**
- * Random low bits, because two sides of a partition can draw in the same ms. With 10 bits, the
- * numbers stay safe integers until the year 2248.
+ * The number of distinct values of `drawTimed` in one millisecond. The low bits are random, because
+ * two sides of a partition can draw a number in the same millisecond. With 10 bits, the numbers
+ * stay safe integers until the year 2248.
  */
 export const DRAWS_PER_MS = 1024;
 
-/** A number that grows with the wall clock. */
+/** Returns a number that increases with the wall clock, and has random low bits. */
 export function drawTimed({ ring, now, rng }: RingStep): number {
   return Math.max(1, Math.floor(ring.wallOrigin + now)) * DRAWS_PER_MS + rng.below(DRAWS_PER_MS);
 }

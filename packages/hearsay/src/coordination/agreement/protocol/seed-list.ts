@@ -1,5 +1,5 @@
 /**
- * What a node knows of its seeds, or of a list that may be incomplete. Such a node cannot know all
+ * A node's knowledge of its seeds, or of a list that may be incomplete. Such a node cannot know all
  * instances, so three rules keep it from bootstrapping a ring that is already running:
  *
  *     call    a few voters of each ring contact the seeds, which may have restarted
@@ -14,18 +14,33 @@ import { later, LazySet, NEVER, SECOND_MS } from "../../../core/kernel/index.ts"
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 
 const CALL_MS = 2 * SECOND_MS;
-/** Longer than two intervals between calls, so one call may be lost. */
+/**
+ * The wait before a bootstrap. It exceeds two intervals between calls, so it tolerates one lost
+ * call.
+ */
 export const SEED_WAIT_MS: number = 5 * SECOND_MS;
-/** Older members that a starting node remembers. The answer of any one of them is enough. */
+/**
+ * The number of older members that a starting node remembers. An answer from any one of them is
+ * enough.
+ */
 const OLDER_MEMBERS = 16;
 
 export class SeedList {
-  /** `NEVER` while the node has no member and is not the first. A node without seeds never waits. */
+  /**
+   * The end of the wait before a bootstrap. It is `NEVER` until the node has met a member or has
+   * found that it is the only seed. A node without seeds never waits.
+   */
   waitEndsAt: Instant = -Infinity as Instant;
-  /** Members that this node met during its wait, and that are old enough to run a ring. */
+  /**
+   * The members that this node met during its wait, and that have been up long enough to run a
+   * ring.
+   */
   readonly olderMembers: Set<string> = new LazySet();
   private addresses: Set<Address> = new LazySet();
-  /** Seeds at which no member is known, but whose latest connection was answered or refused. */
+  /**
+   * The seeds at which no member is known, but whose latest connection attempt was answered or
+   * refused.
+   */
   private readonly responsive = new LazySet<Address>();
   /** The rings for which this node calls the seeds. */
   private readonly calling = new LazySet<string>();
@@ -36,7 +51,7 @@ export class SeedList {
     return this.waitEndsAt !== -Infinity;
   }
 
-  /** When the next call is due. */
+  /** The time when the next call is due. */
   get deadline(): Instant {
     return this.calling.size === 0 ? NEVER : later(this.calledAt, CALL_MS);
   }
@@ -55,7 +70,10 @@ export class SeedList {
     return true;
   }
 
-  /** The node has met its first member, or has found that it is the only seed. */
+  /**
+   * Starts the wait. Called when the node has met its first member, or has found that it is the
+   * only seed.
+   */
   startWait(since: Instant): void {
     if (this.waitEndsAt === NEVER) this.waitEndsAt = later(since, SEED_WAIT_MS);
   }
@@ -65,13 +83,19 @@ export class SeedList {
     this.startWait(now);
   }
 
-  /** @param seniorityMs how long before this node the member has started, in whole seconds */
+  /**
+   * @param seniorityMs how much earlier than this node the member started, with a resolution of one
+   * second
+   */
   onMemberInWait(name: string, seniorityMs: number): void {
     if (seniorityMs >= SEED_WAIT_MS - SECOND_MS && this.olderMembers.size < OLDER_MEMBERS)
       this.olderMembers.add(name);
   }
 
-  /** Returns whether a seed has ceased to be silent. */
+  /**
+   * Records the result of a connection attempt. Returns whether a silent seed has become
+   * responsive.
+   */
   onDialEnded(address: Address, isSilent: boolean): boolean {
     if (isSilent) this.responsive.delete(address);
     if (isSilent || !this.has(address) || this.responsive.has(address)) return false;
@@ -80,8 +104,9 @@ export class SeedList {
   }
 
   /**
-   * The seeds that have neither answered nor refused. A host name can have an address of each IP
-   * family, so only the family of this node counts, if any seed has it.
+   * Returns the seeds that have neither answered nor refused a connection. A host name can have an
+   * address in each IP family, so only this node's family counts, provided that any seed is in that
+   * family.
    */
   unresponsive(self: Address | undefined): Address[] {
     const all = [...this.addresses];

@@ -1,47 +1,58 @@
 /**
- * The times of agreement. All follow from the interval of membership's probes, so a preset sets them too.
+ * The timing of the agreement protocol. All values derive from membership's probe interval, so a
+ * preset sets them too.
  *
- *     a member's stamp ──▶ next heartbeat ──▶ a quorum answers ──▶ the heartbeat after brings the lease
- *     │◀────────────────────────── leaseMs ─────────────────────────▶│ the member stops
- *     │◀────────────────────────── graceMs ─────────────────────────────────▶│ its keys move
+ *     member's timestamp ──▶ next heartbeat ──▶ a quorum answers ──▶ a heartbeat brings the lease
+ *     │◀───────────────────── leaseMs ────────────────────▶│ the member stops acting
+ *     │◀───────────────────── graceMs ──────────────────────────────▶│ its keys move
  *
  * @module
  */
 
 export interface AgreementTiming {
-  /** Between two heartbeats of a leader. */
+  /** The interval between two heartbeats of a leader. */
   readonly heartbeatMs: number;
-  /** Without a heartbeat for so long, members elect another leader. Their leases last five heartbeats more. */
+  /**
+   * The time without a heartbeat after which the members elect another leader. Their leases last
+   * five heartbeats longer.
+   */
   readonly silenceMs: number;
-  /** How long a member may act, counted from its stamp. */
+  /** The time for which a member may act, counted from its own timestamp. */
   readonly leaseMs: number;
-  /** After this time a lease has surely ended, if no clock is more than a fifth faster than another. */
+  /**
+   * The time after which a lease has certainly expired, provided that no clock runs more than 20%
+   * faster than another.
+   */
   readonly graceMs: number;
-  /** How long a leader may answer reads from memory, counted from its heartbeat. */
+  /** The time for which a leader may answer reads from memory, counted from its heartbeat. */
   readonly readLeaseMs: number;
-  /** After this time a read lease has surely ended. It is less than `silenceMs`, so it delays no election after a silence. */
+  /**
+   * The time after which a read lease has certainly expired. It is less than `silenceMs`, so it
+   * does not delay the election after a leader has fallen silent.
+   */
   readonly readGraceMs: number;
-  /** The unit of the waits that keep candidates from campaigning all at once. */
+  /** The unit of the delays that keep candidates from campaigning all at once. */
   readonly staggerMs: number;
 }
 
 /**
- * Heartbeats without an answer after which a member is silent. It counts heartbeats, not time, so a paused
- * leader blames no member. Two may be late.
+ * The number of unanswered heartbeats after which a member counts as silent, which allows two late
+ * answers. The limit counts heartbeats instead of time, so that a paused leader does not blame its
+ * members.
  */
 export const SILENT_HEARTBEATS = 3;
 /**
- * With more followers, a leader waits `staggerMs`, so that several share a round or a
- * publication. Small rings answer at once.
+ * With more followers than this, a leader waits `staggerMs`, so that several followers share a
+ * round or a publication. In smaller rings, the leader answers at once.
  */
 export const FEW_FOLLOWERS = 16;
 
-/** Heartbeats after the last read that still renew the read lease. */
+/** The number of heartbeats after the last read that still renew the read lease. */
 export const READ_HEARTBEATS = 10;
 
 export function timingOf(probeIntervalMs: number): AgreementTiming {
-  // A lease of ten heartbeats outlasts a silence of three and an election. The grace is a fifth longer,
-  // for clock drift. The stagger should exceed a round trip in a LAN.
+  // A lease of ten heartbeats outlasts three silent heartbeats and an election. The grace period is
+  // 20% longer, to allow for clock drift. The stagger should exceed a round trip in a LAN.
   const heartbeatMs = probeIntervalMs / 2;
   return {
     heartbeatMs,

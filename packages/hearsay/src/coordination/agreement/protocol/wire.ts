@@ -1,9 +1,9 @@
 /**
- * Messages of agreement in sessions, each `08 6d kind [fields]`. They share the channel id of
- * messages to members.
+ * The messages of the agreement protocol. They travel in sessions, each encoded as
+ * `08 6d kind [fields]`, and share a channel id with the messages to members.
  *
- *     candidate     canvass (pre-vote, then vote)      ──▶ ◀── status
- *     leader   announce ──▶ ◀── enrol, then wish, claim, release
+ *     candidate     canvass (pre-vote, then vote) ──▶ ◀── status
+ *     leader        announce ──▶ ◀── enrol, then wish, claim, release
  *                   publish, beat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
  *     any member    notice of a leader ──▶ ◀── noticed
  *     operator      dismiss ──▶ ◀── dismissed
@@ -32,11 +32,11 @@ export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
 
 /** The membership that a node requests in a ring. */
 export interface MemberSettings {
-  /** Whether it wants to be a member. Others only follow the view. */
+  /** Whether the node wants to be a member. A node that is not eligible only follows the view. */
   readonly isEligible: boolean;
   readonly weight: number;
   readonly isClosing: boolean;
-  /** The latest checkpoint that its store has. */
+  /** The latest checkpoint that the node's store contains. */
   readonly kept?: string | undefined;
   readonly process?: MemberProcess | undefined;
   /** See `OpenRingCommand.claimsRows`. */
@@ -46,25 +46,43 @@ export interface MemberSettings {
 /** A request for a job, a lock or a tick. */
 export interface KeyClaim {
   readonly id: number;
-  /** Begins with its kind: `job:`, `lock:` or `tick:`. */
+  /** The key, which starts with the kind of the claim: `job:`, `lock:` or `tick:`. */
   readonly key: string;
-  /** How long a tick is remembered; 0 for the others. */
+  /**
+   * For a tick, the time to live that determines how long it is remembered. It is 0 for jobs and
+   * locks.
+   */
   readonly ttlMs: number;
-  /** A claim of the same node whose grant passes to this one, with a new token; else 0. */
+  /**
+   * The id of a claim of the same node whose grant passes to this claim with a new token, or 0 if
+   * there is none.
+   */
   readonly replaces: number;
-  /** Whether the job moves here from a member that comes later in its line. */
+  /**
+   * Whether the job moves to this node from a member that comes later in the job's rendezvous
+   * order.
+   */
   readonly rebalances: boolean;
-  /** Whether the leader refuses it, instead of queueing it, while another claim holds the lock. */
+  /**
+   * Whether the leader refuses the claim, instead of queueing it, while another claim holds the
+   * lock.
+   */
   readonly isTry?: boolean | undefined;
 }
 
 /** A claim as its node sends it to the leader. */
 export interface ReportedClaim extends KeyClaim {
-  /** Keeps its place in the queue when the leader changes. */
+  /**
+   * The time for which the claim has waited, which preserves its place in the queue when the leader
+   * changes.
+   */
   readonly waitedMs: number;
-  /** The token with which its work runs; 0 if it does not. */
+  /** The token with which the claim's work is running, or 0 if the work is not running. */
   readonly token: number;
-  /** Set for each tick. Without it, a leader of 0.6 would let the claim wait while the ring is full. */
+  /**
+   * This flag is set for every tick. Without it, a leader of version 0.6 would let the claim wait
+   * while the ring is full.
+   */
   readonly failsIfFull?: boolean | undefined;
 }
 
@@ -86,71 +104,106 @@ export interface VoteRequest extends OfTerm<"canvass"> {
 
 export interface RingStatus extends OfTerm<"status"> {
   readonly attempt: number;
-  /** Empty if the node does not have the ring open. */
+  /** The ring's policy, or an empty string if the sender does not have the ring open. */
   readonly rule: string;
-  /** It has promised this term to the candidate. */
+  /** Whether the sender has voted for the candidate in this term. */
   readonly isVote: boolean;
   readonly position: StatePosition;
-  /** If the ring is not open: 0, or the voter id of a stored state that is not ahead of the candidate's. */
+  /**
+   * The sender's voter id. If the ring is not open, this is 0, or the voter id of a stored state
+   * that is not ahead of the candidate's state.
+   */
   readonly voterId: number;
-  /** The voter id whose replicated state it has given up. */
+  /** The voter id that the sender had before it discarded its replicated state. */
   readonly formerVoterId: number;
   readonly run: number;
   readonly settings: MemberSettings;
-  /** Within this time, all leases end that it has helped to grant. */
+  /** The time within which all leases that the sender has helped to grant will expire. */
   readonly leasesMs: number;
-  /** The one that it follows; if the ring is not open, the last one that it knows of. */
+  /**
+   * The leader that the sender follows or, if the ring is not open, the last leader that the sender
+   * knows of.
+   */
   readonly leaderName: string;
-  /** Some voters of the last view that it knows of. */
+  /** Some voters of the last view that the sender knows of. */
   readonly witnesses: readonly string[];
-  /** Its process is so young that it may yet open the ring, with its votes on a disk. */
+  /**
+   * Whether the sender started so recently that it may still open the ring, with votes from its
+   * disk.
+   */
   readonly isStarting: boolean;
-  /** With a vote, or with an arbiter: see `RingState.ticks`. */
+  /**
+   * The inherited ticks, which are sent only with a vote or in a ring with an arbiter: see
+   * `RingState.ticks`.
+   */
   readonly ticks: readonly Grant[];
-  /** The period for which it knows all ticks; 0 if it knows of no earlier ring. */
+  /** The period for which the sender knows all ticks, or 0 if it knows of no earlier ring. */
   readonly memoryMs: number;
-  /** No token that it can know of is greater. */
+  /** An upper bound of all tokens that the sender can know of. */
   readonly floor: number;
   /** See `Witnesses.processes`. */
   readonly processes: readonly string[];
-  /** Set if the node has left the ring, and has kept its replicated state. */
+  /**
+   * The sender's stored copy, if the sender has left the ring and has kept its replicated state.
+   */
   readonly copy?: StoredCopy | undefined;
-  /** With the attempt 0 and a ring that is not open, this is the sender's own replicated state. */
+  /**
+   * The state of a crashed process. If `attempt` is 0 and the ring is not open, this is the
+   * sender's own replicated state.
+   */
   readonly crashed?: CrashedState | undefined;
-  /** The announcement that has named the witnesses. Earlier releases omit it. */
+  /**
+   * The history id and term of the announcement that named the witnesses. Earlier releases omit
+   * this field.
+   */
   readonly announcedIn?: HistoryTerm | undefined;
 }
 
 export type HistoryTerm = Pick<StatePosition, "historyId" | "term">;
 
-/** The replicated state of a crashed process, on the disk of a member that has not opened the ring again. */
+/**
+ * The replicated state of a crashed process, on the disk of a member that has not opened the ring
+ * again.
+ */
 export interface CrashedState {
   readonly name: string;
   readonly rule: string;
   readonly position: StatePosition;
 }
 
-/** Voters with disks that have continued a ring without this node, and a term in which they did. */
+/**
+ * The voters with disks that have continued a ring without this node, and a term in which they did
+ * so.
+ */
 export interface RingSuccessors {
   readonly term: number;
   readonly names: readonly string[];
 }
 
-/** The place of a replica's stored data in the history of its map. See `current-copy.ts`. */
+/** The position of a replica's stored data in the history of its map. See `current-copy.ts`. */
 export interface StoredCopy {
   readonly position: StatePosition;
-  /** The id of its replicated state's epoch. */
+  /** The epoch id of the copy's replicated state. */
   readonly epoch: number | undefined;
   readonly successors: RingSuccessors;
-  /** For a candidate that continues this copy. A map closes before its ring, so its snapshot can lack the last records. */
+  /**
+   * The records of the copy's replicated state, for a candidate that continues this copy. They are
+   * needed because a map closes before its ring, so its snapshot can lack the last records.
+   */
   readonly records?: readonly ReplicatedRecord[] | undefined;
 }
 
 /** What members outside a ring know of its voters. */
 export interface Witnesses {
-  /** Some voters. While one of them is missing, the ring may continue where a node cannot see it. */
+  /**
+   * The names of some voters. While one of them is missing, the ring may still be running somewhere
+   * that a node cannot reach.
+   */
   readonly witnesses: readonly string[];
-  /** For each witness, the id of its process; empty if its exit would not end its vote. */
+  /**
+   * The process id of each witness, or an empty string if the exit of that process would not end
+   * its vote.
+   */
   readonly processes: readonly string[];
   /** See `standby-voters.ts`. */
   readonly wantsVoters: boolean;
@@ -158,20 +211,25 @@ export interface Witnesses {
 
 export const NO_WITNESSES: Witnesses = { witnesses: [], processes: [], wantsVoters: false };
 
-/** Goes to all members, itself or as a notice, so that none bootstraps the ring again. */
+/**
+ * A leader's announcement. It goes to all members, directly or as a notice, so that no member
+ * bootstraps the ring again.
+ */
 export interface RingAnnouncement extends OfTerm<"announce">, Witnesses {
   readonly rule: string;
   readonly historyId: number;
-  /** The last member has left the ring. */
+  /** Whether the ring has ended because its last member has left. */
   readonly isOver: boolean;
-  /** For the ring that follows it, also under another policy. */
+  /**
+   * The last fencing token, which the next ring with this name inherits even under another policy.
+   */
   readonly lastToken: number;
   /**
-   * The period for which the ring knows all ticks. 0 if it knows of no earlier ring; with `isOver`,
-   * 0 if `ticks` is left out.
+   * The period for which the ring knows all ticks. It is 0 if the ring knows of no earlier ring or,
+   * with `isOver`, if `ticks` is omitted.
    */
   readonly memoryMs: number;
-  /** With `isOver`: the ticks that the next ring inherits. */
+  /** The ticks that the next ring inherits. They are sent only with `isOver`. */
   readonly ticks: readonly Grant[];
 }
 
@@ -179,7 +237,7 @@ export interface RingRegistration extends OfTerm<"enrol"> {
   readonly voterId: number;
   readonly run: number;
   readonly settings: MemberSettings;
-  /** The id of its replicated state. */
+  /** The id of the sender's replicated state. */
   readonly id: number;
   /** See `RingState.floor` and `RingState.strangersFloor`. */
   readonly floor: number;
@@ -193,23 +251,32 @@ export interface RingRegistration extends OfTerm<"enrol"> {
 /** The leader that has a read lease. See `read-lease.ts`. */
 export interface LeaseHolder {
   readonly run: number;
-  /** Evidence of its exit names this id; empty if there is none. */
+  /**
+   * The id by which evidence of an exit identifies the leader's process, or an empty string if the
+   * process has no id.
+   */
   readonly process: string;
   /** How long each promise lasts. */
   readonly graceMs: number;
 }
 
 export interface LeaseRequest {
-  /** The leader's monotonic clock. */
+  /** A timestamp from the leader's monotonic clock. */
   readonly stamp: number;
   readonly holder: LeaseHolder;
 }
 
 export interface RingHeartbeat extends OfTerm<"beat"> {
   readonly round: number;
-  /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
+  /**
+   * The receiver's own timestamp, from which its lease counts, or `undefined` if the heartbeat
+   * grants no lease.
+   */
   readonly stamp: number | undefined;
-  /** The lease is for this replicated state. A follower that has missed it may have been evicted by it. */
+  /**
+   * The version of the replicated state for which the lease is valid. A follower that has missed
+   * this version must not use the lease, because the version may have evicted the follower.
+   */
   readonly version: number;
   readonly leaseMs: number;
   readonly graceMs: number;
@@ -219,21 +286,27 @@ export interface RingHeartbeat extends OfTerm<"beat"> {
 export interface Accepted extends OfTerm<"accepted"> {
   readonly version: number;
   readonly round: number;
-  /** The sender's monotonic clock. */
+  /** A timestamp from the sender's monotonic clock. */
   readonly stamp: number;
-  /** The stamp of a `LeaseRequest` for which the sender has made its promise. */
+  /** The timestamp of the `LeaseRequest` for which the sender has made its promise. */
   readonly readStamp?: number | undefined;
 }
 
 export interface StateCommit extends OfTerm<"commit"> {
   readonly version: number;
-  /** Only the view before has given its quorum, and the leader cannot wait for the new one. */
+  /**
+   * Whether only a quorum of the previous view has accepted the change, and the leader cannot wait
+   * for the new view.
+   */
   readonly isPriorOnly: boolean;
 }
 
 export interface Publish extends OfTerm<"publish"> {
   readonly change: ReplicatedChange;
-  /** The receiver completes a quorum, and gets no `commit`. See `early-commit.ts`. */
+  /**
+   * Whether the receiver completes a quorum, and therefore gets no `commit` message. See
+   * `early-commit.ts`.
+   */
   readonly completesQuorum?: boolean | undefined;
 }
 
@@ -241,17 +314,20 @@ type SettingsMessage = OfTerm<"wish"> & { readonly settings: MemberSettings };
 type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
 type Release = OfTerm<"release"> & { readonly id: number };
 
-/** The lock of a claim with `isTry` is held, or the ring has no room for a tick. */
+/**
+ * Refuses a claim, because it has `isTry` and the lock is held, or because the ring has no capacity
+ * for another tick.
+ */
 type Refusal = OfTerm<"refusal"> & { readonly id: number };
 
-/** What a follower sends its leader. */
+/** The messages that a follower sends to its leader. */
 export type FollowerMessage =
   | RingRegistration
   | SettingsMessage
   | ClaimMessage
   | Release
   | Accepted;
-/** What a leader sends its followers. */
+/** The messages that a leader sends to its followers. */
 export type LeaderMessage =
   | Publish
   | StateCommit
@@ -275,17 +351,19 @@ interface Dismiss {
 interface Dismissed {
   readonly type: "dismissed";
   readonly id: number;
-  /** Whether a view that it knows has the name. */
+  /** Whether any view that the sender knows contains the dismissed member. */
   readonly isKnown: boolean;
 }
 
-/** An announcement as other members pass it on. */
+/** An announcement in the form in which other members relay it. */
 export interface Notice extends Witnesses {
   readonly ring: string;
   readonly term: number;
   readonly historyId: number;
   readonly leaderName: string;
-  /** Orders the notices of one leader, which can overtake each other. */
+  /**
+   * A sequence number that orders the notices of one leader, because they can arrive out of order.
+   */
   readonly serial: number;
   readonly rule: string;
 }
@@ -300,13 +378,15 @@ export interface NoticeMulticast {
 export interface NoticeAck {
   readonly type: "noticed";
   readonly id: number;
-  /** Of the ring places of the members that have the notice. */
+  /**
+   * A checksum: the sum of the hash ring positions of the members that have received the notice.
+   */
   readonly sum: number;
 }
 
 export type AgreementMessage = RingMessage | Dismiss | Dismissed | NoticeMulticast | NoticeAck;
 
-/** What a voter keeps on its disk. */
+/** The state that a voter stores on its disk. */
 export interface VoterState extends OfTerm<"voterState"> {
   readonly rule: string;
   readonly voterId: number;
@@ -314,23 +394,23 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly floor: number;
   readonly replicated: ReplicatedChange | undefined;
   readonly ticks: readonly Grant[];
-  /** A leader whose read lease may rest on this voter. */
+  /** The leader whose read lease may depend on this voter. */
   readonly promisedTo?: LeaseHolder | undefined;
   readonly recordedAtMs: number;
-  /** From an announcement that came after the node had left. */
+  /** The successors from an announcement that arrived after the node had left the ring. */
   readonly successors?: RingSuccessors | undefined;
   /** See `AcceptorState.mayBeAwaited`. */
   readonly mayBeAwaited?: boolean | undefined;
 }
 
 /**
- * Members in a list of a ring. A message with more is dropped. The limit is far above any real
- * ring.
+ * The maximum number of members in any list in a ring's messages. A message with more members is
+ * dropped. The limit is far above the size of any real ring.
  */
 const MAX_MEMBERS = 65_536;
 /**
- * Records in a message about a ring's replicated state. A message with more is dropped. The limit
- * is far above the size of a full state.
+ * The maximum number of records in a message about a ring's replicated state. A message with more
+ * records is dropped. The limit is far above the size of a full state.
  */
 const MAX_RECORDS: number = 1 << 22;
 const RECORD_BYTES: number = 64 << 20;
@@ -342,7 +422,9 @@ const RECORD_BYTES: number = 64 << 20;
 const MAX_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
 
 const count = int(0, MAX_COUNT);
-/** NaN would differ from itself, so the leader would publish it for ever. */
+/**
+ * Reject NaN, because it differs from itself, so the leader would publish it as a change forever.
+ */
 const weight: Field<number> = {
   ...float64(),
   read(reader) {
@@ -544,12 +626,15 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   channelMessage<Dismiss>(channel, 45, "dismiss", { id: count, name }),
   channelMessage<Dismissed>(channel, 46, "dismissed", { id: count, isKnown: bool() }),
   channelMessage<Refusal>(channel, 47, "refusal", { ...head, id: count }),
-  // The directory has the kinds 48 to 53.
+  // The directory uses the kinds 48 to 53.
   channelMessage<NoticeMulticast>(channel, 54, "notice", { id: count, reach: place, notice }),
   channelMessage<NoticeAck>(channel, 55, "noticed", { id: count, sum: place }),
 ];
 
-/** Never sent. Its kind is the version of the file's format. */
+/**
+ * The encoding of a vote file. It is never sent as a message, and its kind is the version of the
+ * file format.
+ */
 export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
   channel,
   1,

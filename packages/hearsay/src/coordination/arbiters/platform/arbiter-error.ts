@@ -1,12 +1,12 @@
 /**
- * The one form of an arbiter's errors.
+ * Gives the errors of all built-in arbiters the same form.
  * @module
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
 import type { Arbiter } from "../../../core/kernel/index.ts";
 import { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
 
-/** Makes an arbiter whose failures are `ERR_ARBITER`. */
+/** Creates an arbiter with `make`, and converts its service failures to `ERR_ARBITER`. */
 export function withArbiterErrors(
   store: "PostgreSQL" | "Kubernetes",
   make: () => Arbiter,

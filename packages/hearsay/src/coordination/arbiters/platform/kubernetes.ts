@@ -1,5 +1,6 @@
 /**
- * An arbiter in the API server of Kubernetes: a Lease for each name, with the value in an annotation.
+ * An arbiter that uses the Kubernetes API server. It keeps one Lease for each name, and stores the
+ * value in an annotation.
  * @module
  */
 import crypto from "node:crypto";
@@ -24,7 +25,8 @@ const API_VERSION = "coordination.k8s.io/v1";
  * ```ts
  * node.single("billing", bill, { policy: { arbiter: kubernetesArbiter() } });
  * ```
- * @throws HearsayError `ERR_OPTION`; `ERR_ARBITER` outside of a pod, unless the options name a server and a service account
+ * @throws HearsayError `ERR_OPTION`; `ERR_ARBITER` outside of a pod, unless the options name a
+ * server and a service account
  */
 export function kubernetesArbiter(options: KubernetesArbiterOptions = {}): Arbiter {
   return withArbiterErrors("Kubernetes", () => arbiterIn(options));
@@ -47,7 +49,8 @@ function arbiterIn(options: KubernetesArbiterOptions): Arbiter {
 
     async swap(name, version, value, abort = {}) {
       const lease = leaseName(cluster, name);
-      // An update creates a Lease that is missing, whatever its resourceVersion. The uid among the preconditions prevents that.
+      // An update creates a missing Lease, regardless of its resourceVersion. Including the uid in
+      // the preconditions prevents that.
       const preconditions = version === undefined ? {} : preconditionsOf(version);
       if (preconditions === undefined) return undefined;
       const metadata = { name: lease, ...preconditions, ...describe(cluster, name, value) };
@@ -70,7 +73,8 @@ function describe(cluster: string, name: string, value: string): object {
     annotations: {
       "hearsay/cluster": escapeText(cluster),
       "hearsay/name": escapeText(name),
-      // An update that changes nothing keeps its resourceVersion, and two swaps of one version would both succeed.
+      // Make every update a change. Otherwise the Lease could keep its resourceVersion, and two
+      // swaps of the same version would both succeed.
       "hearsay/write": crypto.randomUUID(),
       [VALUE_ANNOTATION]: value,
     },

@@ -1,5 +1,5 @@
 /**
- * What the API server's answers about Leases mean.
+ * Interprets the API server's responses about Leases.
  * @module
  */
 import { cutText } from "../../../core/kernel/index.ts";
@@ -9,7 +9,7 @@ import type { ApiAnswer } from "../../../runtime/platform/services/kubernetes-ap
 
 export const VALUE_ANNOTATION = "hearsay/value";
 
-/** The fields that the arbiter reads of a Lease, or of the Status that comes with a failure. */
+/** The fields that the arbiter reads from a Lease, or from the Status object of a failure. */
 interface ApiObject {
   readonly reason?: unknown;
   readonly message?: unknown;
@@ -20,14 +20,18 @@ interface ApiObject {
   };
 }
 
-/** The reason of a failure, such as `NotFound`. The status alone could come from a proxy. */
+/**
+ * Returns the reason for a failure, such as `NotFound`. The HTTP status alone is not enough,
+ * because it could come from a proxy.
+ */
 export function failureReasonOf(answer: ApiAnswer): unknown {
   return parse(answer).reason;
 }
 
 /**
- * The record in a Lease. Its version is `uid/resourceVersion`.
- * @throws HearsayError `ERR_ARBITER` for any other answer
+ * Returns the record that a Lease contains. The record's version is `uid/resourceVersion`.
+ * @throws ServiceFailure if the response is not a Lease of this arbiter; `withArbiterErrors`
+ * converts it to `ERR_ARBITER`
  */
 export function recordOf(answer: ApiAnswer, namespace: string, lease: string): ArbiterRecord {
   const { metadata, message } = parse(answer);
@@ -52,7 +56,10 @@ export function recordOf(answer: ApiAnswer, namespace: string, lease: string): A
   return { version: `${uid}/${resourceVersion}`, value };
 }
 
-/** The fields that make an update conditional; `undefined` for a text that is no version of a Lease. */
+/**
+ * Returns the fields that make an update conditional, or `undefined` if the string is not a version
+ * of a Lease.
+ */
 export function preconditionsOf(version: string): object | undefined {
   const [uid, resourceVersion] = version.split("/");
   return uid && resourceVersion ? { uid, resourceVersion } : undefined;
@@ -71,7 +78,8 @@ function remedyOf(status: number, detail: string, namespace: string): string {
     case 401:
       return "check that the service account exists, and that its token has not expired";
     case 403:
-      // A quota has the same status and reason as a missing permission. Only the message differs.
+      // An exceeded quota has the same status and reason as a missing permission. Only the message
+      // differs.
       if (detail.includes("exceeded quota")) {
         return (
           `raise count/leases.coordination.k8s.io in the ResourceQuota of the namespace ${namespace}; ` +

@@ -1,15 +1,22 @@
 /**
- * The name of the Lease for a record. Running clusters depend on this form: with another, old and new nodes would both act.
+ * The name of the Lease for a record. Running clusters depend on this format: if it changed, old
+ * and new nodes would use different Leases, and both would act.
  * @module
  */
 import crypto from "node:crypto";
 
-/** With prefix and hash, a name has at most 63 characters. That is the limit of a DNS label. */
+/**
+ * With the prefix and the hash, a name has at most 63 characters, which is the limit for a DNS
+ * label.
+ */
 const READABLE_LENGTH = 22;
 
-/** 128 bits of a hash keep names apart. The words before them are for people who list the Leases. */
+/**
+ * A 128-bit hash makes the name unique. The words before the hash are for people who list the
+ * Leases.
+ */
 export function leaseName(cluster: string, name: string): string {
-  // JSON escapes lone surrogates, which UTF-8 would make the same.
+  // JSON escapes lone surrogates, which UTF-8 would all encode as the same character.
   const hash = crypto
     .createHash("sha256")
     .update(JSON.stringify([cluster, name]))

@@ -1,6 +1,6 @@
 /**
- * The errors about a member that has a database and another cluster name. The empty string stands
- * for no name.
+ * The errors about a member that has a database but a different cluster name. An empty string means
+ * that there is no cluster name.
  * @module
  */
 import { HearsayError } from "../../../core/kernel/index.ts";

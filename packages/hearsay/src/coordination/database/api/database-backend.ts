@@ -1,5 +1,6 @@
 /**
- * A map whose rows are in the database, and cached by the machine in coordination/database/protocol/.
+ * The backend of a map whose rows are stored in the database, and cached by the state machine in
+ * coordination/database/protocol/.
  * @module
  */
 import {
@@ -27,7 +28,7 @@ import type {
 import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
 import type { CheckedWriteOptions, WriteResult } from "../../../gossip/maps/api/write-options.ts";
 
-/** The default timeout of a write. */
+/** `close` waits this long for the last writes, which equals the default timeout of a write. */
 const CLOSE_TIMEOUT_MS = 2 * CONVERGENCE_MS;
 
 export class DatabaseBackend implements MapBackend {
@@ -37,11 +38,14 @@ export class DatabaseBackend implements MapBackend {
   readonly #commands: DurableCommands;
   readonly #updates: DurableUpdates;
   readonly #onClosed: () => void;
-  /** Set until the listener has been told the outcome of the opening. */
+  /** The listener of `open`, until it has been notified that the map is ready or has failed. */
   #waiting: BackendListener | undefined;
-  /** Set while the map waits for its last writes. Opening the map again clears it. */
+  /**
+   * The error for unfinished writes, which is set while a closing map waits for its last writes.
+   * Reopening the map clears it.
+   */
   #closing: Error | undefined;
-  /** Why the map could not be opened. All its calls fail with this error. */
+  /** The reason why the map could not be opened. All calls on the map fail with this error. */
   #refusal: HearsayError | undefined;
   /** The writes of one statement resolve together, and share one confirmation. */
   #confirmation: Promise<DurableResult> | undefined;
@@ -76,7 +80,7 @@ export class DatabaseBackend implements MapBackend {
     if (this.#commands.machine?.isReady(this.#map) === true) this.settle();
   }
 
-  /** The map is ready, or cannot be opened. */
+  /** Notifies the listener that the map is ready or, with `error`, that it cannot be opened. */
   settle(error?: Error): void {
     const listener = this.#waiting;
     this.#waiting = undefined;
@@ -84,7 +88,10 @@ export class DatabaseBackend implements MapBackend {
     else listener?.failed(error);
   }
 
-  /** Closes the map in the machine, so that other members no longer count this replica. */
+  /**
+   * Fails the map with `error`, and closes it in the state machine, so that other members no longer
+   * count this replica.
+   */
   refuse(error: HearsayError, unsent: readonly number[]): void {
     const failure = { code: error.code, message: error.message, mayHaveRun: false };
     for (const id of unsent) this.#commands.settle({ type: "durableSettled", id, failure });
@@ -127,7 +134,9 @@ export class DatabaseBackend implements MapBackend {
     return true;
   }
 
-  /** Resolves with whether the writes in flight have ended within `timeoutMs`. */
+  /**
+   * Waits for the writes in flight. Resolves with whether they have finished within `timeoutMs`.
+   */
   async drain(timeoutMs: number): Promise<boolean> {
     const [host, map] = [this.#host, this.#map];
     const endsAt = host.now() + timeoutMs;
@@ -171,7 +180,8 @@ export class DatabaseBackend implements MapBackend {
     const { machine } = this.#commands;
     if (machine?.isReady(this.#map) !== true) return undefined;
     const { stamp = 0, value, expiresAt = Infinity } = this.table?.row(key) ?? {};
-    // After a pause, a call can come before the timer that deletes the value, and a swap compares only the stamp.
+    // Check the expiry here, because after a pause a call can run before the timer that deletes the
+    // value, and a swap compares only the stamp.
     const isExpired = expiresAt <= machine.databaseMs(this.#host.now());
     return { stamp, value: isExpired ? undefined : value };
   }

@@ -1,5 +1,6 @@
 /**
- * Sends commands to the machine of durable maps (coordination/database/protocol/), and turns their outcomes into promises.
+ * Sends commands to the state machine of durable maps (coordination/database/protocol/), and turns
+ * their outcomes into promises.
  * @module
  */
 import { HearsayError, TransientMap } from "../../../core/kernel/index.ts";
@@ -28,8 +29,8 @@ export interface DurableDependencies {
 }
 
 /**
- * Operations in flight on durable maps. More are refused with `ERR_QUEUE_FULL`. The limit equals
- * that of a node's commands.
+ * The maximum number of operations in flight on durable maps. Further operations are refused with
+ * `ERR_QUEUE_FULL`. The limit equals the limit on a node's commands.
  */
 const MAX_DURABLE_OPERATIONS = 65_536;
 
@@ -47,7 +48,7 @@ export class DurableCommands {
     this.#limits = new DurableLimits(dependencies.options.config);
   }
 
-  /** `undefined` while the node does not run. */
+  /** The state machine, or `undefined` while the node is not running. */
   get machine(): DurableProtocol | undefined {
     return this.#node.running?.durable;
   }

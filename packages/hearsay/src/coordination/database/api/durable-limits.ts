@@ -1,5 +1,6 @@
 /**
- * The limits of maps, for writes to durable maps. Rows from the database are always accepted, because they are committed.
+ * Enforces the size limits of maps on writes to durable maps. Rows from the database are always
+ * accepted, because they are already committed.
  * @module
  */
 import { HearsayError } from "../../../core/kernel/index.ts";

@@ -1,6 +1,7 @@
 /**
- * `add`, `update` and `latest` of one durable map. The function of an update runs here, on the cached row, before a
- * compare-and-swap. So an update without contention takes one statement.
+ * Implements `add`, `update` and `latest` for one durable map. The callback of an update runs on
+ * this node with the cached row, and its result is written with a compare-and-swap. So an update
+ * without contention takes one statement.
  * @module
  */
 import { abortable, HearsayError, later, within } from "../../../core/kernel/index.ts";
@@ -15,9 +16,9 @@ import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-option
 
 interface KeyDependencies {
   operate(key: string, operation: Operation, timeoutMs: number): Promise<DurableResult>;
-  /** `undefined` until the map is ready. */
+  /** Returns the cached version of a key, or `undefined` until the map is ready. */
   cached(key: string): Version | undefined;
-  /** Ends the reservation that a lost swap has made for its retry. */
+  /** Releases the reservation that a failed compare-and-swap has made for its retry. */
   abandon(key: string): void;
 }
 
@@ -29,7 +30,10 @@ interface Progress {
 export class DurableUpdates implements KeyUpdates {
   readonly #host: NodeMapHost;
   readonly #keys: KeyDependencies;
-  /** The end of the last update of each key. The next one waits for it instead of racing against it. */
+  /**
+   * For each key, a promise that resolves when the key's last update has finished. The next update
+   * waits for it instead of racing against it.
+   */
   readonly #last = new Map<string, Promise<void>>();
 
   constructor(host: NodeMapHost, keys: KeyDependencies) {
@@ -37,7 +41,10 @@ export class DurableUpdates implements KeyUpdates {
     this.#keys = keys;
   }
 
-  /** Resolves when the updates that have begun have ended; `undefined` if there are none. */
+  /**
+   * A promise that resolves when all updates in flight have finished, or `undefined` if there are
+   * none.
+   */
   get inFlight(): Promise<unknown> | undefined {
     return this.#last.size === 0 ? undefined : Promise.all(this.#last.values());
   }
@@ -62,7 +69,7 @@ export class DurableUpdates implements KeyUpdates {
     const progress: Progress = { swap: undefined };
     const own = this.#try(key, change, options, earlier, progress);
     const abandon = (): void => this.#keys.abandon(key);
-    // The swap of an aborted update is still in flight, and can lose later.
+    // The swap of an aborted update may still be in flight, and can fail its comparison later.
     const end = (): void => void progress.swap?.then(abandon, abandon);
     const last = Promise.all([earlier, own.then(end, end)]).then(() => {
       if (this.#last.get(key) === last) this.#last.delete(key);
@@ -118,7 +125,8 @@ export class DurableUpdates implements KeyUpdates {
         current = (await operate({ type: "swap", ...swap })).version;
         if (current === undefined) return void (progress.swap = undefined);
       } else {
-        // No swap checks an outcome without a write, and the cached row may be stale.
+        // An outcome without a write is not verified by a swap, so read the row again if it came
+        // from the cache, which may be stale.
         current = version === cached ? await read() : version;
         if (current.stamp === version.stamp) {
           if ("error" in outcome) throw outcome.error;

@@ -1,5 +1,5 @@
 /**
- * Chooses the backend of each map, and owns what the backends of a node share.
+ * Chooses the backend of each map, and owns the objects that the backends of a node share.
  * @module
  */
 import { HearsayError, LazyMap } from "../../../core/kernel/index.ts";
@@ -25,7 +25,10 @@ import type {
 
 type BackendsDependencies = BackendHost & Pick<DurableDependencies, "durableNode" | "soon">;
 
-/** The events of the machine of durable maps that concern one map. They can arrive after its close. */
+/**
+ * The events of the durable maps' state machine that concern a single map. They can arrive after
+ * that map was closed.
+ */
 const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
   "durableChanged",
   "durableReady",
@@ -40,9 +43,9 @@ const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
 
 export class MapBackends implements BackendProvider<UpdatingNode> {
   readonly #dependencies: BackendsDependencies;
-  /** `undefined` without a database. */
+  /** This is `undefined` if the node has no database. */
   readonly #commands: DurableCommands | undefined;
-  /** The durable maps that are open, or wait for their last writes. */
+  /** The durable maps that are open, or are waiting for their last writes. */
   readonly #durable = new LazyMap<string, MigrationBackend>();
   #updates: MapUpdates | undefined;
   #oldRings: OldRings | undefined;
@@ -101,7 +104,10 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
     this.#updates?.lent(store);
   }
 
-  /** Whether a lent store must stay open, so that durable replicas wait for the updates in this node's vote file. */
+  /**
+   * Whether a store that was opened to serve another node must stay open, so that durable replicas
+   * wait for the updates in this node's vote file.
+   */
   needsLentStore(store: string): boolean {
     return this.announced(store) !== undefined && this.#oldRings?.hasUnclaimedVotes(store) === true;
   }

@@ -1,7 +1,9 @@
 /**
- * A durable map. Its calls go to the database. While replicas without the option `durable`, or their
- * files, may have other data, the machine also has this backend open the map's plain store and vote
- * in its old ring. A rollback can cause that at any time, so every durable map has this wrapper.
+ * The backend of a durable map, which sends the map's calls to the database. Replicas without the
+ * option `durable`, or their files, may hold data that the database lacks. As long as that is
+ * possible, the state machine also tells this backend to open the map's plain (non-durable) store,
+ * and to vote in the map's old ring. A rollback can cause that situation at any time, so every
+ * durable map has this wrapper.
  * @see coordination/database/protocol/migration.ts
  * @module
  */
@@ -29,15 +31,21 @@ import type { CheckedWriteOptions } from "../../../gossip/maps/api/write-options
 import { policyOf } from "../../updates/api/quorum-backend.ts";
 import type { BackendHost } from "../../../cluster/maps/api/backend-provider.ts";
 
-/** The maps of session stores are partial. The name decides, because `holdAll` opens a map without the program's options. */
+/**
+ * The maps of session stores are cached only partially. They are recognized by their name, because
+ * `holdAll` opens a map without the program's options.
+ */
 const SESSIONS_PREFIX = "hearsay.sessions ";
 
 export interface MigrationDependencies extends Pick<BackendHost, "host" | "closing"> {
   readonly commands: DurableCommands;
-  /** Both are `undefined` on a node without requests, whose maps have no rings. */
+  /**
+   * `updates` and `oldRings` are `undefined` on a node that does not support requests, whose maps
+   * have no rings.
+   */
   readonly updates: MapUpdates | undefined;
   readonly oldRings: OldRings | undefined;
-  /** Resolves when the node has tried each instance that discovery lists. */
+  /** Resolves when the node has tried to contact each instance that discovery lists. */
   contacted(): Promise<void>;
   /** Resolves when the node has joined its cluster, or is alone. */
   joined(): Promise<void>;
@@ -54,7 +62,7 @@ export class MigrationBackend implements MapBackend {
   #state: "new" | "open" | "closed" = "new";
   #isPlainOpen: boolean;
   #listener: BackendListener | undefined;
-  /** Only for resuming the ring that the map had before it was durable. */
+  /** The policy is used only to resume the ring that the map had before it was durable. */
   #policy: ResolvedRingOptions | undefined;
   #forwarding: KeyUpdates | undefined;
 
@@ -88,7 +96,7 @@ export class MigrationBackend implements MapBackend {
     return this.#dependencies.commands.machine?.isMigrating(this.#map) === true;
   }
 
-  /** Also cancels a `close` that waits for its last writes. */
+  /** Opens the map. This also cancels a `close` that is waiting for its last writes. */
   open(listener: BackendListener, options: BackendOptions): void {
     this.#listener = listener;
     this.#forwarding = undefined;
@@ -101,14 +109,17 @@ export class MigrationBackend implements MapBackend {
     this.#dependencies.opened();
   }
 
-  /** Opens the map in the machine of a running node, and tells the machine what the disk has. */
+  /**
+   * Opens the map in the state machine of a running node, and reports to the state machine what is
+   * stored on disk.
+   */
   start(): void {
     const [dependencies, map] = [this.#dependencies, this.#map];
     const { snapshots } = dependencies.host;
     this.#send({ type: "open", map, isPartial: this.isPartial });
     const found = Promise.all([snapshots?.maps(), dependencies.oldRings?.find(map, this.#policy)]);
     const stored = found.then(([saved, foundedMs]) => {
-      // A snapshot store that cannot be listed may have the map.
+      // If the snapshot store cannot be listed, assume that it has a snapshot of the map.
       const hasSnapshot = this.#isPlainOpen || (saved?.includes(map) ?? snapshots !== undefined);
       const hasDisk = snapshots?.isExclusive === true;
       this.#send({ type: "stored", map, hasSnapshot, hasDisk, foundedMs });
@@ -169,14 +180,17 @@ export class MigrationBackend implements MapBackend {
     return this.database.close(remove);
   }
 
-  /** The node has stopped. */
+  /** Fails all pending calls because the node has stopped. */
   stop(error: Error): void {
     this.database.settle(error);
     this.#dependencies.oldRings?.end(this.#map, false);
     this.#dependencies.commands.rejectAll(this.#map, error);
   }
 
-  /** Takes an event of this map, from the machine or the plain store. Returns false if the event needs its usual handling. */
+  /**
+   * Handles an event of this map from the state machine or the plain store. Returns false if the
+   * event still needs its usual handling.
+   */
   deliver(event: DurableEvent | MapEvent): boolean {
     const map = this.#map;
     const { commands, oldRings } = this.#dependencies;
@@ -194,7 +208,8 @@ export class MigrationBackend implements MapBackend {
         this.#send({ type: "plainChanged", map, keys: event.changes.map(({ key }) => key) });
         break;
       case "mapPartial":
-        // Another durable replica closes its plain store once the database has all rows.
+        // Suppress the event for a durable map, because other durable replicas close their plain
+        // stores once the database has all rows.
         return commands.machine?.isListed(map) === true;
       case "storeSought":
         // A store that was unreadable during the migration can still have a snapshot.
@@ -226,7 +241,10 @@ export class MigrationBackend implements MapBackend {
     return true;
   }
 
-  /** The machine closes the plain store when the database has all its rows, so the store needs no snapshot. */
+  /**
+   * Opens or closes the plain store. The state machine closes it only when the database has all its
+   * rows, so closing needs no snapshot.
+   */
   #setPlainOpen(isOpen: boolean): void {
     const wasOpen = this.#isPlainOpen;
     this.#isPlainOpen = isOpen;
@@ -245,7 +263,7 @@ export class MigrationBackend implements MapBackend {
     this.#dependencies.closed();
   }
 
-  /** After the close, a later backend may have the same name. */
+  /** Sends nothing after the close, because a later backend may then use the same map name. */
   #send(command: DurableCommand): void {
     if (this.#state === "open") this.#dependencies.commands.send(command);
   }

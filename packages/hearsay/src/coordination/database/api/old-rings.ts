@@ -1,5 +1,6 @@
 /**
- * The rings that durable maps had before they were durable: those in this node's vote files, and those of replicas without the option.
+ * The rings that durable maps had before they were durable. Such a ring is found in this node's
+ * vote files, or is still run by replicas without the option `durable`.
  * @see coordination/database/protocol/old-votes.ts
  * @module
  */
@@ -34,7 +35,10 @@ export class OldRings {
     this.#updates = updates;
   }
 
-  /** Resolves with when the map's ring was bootstrapped, if this node has a replicated state of it. Waits while the disk is unreadable. */
+  /**
+   * Resolves with the bootstrap time of the map's ring, if this node has stored a replicated state
+   * of that ring. Waits while the disk is unreadable.
+   */
   async find(store: string, given: ResolvedRingOptions | undefined): Promise<number | undefined> {
     const file = this.#node.rings.groups.storedVotes(GROUP_PREFIX + store);
     if (file === undefined) return undefined;
@@ -56,14 +60,20 @@ export class OldRings {
     return true;
   }
 
-  /** Whether this node's vote file may have updates that its snapshot lacks, and no running ring has confirmed them. */
+  /**
+   * Whether this node's vote file may have updates that its snapshot lacks, and no running ring has
+   * confirmed them.
+   */
   hasUnclaimedVotes(store: string): boolean {
     const { groups } = this.#node.rings;
     const ring = GROUP_PREFIX + store;
     return groups.hasCrashedLedger(ring) && groups.announcedRule(ring) === undefined;
   }
 
-  /** Takes part in the ring. If this node is its leader, calls `confirmed` once the plain store has all committed updates. */
+  /**
+   * Joins the old ring. If this node is the ring's leader, calls `confirmed` once the plain store
+   * has all committed updates.
+   */
   resume(store: string, confirmed: (() => void) | undefined): void {
     const ring = this.#rings.get(store);
     if (ring === undefined) return;
@@ -76,7 +86,7 @@ export class OldRings {
     }
     if (confirmed === undefined || ring.isConfirming || !this.#updates.isLeader(store)) return;
     ring.isConfirming = true;
-    // The machine asks again after a failure.
+    // Errors are ignored, because the state machine asks again after a failure.
     void this.#updates
       .of(store)
       .read("", { timeoutMs: CONVERGENCE_MS, signal: undefined, ttlMs: undefined })
@@ -86,7 +96,7 @@ export class OldRings {
       .finally(() => (ring.isConfirming = false));
   }
 
-  /** Leaves the ring. Its replicated state is deleted if the database has its updates. */
+  /** Leaves the ring, and deletes its replicated state if the database has imported its updates. */
   end(store: string, isImported: boolean): void {
     const ring = this.#rings.get(store);
     this.#rings.delete(store);

@@ -1,5 +1,6 @@
 /**
- * Performs the calls that the machine of durable maps asks of the database, and reports its failures.
+ * Performs the database calls that the state machine of durable maps requests, and reports their
+ * failures.
  * @module
  */
 import {
@@ -27,7 +28,7 @@ import type { CoordinationHost } from "../../agreement/api/coordination-host.ts"
 import { otherClusterError } from "./cluster-errors.ts";
 
 export class RowCalls implements Subsystem {
-  /** The latest failure that the machine has reported. */
+  /** The latest failure that the state machine has reported. */
   failure: { readonly at: Instant; readonly message: string } | undefined;
   readonly #database: DatabaseServices;
   readonly #node: CoordinationHost;
@@ -41,7 +42,10 @@ export class RowCalls implements Subsystem {
     this.#clock = clock;
   }
 
-  /** If the database is down, other calls report that, and the next start of any instance asks again. */
+  /**
+   * Checks the database for configuration mistakes. A failed check is ignored: other calls report
+   * an outage, and the next start of any instance checks again.
+   */
   start(): void {
     this.#database
       .findMistake?.({})
@@ -141,7 +145,10 @@ export class RowCalls implements Subsystem {
   }
 }
 
-/** Costs far less than an `AbortSignal`, and each write needs one. */
+/**
+ * A minimal replacement for `AbortSignal`. It is far cheaper to create, which matters because each
+ * write needs a signal.
+ */
 class CallSignal implements AbortSignalLike {
   aborted = false;
   reason: Error | undefined;

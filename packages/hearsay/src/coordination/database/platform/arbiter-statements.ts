@@ -1,17 +1,20 @@
 /**
- * The SQL of the PostgreSQL arbiter. Each statement is a transaction of its own and leaves nothing in the session, so a pooler
- * may give each to another connection.
+ * The SQL of the PostgreSQL arbiter. Each statement is a transaction of its own and leaves no state
+ * in the session, so a pooler may run each statement on a different connection.
  * @module
  */
 import { DURABLE_COMMIT, IS_READ_ONLY } from "./postgres-database.ts";
 
-/** Parameters: cluster, name, and for writes the new version, the value, and the expected version. */
+/**
+ * The parameters of each statement are the cluster and the name. Writes also take the new version,
+ * the value and, for `update`, the expected version.
+ */
 export interface PostgresStatements {
-  /** Always one row. */
+  /** This statement always returns one row. */
   readonly read: string;
-  /** One row if it has stored the value, else none. */
+  /** This statement returns one row if it has stored the value, and otherwise none. */
   readonly insert: string;
-  /** One row if it has stored the value, else none. */
+  /** This statement returns one row if it has stored the value, and otherwise none. */
   readonly update: string;
 }
 
@@ -20,7 +23,7 @@ export const ARBITER_COLUMNS =
 
 const DURABLY = `${DURABLE_COMMIT} AS durability`;
 
-/** @param table quoted */
+/** @param table the quoted name of the table */
 export function postgresStatements(table: string): PostgresStatements {
   return {
     read:

@@ -1,5 +1,5 @@
 /**
- * Combines concurrent calls of one kind into few statements, and keeps a row that fails from
+ * Combines concurrent calls of one kind into few statements, and keeps an error in one row from
  * failing the other calls.
  * @see docs/internals/postgres.md#combined-leases
  * @module
@@ -11,56 +11,83 @@ import { ServiceFailure } from "../../../runtime/platform/services/service-failu
 import { driverError, lockedRowError, SQLSTATE } from "./postgres-errors.ts";
 import type { PostgresRow } from "./postgres-errors.ts";
 
-/** Runs a statement. It must read `values` as late as possible, because aborted calls leave them. */
+/**
+ * Runs a statement. It must read `values` as late as possible, because aborted calls are removed
+ * from them.
+ */
 export type RunStatement = (values: string[], options: AbortOptions) => Promise<PostgresRow[]>;
 
 interface Call extends Waiter<PostgresRow[]> {
   readonly name: string;
-  /** The column `key` of the rows that answer this call. */
+  /** The value of the column `key` in the rows that answer this call. */
   readonly key: string;
   readonly json: string;
   lockedAttempts: number;
   isOver: boolean;
-  /** Takes the call out of the statement that has it. */
+  /** Removes the call from the statement that contains it. */
   withdraw: (() => void) | undefined;
 }
 
-/** Leases that one PostgreSQL statement reads or writes. Further leases use the next statement. */
+/**
+ * The maximum number of leases that one PostgreSQL statement reads or writes. Further leases use
+ * the next statement.
+ */
 const MAX_COMBINED_ROWS = 128;
 
-/** Bytes of the leases in one PostgreSQL statement. A larger record gets a statement of its own. */
+/**
+ * The maximum size of the leases in one PostgreSQL statement, in bytes. A larger record gets a
+ * statement of its own.
+ */
 const MAX_COMBINED_BYTES = 256 * 1024;
 
-/** Attempts to write a lease whose row another session has locked. The write then fails. */
+/**
+ * The maximum number of attempts to write a lease whose row another session has locked. After that,
+ * the write fails.
+ */
 const MAX_LOCKED_ATTEMPTS = 20;
 const LOCKED_PAUSE_MS = 100;
 
-/** Rings that a node keeps out of its combined statements after a failure. It then starts again. */
+/**
+ * The maximum number of rings that a node keeps out of its combined statements after a failure.
+ * Beyond the limit, the node forgets these rings and combines their calls again.
+ */
 const MAX_SEPARATED_RINGS = 4096;
 
 /**
- * The second statement of healthy rings passes a statement that has a dead connection. Separated
- * rings count apart, and must not fill the pool's queue.
+ * Healthy rings may run a second statement, so that a statement on a dead connection does not block
+ * them. Separated rings have their own limit, which keeps them from filling the pool's queue.
  */
 const CONCURRENT_STATEMENTS = { healthy: 2, separated: 4 };
 
-/** Further statements, one for each full statement that waits. 1,000 distant leases need them. */
+/**
+ * The number of additional concurrent statements, one for each full batch of waiting calls. They
+ * are needed for 1,000 leases on a distant database.
+ */
 const EXTRA_STATEMENTS = 4;
 
-/** The square exceeds the rows of a statement, so two splits isolate a row. */
+/**
+ * The number of parts into which a failed statement is split. Its square exceeds
+ * `MAX_COMBINED_ROWS`, so two splits isolate a row.
+ */
 const PARTS = 12;
 
-/** A SQLSTATE, except those of connections, standbys and resources, and Prisma's own codes. */
+/**
+ * Matches the SQLSTATE codes that a single row may have caused. It excludes the codes for
+ * connections, standbys and resources, and Prisma's own codes.
+ */
 const MAY_CONCERN_ROW = /^(?!08|2[58]|3D|53|57P|P[1-9])(?=.*\d)[\dA-Z]{5}$/u;
 
-/** A constraint or a trigger has raised the error. */
+/** Matches the errors that a constraint or a trigger raises. */
 const CONCERNS_ROW = /^(?:23|P0)/u;
 
 export class CombinedCalls {
   readonly #run: RunStatement;
   readonly #writes: boolean;
   readonly #waiting = new Set<Call>();
-  /** After a failure, a name shares statements only with its part, until a statement succeeds. */
+  /**
+   * The part to which each name was assigned after a failure. Until one of its statements succeeds,
+   * a name shares statements only with the names of the same part.
+   */
   readonly #parts = new Map<string, symbol>();
   readonly #running = { healthy: 0, separated: 0 };
   #isScheduled = false;
@@ -72,8 +99,9 @@ export class CombinedCalls {
   }
 
   /**
-   * Resolves with the rows that have this key. A row that is marked `locked` repeats the call.
-   * @param values ASCII
+   * Resolves with the rows that have this key. If a row is marked as `locked`, the call is
+   * repeated.
+   * @param values the parameters, which must be ASCII
    */
   call(name: string, key: string, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
     return waitFor(({ resolve, reject }) => {
@@ -130,7 +158,7 @@ export class CombinedCalls {
     const options = { signal: controller.signal };
     const values = [parameterOf(calls)];
     const withdraw = (): void => {
-      // The statement may still wait for a connection.
+      // Update the parameter, because the statement may still be waiting for a connection.
       values[0] = parameterOf(calls);
       if (calls.every(({ isOver }) => isOver)) controller.abort();
     };
@@ -155,9 +183,11 @@ export class CombinedCalls {
   async #recover(calls: readonly Call[], error: unknown, options: AbortOptions): Promise<void> {
     const { code = "" } = driverError(error);
     const isOfRow = await this.#concernsRow(code, calls.length, options);
-    // Repeating a swap that has committed would report a refusal.
+    // Repeat only a statement that has certainly not run, because repeating a committed swap would
+    // report a conflict.
     const mayRepeat = isOfRow && error instanceof ServiceFailure && !error.mayHaveRun;
-    // One slow row may have used up the time of all calls. In an outage, rings only try to read.
+    // A write that timed out is also split, because one slow row may have used up the time of all
+    // calls. Reads are not split, because during an outage rings only try to read.
     if (isOfRow || (this.#writes && options.signal?.aborted === true)) this.#separate(calls);
     for (const call of calls) {
       call.withdraw = undefined;
@@ -167,7 +197,10 @@ export class CombinedCalls {
     }
   }
 
-  /** A timeout or a denial may concern the whole table. The statement then fails without rows too. */
+  /**
+   * Whether an error was caused by a row. A timeout or a denied permission may concern the whole
+   * table, in which case the statement also fails without any rows.
+   */
   async #concernsRow(code: string, count: number, options: AbortOptions): Promise<boolean> {
     if (!MAY_CONCERN_ROW.test(code)) return false;
     if (CONCERNS_ROW.test(code)) return true;

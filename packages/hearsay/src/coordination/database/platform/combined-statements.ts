@@ -1,5 +1,5 @@
 /**
- * The statements of an arbiter, for many records at once. They wait for no locked row, because a
+ * The arbiter's statements for many records at once. They never wait for a locked row, because a
  * waiting statement would delay all its records, and hold a connection that other rings need.
  * @see docs/internals/postgres.md#combined-leases
  * @module
@@ -16,13 +16,17 @@ const CALLS =
   "SELECT c->>0 AS cluster, c->>1 AS name, c->>2 AS key, c->>3 AS value, c->>4 AS expected " +
   "FROM json_array_elements($1::text::json) AS c";
 
-/** An insert cannot skip a conflicting row that is uncommitted. The setting ends with the statement. */
+/**
+ * Writes set a lock timeout, because an insert cannot skip a conflicting row that is uncommitted.
+ * The setting lasts only for this statement.
+ */
 const WRITES = `${CALLS} WHERE set_config('lock_timeout', '200ms', true) IS NOT NULL`;
 
 /**
- * Each function takes the parameters of its statement in `single`, and resolves with as many rows.
- * An arbiter that has served only one name runs `single` itself, which is cheaper to plan.
- * @param table quoted
+ * Each returned function takes the same parameters as its statement in `single`, and resolves with
+ * the same number of rows. An arbiter that has served only one name runs the statement in `single`,
+ * which is cheaper to plan.
+ * @param table the quoted name of the table
  * @param seesDefault whether reads and updates also match the row with the empty cluster name
  */
 export function combinedStatements(
@@ -62,7 +66,8 @@ function statementsOf(table: string, seesDefault: boolean): PostgresStatements {
       `INSERT INTO ${table} (cluster, name, version, value) SELECT cluster, name, key, value ` +
       `FROM (${WRITES}) AS calls ORDER BY name, cluster ON CONFLICT (cluster, name) DO NOTHING ` +
       `RETURNING version AS key, ${DURABLE_COMMIT} AS durability`,
-    // The last SELECT sees the old rows. A row that matches but was not stored is in use.
+    // The last SELECT sees the rows from before the update. A row that matches but was not updated
+    // is locked by another session.
     update:
       `WITH calls AS (${WRITES}), free AS MATERIALIZED (SELECT r.cluster, r.name, calls.key, ` +
       `calls.value, expected FROM ${matches} FOR NO KEY UPDATE OF r SKIP LOCKED), ` +

@@ -30,7 +30,9 @@ export interface PostgresTable {
 
 type Settings = PostgresTable & { readonly cluster: string };
 
-/** PostgreSQL cuts longer identifiers, so two names could mean one table. */
+/**
+ * PostgreSQL truncates longer identifiers, so two different names could refer to the same table.
+ */
 const IDENTIFIER_BYTES = 63;
 
 export const POSTGRES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
@@ -55,7 +57,10 @@ export function quotedTable({ schema, table }: PostgresTable): string {
   return (schema === undefined ? [table] : [schema, table]).map(quotedName).join(".");
 }
 
-/** An identifier cannot be a parameter. Between double quotes, only the double quote has a meaning. */
+/**
+ * Quotes an identifier, because an identifier cannot be a parameter. Between double quotes, only
+ * the double quote needs escaping.
+ */
 export function quotedName(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

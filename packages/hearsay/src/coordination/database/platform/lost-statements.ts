@@ -1,15 +1,17 @@
 /**
- * The statements that a node has given up on, and that may still run on the server. A backend that
- * waits for a lock or a synchronous standby does not notice that its client has gone, and the client
- * cannot tell that wait from a dead connection. Only the server's list of backends shows the difference.
+ * Tracks lost statements: those that a node has given up on, but that may still be running on the
+ * server. A backend that waits for a lock or a synchronous standby does not notice that its client
+ * has gone, and the client cannot tell that wait from a dead connection. Only the server's list of
+ * backends shows the difference.
  * @see docs/internals/postgres.md#stalls-and-dead-connections
  * @module
  */
 import type { PostgresRow } from "./postgres-errors.ts";
 
 /**
- * Lists the busy backends of this role, without locking a table. `id` changes with each transaction.
- * After `SET ROLE`, or without `track_activities`, the server shows only transaction IDs.
+ * Lists the busy backends of this role, without locking a table. `id` changes with each
+ * transaction. After `SET ROLE`, or without `track_activities`, the server shows only transaction
+ * IDs.
  */
 export const BUSY_BACKENDS: string =
   "SELECT concat(pid, ' ', coalesce(date_part('epoch', xact_start)::text, concat(backend_xid, ' ', backend_xmin))) AS id, " +
@@ -25,7 +27,10 @@ interface Group {
   readonly lane: string;
   readonly text: string;
   count: number;
-  /** The backends that have run this text in every list since the latest loss. Unset before the first list. */
+  /**
+   * The backends that were running this statement in every list since the latest statement was
+   * lost. It is unset before the first list.
+   */
   backends?: ReadonlySet<unknown>;
 }
 
@@ -39,7 +44,7 @@ export class LostStatements {
     this.#groups = [...others, { lane, text, count: (earlier?.count ?? 0) + 1 }];
   }
 
-  /** In one lane, or in all lanes. */
+  /** Counts the lost statements in one lane or, without `lane`, in all lanes. */
   count(lane?: string): number {
     let sum = 0;
     for (const group of this.#groups) if ((lane ?? group.lane) === group.lane) sum += group.count;
@@ -53,7 +58,7 @@ export class LostStatements {
    * @returns the lanes that have a proven stall
    */
   async review(list: () => Promise<readonly PostgresRow[]>): Promise<ReadonlySet<string>> {
-    // The list says nothing about a statement that is lost later.
+    // Capture the groups first, because the list says nothing about a statement that is lost later.
     const groups = this.#groups;
     const rows = await list();
     const stalled = new Set<string>();

@@ -1,13 +1,15 @@
 /**
- * One call of a function of the schema, as a "submittable". That is how `pg` lets a library such as
- * pg-copy-streams send its own protocol messages. The result is always one string, so the call asks
- * for no row description.
+ * One call of a function in hearsay's schema, as a "submittable". Submittables are how `pg` lets a
+ * library such as pg-copy-streams send its own protocol messages. The result is always one string,
+ * so the call does not request a row description.
  * @see https://www.postgresql.org/docs/current/protocol-message-formats.html
  * @module
  */
 import crypto from "node:crypto";
 
-/** A statement that returns one string as the column `result`. Its text and its values are ASCII. */
+/**
+ * A statement that returns one string as the column `result`. Its text and its values are ASCII.
+ */
 export interface FunctionCall {
   readonly name: string;
   readonly text: string;
@@ -19,24 +21,33 @@ export interface PgConnection {
   readonly stream: { write(bytes: string, encoding: "latin1"): unknown };
 }
 
-/** The names that were prepared on each connection. A connection is discarded after any error. */
+/**
+ * The names of the statements that were prepared on each connection. A connection is discarded
+ * after any error.
+ */
 const PREPARED = new WeakMap<PgConnection, Set<string>>();
 
 /** Executes the unnamed portal without a row limit, and commits. */
 const EXECUTE_AND_SYNC = message("E", `\0${int32(0)}`) + message("S", "");
 
-/** The name depends only on the text, because a pooler may let several programs share a connection. */
+/**
+ * The statement's name depends only on its text, because a pooler may let several programs share a
+ * connection.
+ */
 export function functionCall(text: string): FunctionCall {
   const hash = crypto.createHash("sha256").update(text).digest("hex");
   return { name: `hearsay_${hash.slice(0, 32)}`, text };
 }
 
-/** `text`, `values` and `callback` are public, because tracing libraries and `query_timeout` use them. */
+/**
+ * `text`, `values` and `callback` are public, because tracing libraries and `query_timeout` use
+ * them.
+ */
 export class Submittable {
   readonly text: string;
   readonly values: string[];
   callback: Callback;
-  /** Empty for the unnamed statement, which is parsed each time. */
+  /** The name is empty for the unnamed statement, which is parsed each time. */
   readonly #name: string;
   #result: unknown;
 
@@ -47,7 +58,10 @@ export class Submittable {
     this.callback = callback;
   }
 
-  /** A single string, with one character for each byte, needs no buffer and one system call. */
+  /**
+   * Writes all messages as one string with one character per byte, which needs no buffer and only
+   * one system call.
+   */
   submit(connection: PgConnection): void {
     const name = this.#name;
     let bytes = bind(name, this.values) + EXECUTE_AND_SYNC;
@@ -62,7 +76,7 @@ export class Submittable {
     this.#result = fields[0];
   }
 
-  /** The commit follows, and may still fail. */
+  /** Does nothing, because the commit comes after this message and may still fail. */
   handleCommandComplete(): void {}
 
   handleReadyForQuery(): void {
@@ -74,7 +88,7 @@ export class Submittable {
   }
 }
 
-/** Declares no parameter types, because the text has casts. */
+/** Builds a Parse message. It declares no parameter types, because the statement contains casts. */
 function parse(name: string, text: string): string {
   return message("P", `${name}\0${text}\0${int16(0)}`);
 }

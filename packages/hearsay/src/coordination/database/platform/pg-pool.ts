@@ -1,6 +1,6 @@
 /**
- * Runs statements on a pool of `pg`, and discards the connection of a statement that is cancelled.
- * Functions of the schema are called as prepared statements.
+ * Runs statements on a `pg` pool, and discards the connection of a statement that is cancelled. The
+ * functions in hearsay's schema are called as prepared statements.
  * @see docs/internals/postgres.md#prepared-statements
  * @module
  */
@@ -11,7 +11,7 @@ import type { Callback, PgConnection, FunctionCall } from "./pg-call.ts";
 import { driverError, NoConnection, SQLSTATE } from "./postgres-errors.ts";
 
 interface Client {
-  /** Missing with `pg-native`. */
+  /** This property is missing with `pg-native`. */
   readonly connection?: PgConnection;
   /** A client in pipeline mode refuses submittables. */
   readonly pipeline?: boolean;
@@ -33,31 +33,40 @@ interface Execution {
   readonly statement: string | FunctionCall;
   readonly values: string[];
   readonly waiter: Waiter<unknown>;
-  /** Set while the statement is in flight. */
+  /** The connection in use, which is set while the statement is in flight. */
   checkout: Checkout | undefined;
   cancellation: Error | undefined;
 }
 
-/** The pool applies `maxUses` and `maxLifetimeSeconds` only when it gets a connection back. */
+/**
+ * A connection is returned after this many calls, because the pool applies `maxUses` and
+ * `maxLifetimeSeconds` only when it gets a connection back.
+ */
 const CALLS_PER_CHECKOUT = 64;
 
 export class PgPool {
   readonly #pool: Pool;
   #prepares = true;
-  /** The connection of a call that has just ended. The next call of this event-loop iteration takes it. */
+  /**
+   * The connection of a call that has just finished. The next call in this event-loop iteration
+   * reuses it.
+   */
   #spare: Checkout | undefined;
 
   private constructor(pool: Pool) {
     this.#pool = pool;
   }
 
-  /** `undefined` unless the source is a pool of `pg`. */
+  /** Wraps a `pg` pool. Returns `undefined` for any other source. */
   static of(source: object): PgPool | undefined {
     const isPool = "connect" in source && "idleCount" in source && "Client" in source;
     return isPool ? new PgPool(source as object as Pool) : undefined;
   }
 
-  /** The connections that nobody uses or waits for, including those that the pool may still open. */
+  /**
+   * The number of connections that nobody uses or waits for, including those that the pool may
+   * still open.
+   */
   get free(): number {
     const { options, totalCount, idleCount, waitingCount } = this.#pool;
     const spare = this.#spare?.isReleased === false ? 1 : 0;
@@ -65,9 +74,10 @@ export class PgPool {
   }
 
   /**
-   * Resolves the waiter with the rows, or with `{ rows }`.
-   * @returns a function that discards the statement's connection. A statement that still waits for a
-   *   connection is not sent, and rejects when its turn comes, because the pool's queue has no way out.
+   * Runs a statement, and resolves the waiter with the rows or with `{ rows }`.
+   * @returns a function that discards the statement's connection. A statement that is still waiting
+   * for a connection is not sent. It rejects only when it gets a connection, because a request
+   * cannot be removed from the pool's queue.
    */
   call(statement: string | FunctionCall, values: string[], waiter: Waiter<unknown>): () => void {
     const execution: Execution = {
@@ -122,7 +132,10 @@ export class PgPool {
     }
   }
 
-  /** Keeps a connection only beside an idle one, so that the program's next query neither waits nor connects. */
+  /**
+   * Keeps the connection as the spare only if the pool has another idle connection, so that the
+   * program's next query neither waits nor has to connect.
+   */
   #checkIn(checkout: Checkout): void {
     const isDue = this.#pool.idleCount === 0 || checkout.calls === CALLS_PER_CHECKOUT;
     if (isDue || this.#spare !== undefined) return checkout.release();
@@ -136,19 +149,22 @@ export class PgPool {
   };
 
   /**
-   * Stops preparing if the error shows a pooler that does not keep prepared statements. Returns
+   * Stops preparing statements if the error indicates a pooler that does not keep them. Returns
    * whether the statement has certainly not run for that reason.
    */
   #adaptTo(error: unknown): boolean {
     const { code, message } = driverError(error);
     const isRefused = code === SQLSTATE.unknownStatement || code === SQLSTATE.duplicateStatement;
-    // A pooler that parses the protocol may have its own code.
+    // Also check the message, because a pooler that parses the protocol may use its own error code.
     if (isRefused || /prepared statement/iu.test(message)) this.#prepares = false;
     return isRefused;
   }
 }
 
-/** A client that is taken from the pool. Any error releases it, and the pool then discards it. */
+/**
+ * A client that is checked out of the pool. Any error releases the client, and the pool then
+ * discards it.
+ */
 class Checkout {
   calls = 0;
   isReleased = false;

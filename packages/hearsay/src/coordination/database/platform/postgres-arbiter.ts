@@ -1,5 +1,5 @@
 /**
- * An arbiter in a table of PostgreSQL: a row for each name.
+ * An arbiter that uses a PostgreSQL table, with one row for each name.
  * @module
  */
 import crypto from "node:crypto";
@@ -25,7 +25,8 @@ import { combinedStatements } from "./combined-statements.ts";
  * const arbiter = postgresArbiter(new pg.Pool());
  * node.single("billing", bill, { policy: { arbiter } });
  * ```
- * @param database a `pg` pool, a client that runs no transactions, or a function that runs a statement
+ * @param database a `pg` pool, a client that runs no transactions, or a function that runs a
+ * statement
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgresArbiter(
@@ -35,7 +36,9 @@ export function postgresArbiter(
   return withArbiterErrors("PostgreSQL", () => arbiterIn(database, options));
 }
 
-/** The arbiter, whose calls reject with a `ServiceFailure`. */
+/**
+ * Creates the arbiter without converting its errors, so its calls reject with a `ServiceFailure`.
+ */
 export function arbiterIn(
   database: PostgresQuery | { readonly query: PostgresQuery },
   options: PostgresArbiterOptions,
@@ -60,7 +63,8 @@ export function arbiterIn(
     },
 
     async swap(name, version, value, abort = {}) {
-      // A counter would repeat versions after a row was deleted, or a backup restored.
+      // Versions are random, because a counter would repeat versions after a row was deleted or a
+      // backup was restored.
       const next = crypto.randomUUID();
       const values = [cluster, name, next, value, ...(version === undefined ? [] : [version])];
       const run = version === undefined ? insert : update;

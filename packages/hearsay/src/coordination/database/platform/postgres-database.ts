@@ -29,42 +29,51 @@ import type { Connections, Lane, Statement } from "./statement-limit.ts";
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
 
-/** A statement, through all its attempts. */
+/** The execution of a statement, across all its attempts. */
 interface Run extends Waiter<PostgresRow[]> {
   readonly lane: Lane;
   readonly statement: Statement;
   readonly values: string[];
   readonly options: AbortOptions;
   attempts: number;
-  /** The outcome of creating the objects that the statement has missed. */
+  /** The outcome of creating the objects that the statement found missing. */
   creation: { readonly error?: unknown } | undefined;
   isOver: boolean;
-  /** Gives up the latest attempt. */
+  /** Cancels the latest attempt. */
   cancel: (() => void) | undefined;
   timer: NodeJS.Timeout | undefined;
 }
 
-/** Callers also abort statements that they no longer need, which should not cost a healthy connection. */
+/**
+ * An aborted statement gets this long to finish before it is cancelled. Callers also abort
+ * statements that they merely no longer need, and that should not cost a healthy connection.
+ */
 const ABANDONED_MS = RESPONSE_MS;
-/** The timeout of statements that no signal limits, such as those that create the tables. */
+/** The timeout of statements without an abort signal, such as those that create the tables. */
 const UNATTENDED_MS = MINUTE_MS;
 
 /**
- * How often hearsay runs a statement that fails with a serialization failure. Each failure means
- * that another node has succeeded.
+ * The maximum number of times that hearsay runs a statement that fails with a serialization
+ * failure. Each failure means that another node has succeeded.
  */
 const MAX_STATEMENT_ATTEMPTS = 20;
 
-/** Connections of a pool that hearsay examines to find the one that is connected to a standby. */
+/**
+ * The maximum number of pooled connections that hearsay examines to find a connection to a standby.
+ */
 const MAX_EXAMINED_CONNECTIONS = 32;
 
-/** Successful statements between two looks for objects that were not there yet. */
+/** The number of successful statements between two checks for objects that did not exist yet. */
 const LOOK_EVERY = 32;
 
 /** True on a standby, and on a primary that was demoted with `default_transaction_read_only`. */
 export const IS_READ_ONLY = "current_setting('transaction_read_only') = 'on'";
 
-/** `off` loses commits in a crash, and `local` in a failover. This raises both for one transaction; other levels stay. */
+/**
+ * Makes a commit durable. With `synchronous_commit` set to `off`, a crash loses commits, and with
+ * `local`, a failover does. This expression raises both levels to `on` for one transaction, and
+ * leaves other levels unchanged.
+ */
 export const DURABLE_COMMIT: string =
   "CASE WHEN current_setting('synchronous_commit') IN ('off', 'local') " +
   "THEN set_config('synchronous_commit', 'on', true) END";
@@ -78,16 +87,19 @@ const MISSING: ReadonlySet<unknown> = new Set([
   SQLSTATE.olderSchema,
 ]);
 
-/** A function hides the size of its pool, for which docs/postgres.md demands at least this. */
+/**
+ * The pool size that is assumed for a query function, which hides the real size. docs/postgres.md
+ * requires at least this size.
+ */
 const ASSUMED_POOL_SIZE = 4;
 
-/** A database, arbiters and providers that share a pool also share its limit. */
+/** Databases, arbiters and discovery providers that share a pool also share one statement limit. */
 const LIMITS = new WeakMap<object, StatementLimit>();
 
 export class PostgresDatabase {
   readonly #limit: StatementLimit;
   readonly #objects: PostgresObjects;
-  /** A single client of `pg` does not reconnect, so its connection must not be terminated. */
+  /** A single `pg` client does not reconnect, so its connection must not be terminated. */
   readonly #isPool: boolean;
   #hasExisted = false;
   #successes = 0;
@@ -102,8 +114,9 @@ export class PostgresDatabase {
   }
 
   /**
-   * A statement that only reads must return `IS_READ_ONLY` as the string `standby`, or raise an error on a standby.
-   * @throws ServiceFailure; the reason of the signal
+   * Runs a statement, and resolves with its rows. A statement that only reads must return
+   * `IS_READ_ONLY` as a string in the column `standby`, or raise an error on a standby.
+   * @throws ServiceFailure, or the signal's reason if the call is aborted
    */
   rows(
     lane: Lane,
@@ -114,7 +127,10 @@ export class PostgresDatabase {
     return this.decoded(lane, statement, values, options, (rows) => rows);
   }
 
-  /** As `rows`, and applies `decode` to them. A successful statement creates one promise, because a durable write pays for each. */
+  /**
+   * Like `rows`, but applies `decode` to the rows. A successful statement creates only one promise,
+   * because each promise adds to the cost of a durable write.
+   */
   decoded<T>(
     lane: Lane,
     statement: Statement,
@@ -142,7 +158,7 @@ export class PostgresDatabase {
     }, options);
   }
 
-  /** Resolves once the objects' statement `protect` has been tried. */
+  /** Resolves once the statement `PostgresObjects.protect` has been attempted. */
   protect(): Promise<void> {
     return (this.#protection ??= this.#protect());
   }
@@ -152,7 +168,8 @@ export class PostgresDatabase {
     try {
       if (protect !== undefined) await this.#query(protect);
     } catch {
-      // The node works without it, and the next start of any node tries again.
+      // Ignore the error: the node works without this statement, and the next start of any node
+      // tries again.
     }
   }
 
@@ -229,7 +246,10 @@ export class PostgresDatabase {
     return standbyError(cause);
   }
 
-  /** `IF NOT EXISTS` fails in several ways when another process wins the race. So an error counts only if the table is still missing. */
+  /**
+   * Creates the missing objects. `IF NOT EXISTS` fails in several ways when another process wins
+   * the race, so an error counts only if the table is still missing afterwards.
+   */
   async #create(): Promise<{ readonly error?: unknown }> {
     const { create, repair } = this.#objects;
     try {
@@ -247,18 +267,22 @@ export class PostgresDatabase {
     try {
       if (prepare !== undefined) await this.#query(prepare);
     } catch (error) {
-      // After any other failure, `create` could hide a table that has lost only its view.
+      // Continue only if the server has refused the statement. After any other failure, `create`
+      // could hide a table that has lost only its view.
       if (!isRefused(error)) throw error;
     }
   }
 
-  /** A success alone proves nothing: the statement may have used only the tables of 0.3. */
+  /**
+   * Checks whether the objects exist. A successful statement does not prove that, because it may
+   * have used only the tables of version 0.3.
+   */
   async #look(): Promise<void> {
     const exists = this.#objects.repair?.exists;
     try {
       if (exists !== undefined) this.#hasExisted ||= rowsOf(await this.#query(exists)).length > 0;
     } catch {
-      // The caller's statement has succeeded, and a later one looks again.
+      // Ignore the error: the caller's statement has succeeded, and a later statement checks again.
     }
   }
 }
@@ -273,7 +297,7 @@ function connectionsOf(source: PostgresQuery | { readonly query: PostgresQuery }
   const query = queryOf(source);
   const pg = PgPool.of(source);
   if (pg !== undefined) return { send: pg.call.bind(pg), free: () => pg.free };
-  // The `sql` of postgres.js and of Bun shows its size.
+  // The `sql` object of postgres.js and of Bun exposes its pool size.
   const size = (source as { options?: { max?: number } }).options?.max ?? ASSUMED_POOL_SIZE;
   return {
     send: (statement, values, { resolve, reject }) =>
@@ -292,6 +316,7 @@ function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): Pos
       ? (text, values) => unsafe.call(source, text, values)
       : source;
   }
-  // Only the type: a connection string, which is the likely mistake, has a password.
+  // Report only the type, because the likely mistake is a connection string, which contains a
+  // password.
   throw optionError("database", "a pool of pg, or a function (text, values)", typeof source);
 }

@@ -1,7 +1,7 @@
 /**
- * Where the default tables of the arbiter and of discovery are created: in a schema of their own, behind
- * a view. Migration tools such as `drizzle-kit push` drop what they do not know from the schema `public`,
- * and a dropped view loses no rows.
+ * Creates the default tables of the arbiter and of discovery in a schema of their own, behind
+ * views. Migration tools such as `drizzle-kit push` drop unknown objects from the schema `public`,
+ * and dropping a view loses no rows.
  * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
@@ -24,15 +24,19 @@ IF to_regclass('hearsay_${name}') IS NULL THEN
 END IF;${revokeFromOutsiders([name], "used")}`;
 }
 
-/** The statement that closes views which an earlier version has created. */
+/**
+ * Returns the statement that revokes other roles' access to views that an earlier version has
+ * created.
+ */
 export function protectViews(...names: TableName[]): string {
   return doBlock(revokeFromOutsiders(names, "used"));
 }
 
 /**
- * The objects of `postgresArbiter` or `postgresDiscovery`. Programs with a schema of their own on the
- * `search_path` must not share a table, and for a role named hearsay a new schema would hide `public`.
- * @param table quoted
+ * Returns the database objects of `postgresArbiter` or `postgresDiscovery`. The separate schema is
+ * skipped in two cases: programs with a schema of their own on the `search_path` must not share a
+ * table, and for a role named hearsay, a new schema `hearsay` would hide `public`.
+ * @param table the quoted name of the table
  */
 export function standaloneObjects(
   table: string,
@@ -50,7 +54,7 @@ END`;
   return { ...objects, prepare: doBlock(block), protect: protectViews(name) };
 }
 
-/** Sequelize takes dollar quotes for parameters. */
+/** Uses single quotes, because Sequelize mistakes dollar quotes for parameters. */
 function doBlock(block: string): string {
   return `DO '${block.replaceAll("'", "''")}'`;
 }

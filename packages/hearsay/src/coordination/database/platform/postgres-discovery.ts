@@ -1,5 +1,6 @@
 /**
- * A registry in a table of PostgreSQL: a row for each node, which expires by the server's clock.
+ * A discovery registry in a PostgreSQL table. Each node has one row, which expires by the server's
+ * clock.
  * @module
  */
 import { optionTable } from "../../../core/kernel/index.ts";
@@ -51,7 +52,8 @@ interface Registry extends Discovery {
  * ```ts
  * const node = createNode({ discovery: postgresDiscovery(new pg.Pool()) });
  * ```
- * @param database a `pg` pool, a client that runs no transactions, or a function that runs a statement
+ * @param database a `pg` pool, a client that runs no transactions, or a function that runs a
+ * statement
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgresDiscovery(
@@ -66,7 +68,7 @@ export function postgresDiscovery(
   );
 }
 
-/** @param table quoted */
+/** @param table the quoted name of the table */
 export function discoveryIn(postgres: PostgresDatabase, table: string): Registry {
   const sql = statementsOf(table);
   const keyOf = ({ cluster = "", address, name }: DiscoveryQuery): string[] =>
@@ -83,7 +85,7 @@ export function discoveryIn(postgres: PostgresDatabase, table: string): Registry
       // reached the database again, must find those nodes, so only a repeated lookup trusts expiry.
       const list = hasAnswered ? sql.sweepAndList : sql.list;
       hasAnswered = false;
-      // Two statements: the list must be read after the entry is committed.
+      // Use two statements, because the list must be read after this node's row is committed.
       await postgres.rows("discovery", sql.register, [...key, `${query.ttlMs}`], query);
       const rows = await postgres.rows("discovery", list, key.slice(0, 1), query);
       hasAnswered = true;
@@ -111,7 +113,8 @@ function statementsOf(
       "ON CONFLICT (cluster, address) DO UPDATE SET name = excluded.name, expires = excluded.expires",
     list,
     listLive,
-    // Nodes that sweep at once skip each other's rows, so they cannot deadlock.
+    // Nodes that delete expired rows concurrently skip each other's locked rows, so they cannot
+    // deadlock.
     sweepAndList:
       `WITH swept AS (DELETE FROM ${table} WHERE (cluster, address) IN (SELECT cluster, address ` +
       `FROM ${table} WHERE cluster = $1 AND expires < now() FOR UPDATE SKIP LOCKED)) ` +

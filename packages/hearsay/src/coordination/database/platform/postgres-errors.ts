@@ -1,11 +1,14 @@
 /**
- * PostgreSQL's errors, as messages with a remedy.
+ * Converts PostgreSQL's errors into messages with a remedy.
  * @module
  */
 import { describeThrown } from "../../../core/kernel/index.ts";
 import { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
 
-/** From the appendix "PostgreSQL Error Codes" of the manual. The class `HS` is raised by our functions. */
+/**
+ * The codes come from the appendix "PostgreSQL Error Codes" of the PostgreSQL manual. hearsay's own
+ * functions raise the class `HS`.
+ */
 export const SQLSTATE = {
   readOnlyTransaction: "25006",
   inFailedTransaction: "25P02",
@@ -25,46 +28,58 @@ export const SQLSTATE = {
 
 export type PostgresRow = Readonly<Record<string, unknown>>;
 
-/** What statements need in the database. */
+/** The database objects, such as tables, that a set of statements needs. */
 export interface PostgresObjects {
-  /** For messages, such as `the table "nodes"`. */
+  /** A description for error messages, such as `the table "nodes"`. */
   readonly name: string;
   /** The statement that creates the objects. */
   readonly create: string;
-  /** Runs before `create`, and may create the objects in a safer place. The server may refuse it. */
+  /**
+   * A statement that runs before `create`, and may create the objects in a safer place. The server
+   * may refuse it.
+   */
   readonly prepare?: string;
-  /** Revokes privileges that other roles should not have. Runs once, after the first successful statement. */
+  /**
+   * Revokes privileges that other roles should not have. Runs once, after the first successful
+   * statement.
+   */
   readonly protect?: string;
   /** `statement` replaces `create` once the query `exists` has returned a row. */
   readonly repair?: { readonly exists: string; readonly statement: string };
-  /** What an administrator runs if privileges are missing. */
+  /** The SQL that an administrator runs if privileges are missing. */
   readonly grant: string;
-  /** What an administrator runs if the objects are missing. */
+  /** The SQL that an administrator runs if the objects are missing. */
   readonly setUp: string;
 }
 
-/** The server has rolled the statement back, or no connection was made. After any other error, it may have committed. */
+/**
+ * These codes mean that the server has rolled the statement back, or that no connection was made.
+ * After any other error, the statement may have committed.
+ */
 const NOT_RUN =
   /^(?:(?:0A|2[2358]|3[DF]|4[24]|5[45]|HS|P0)\w{3}|40001|40P01|53300|57014|57P03|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|P1001)$/u;
 
 /** The SQLSTATE classes of missing privileges, unknown syntax and unsupported features. */
 const REFUSED = /^(?:42|0A)/u;
 
-/** Where Drizzle, Sequelize and Prisma keep the driver's error. */
+/** The properties in which Drizzle, Sequelize and Prisma keep the driver's error. */
 const WRAPPERS = ["cause", "parent", "meta", "driverAdapterError"];
 const WRAPPER_DEPTH = 4;
 
 const USE_THE_PRIMARY =
   "connect to the primary server, with transactions that may write. An ORM must not send hearsay's SELECT statements to a read replica: in Sequelize, pass useMaster: true";
 
-/** @param table quoted */
+/** @param table the quoted name of the table */
 export function tableObjects(table: string, columns: string): PostgresObjects {
   const create = `CREATE TABLE IF NOT EXISTS ${table} ${columns}`;
   const grant = `GRANT SELECT, INSERT, UPDATE, DELETE ON ${table} TO <your role>`;
   return { name: `the table ${table}`, create, grant, setUp: `${create}; ${grant}` };
 }
 
-/** The innermost error that has a code. An ORM's own message may contain the parameters, so it is a last resort. */
+/**
+ * Returns the innermost error that has a code. An ORM's own message may contain the parameters, so
+ * it is used only as a last resort.
+ */
 export function driverError(error: unknown): { message: string; code: string | undefined } {
   let found = { message: describeThrown(error).message, code: undefined as string | undefined };
   let level = [error];
@@ -82,7 +97,10 @@ export function driverError(error: unknown): { message: string; code: string | u
   return found;
 }
 
-/** The pool has given no connection, so nothing was sent. Its `cause` is the pool's error. */
+/**
+ * The error when the pool has provided no connection, so nothing was sent. Its `cause` is the
+ * pool's error.
+ */
 export class NoConnection extends Error {}
 
 export function mayHaveRun(error: unknown): boolean {
@@ -154,7 +172,7 @@ export function rowsOf(result: unknown): PostgresRow[] {
 }
 
 function codeOf({ originalCode, code, errno }: Record<string, unknown>): unknown {
-  // Bun's client has one `code` for all errors of the server.
+  // Bun's client uses one `code` for all server errors, and puts the SQLSTATE in `errno`.
   return originalCode ?? (code === "ERR_POSTGRES_SERVER_ERROR" ? errno : code);
 }
 

@@ -1,9 +1,10 @@
 /**
  * The PL/pgSQL functions behind durable maps and ticks. PostgreSQL caches their plans for each
- * connection, also behind a transaction pooler.
+ * connection, even behind a transaction pooler.
  *
- * Each function takes the schema version that its caller needs, and returns one string: records of
- * tab-separated fields, of which the first record starts with the server's clock.
+ * Each function takes the schema version that its caller needs, and returns one string. The string
+ * consists of records with tab-separated fields, and the first record starts with the server's
+ * clock.
  * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
@@ -13,40 +14,58 @@ import { SQLSTATE } from "./postgres-errors.ts";
 /** Turns the body of a function into an SQL string. */
 export type Quote = (body: string) => string;
 
-/** The functions refuse callers that need an earlier schema. Those of the previous release must be served, for rolling upgrades. */
+/**
+ * The functions refuse callers that need an older schema version than this. They must serve callers
+ * of the previous release, so that rolling upgrades work.
+ */
 const OLDEST_SERVED = 1;
 
-/** Expired rows and ticks that one clean-up removes from PostgreSQL, of each kind. */
+/**
+ * The maximum number of expired rows, and of expired ticks, that one clean-up removes from
+ * PostgreSQL.
+ */
 export const MAX_CLEANED_ROWS = 5000;
 
-/** A cursor that was not used for this long cannot be verified, and counts as restored. */
+/**
+ * A cursor that was not used for this long cannot be verified, and is treated as if the database
+ * had been restored.
+ */
 const WITNESS_KEEP_MS = 86_400_000;
 const WITNESS_RENEWAL_MS = 3_600_000;
 
-/** No escaped cluster name is a lone `%`. */
+/** Witness rows use the cluster name `%`, which cannot collide with any escaped cluster name. */
 const WITNESSES = "cluster = '%' AND map = 'cursor'";
 
 const NOW_US = "(date_part('epoch', clock_timestamp()) * 1000000)::bigint";
 
-/** A plan that was cached while a table was nearly empty must stay fast when the table grows. */
+/**
+ * These settings force index scans, because a plan that was cached while a table was nearly empty
+ * must stay fast when the table grows.
+ */
 const INDEX_SCANS =
   "SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off";
 
-/** The same for a function that finds rows only by their primary key. Each setting costs time. */
+/**
+ * Like `INDEX_SCANS`, for a function that finds rows only by their primary key. It has fewer
+ * settings, because each setting costs time.
+ */
 const KEY_LOOKUPS = "SET enable_seqscan = off";
 
-/** The row `r` as a record. The prefix tells an empty value from a deletion. */
+/** Formats the row `r` as a record. The prefix `=` distinguishes an empty value from a deletion. */
 const RECORD = `concat(r.map, chr(9), coalesce(r.long_key, r.key), chr(9), r.stamp, chr(9), r.writer,
       chr(9), r.expires_at, chr(9), '=' || encode(r.value, 'base64'))`;
 
 const IS_THE_KEY = "r.cluster = in_cluster AND r.map = in_map AND r.key = in_key";
 
-/** `pg_restore` creates indexes after it has copied the rows, so without the index the table may be incomplete. */
+/**
+ * `pg_restore` creates indexes after it has copied the rows, so without the index the table may be
+ * incomplete.
+ */
 export const lacksRows = (schema: string): string => `to_regclass('${schema}.rows_by_xid') IS NULL`;
 
 export const RAISE_LOST_TABLES: string = `RAISE 'the tables were dropped, or are being restored' USING ERRCODE = '${SQLSTATE.lostTables}'`;
 
-/** @param schema quoted */
+/** @param schema the quoted name of the schema */
 export function postgresFunctions(schema: string, version: number, quote: Quote): string {
   const define = ({
     name,
@@ -91,7 +110,10 @@ function signature(schema: string, name: string, parameters: string): string {
   return `${schema}.${name}(known int, in_cluster text, ${parameters})`;
 }
 
-/** Rows that a restore copies into a live table have old transaction IDs, which no poll would find. */
+/**
+ * Creates a trigger that gives inserted rows the current transaction ID. Rows that a restore copies
+ * into a live table have old transaction IDs, so no poll would find them.
+ */
 function adoption(schema: string, quote: Quote): string {
   return `CREATE OR REPLACE FUNCTION ${schema}.adopt_row() RETURNS trigger LANGUAGE plpgsql
 AS ${quote("BEGIN NEW.xid := pg_current_xact_id(); RETURN NEW; END ")};
@@ -103,7 +125,7 @@ END IF;`;
 
 interface Definition {
   readonly name: string;
-  /** Those behind the version and the cluster. */
+  /** The parameters that follow the schema version and the cluster. */
   readonly parameters: string;
   readonly variables?: string;
   readonly settings?: string;
@@ -111,8 +133,8 @@ interface Definition {
 }
 
 /**
- * Writes the row that the variables `in_…` describe. Sets `answer` to its stamp and expiry or, if the
- * write is refused, to the current row.
+ * Writes the row that the variables `in_…` describe. Sets `answer` to its stamp and expiry or, if
+ * the write is refused, to the current row.
  */
 function writeRow(schema: string, longKey: string, imported: string): string {
   const expiry = "CASE WHEN in_value IS NULL THEN now_ms ELSE now_ms + in_ttl END";
@@ -139,7 +161,10 @@ function writeRow(schema: string, longKey: string, imported: string): string {
     END IF;`;
 }
 
-/** The usual write. Splitting a batch would take a tenth of its time. */
+/**
+ * Writes a single row, which is the usual case. Parsing a batch would take a tenth of the write's
+ * time.
+ */
 function writeOne(schema: string): Definition {
   return {
     name: "write_row",
@@ -197,12 +222,14 @@ function load(schema: string): Definition {
 }
 
 /**
- * A cursor has the snapshot whose rows were all delivered. New rows belong to transactions that were
- * open in that snapshot or began later, so a long transaction costs one index lookup per poll.
+ * A cursor contains the snapshot whose rows have all been delivered. New rows belong to
+ * transactions that were open in that snapshot or began later, so a long transaction costs one
+ * index lookup per poll.
  *
- * A cursor also names a witness: a row that was committed after its snapshot. A synchronous standby
- * has the witness, and therefore reuses no transaction ID of the snapshot. An older physical backup
- * lacks the witness, and a logical restore changes its `xmin`.
+ * A cursor also names a witness: a row that was committed after the cursor's snapshot, and that
+ * reveals a restore. A synchronous standby has the witness, and therefore reuses no transaction ID
+ * of the snapshot. An older physical backup lacks the witness, and a logical restore changes the
+ * witness's `xmin`.
  */
 function changes(schema: string): Definition {
   const variables = `

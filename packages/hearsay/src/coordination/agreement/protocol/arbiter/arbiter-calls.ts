@@ -1,10 +1,13 @@
 /**
- * Calls of a ring's arbiter, one at a time, and the text of its record.
+ * Calls to a ring's arbiter, of which only one is in flight at a time, and the encoding of the
+ * arbiter's record.
  * @module
  */
 import type { RingStep, LeaderRecord } from "../ring-state.ts";
 
-/** Stands for a leader that this node does not know. No node has the voter id 0. */
+/**
+ * A stand-in for the record of a leader that this node does not know. No node has the voter id 0.
+ */
 export const UNKNOWN_LEADER: LeaderRecord = {
   term: 0,
   round: 0,
@@ -20,10 +23,11 @@ export function consultArbiter(step: RingStep): void {
 }
 
 /**
- * Compare-and-swap of the record that this node last saw for `leader`. Without `leader`, a read.
+ * Replaces the record that this node last saw with `leader`, using a compare-and-swap. If `leader`
+ * is `undefined`, only reads the record.
  */
 export function callArbiter(step: RingStep, leader: LeaderRecord | undefined): void {
-  // With the serial, only a touch leaves the value unchanged.
+  // The serial number makes each value unique, so only `touchRecord` leaves the value unchanged.
   const serial = step.ring.arbitration.calls;
   send(step, leader, leader && toAsciiJson({ ...leader, serial }));
 }
@@ -33,7 +37,7 @@ export function touchRecord(step: RingStep): void {
   send(step, undefined, step.ring.arbitration.value);
 }
 
-/** Like a touch, but also asks the leader to resign. */
+/** Rewrites the record like `touchRecord`, but adds a flag that asks the leader to resign. */
 export function contestRecord(step: RingStep): void {
   send(step, undefined, toAsciiJson({ ...step.ring.arbitration.leader, isContested: true }));
 }
@@ -42,7 +46,10 @@ export function toAsciiJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(/[^ -~]/g, escaped);
 }
 
-/** A record that another program has written counts as that of an unknown leader. */
+/**
+ * Parses a record. A record that another program has written is treated as the record of an unknown
+ * leader.
+ */
 export function readLeaderRecord(value: string): LeaderRecord {
   const read = parsed(value);
   const { term, round, coordinator, run, seats, ceiling } = read;
@@ -70,7 +77,10 @@ function escaped(unit: string): string {
   return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-/** The leader has transferred leadership to this node, which may take over the record without a wait. */
+/**
+ * Handles a transfer of leadership to this node, which may then take over the record without
+ * waiting.
+ */
 export function acceptTransfer(step: RingStep): void {
   step.ring.arbitration.handedOver = step.ring.term;
   consultArbiter(step);

@@ -1,13 +1,16 @@
 /**
- * An arbiter in place of quorums, as in Vertical Paxos (Lamport, Malkhi and Zhou, 2009).
+ * Consensus with an arbiter instead of quorums, as in Vertical Paxos (Lamport, Malkhi and Zhou,
+ * 2009).
  *
- *     election   a compare-and-swap of the record, after it has not changed for a while
- *     leases     each round of heartbeats is confirmed by a swap, so a leader without the arbiter grants none
- *     commits    need all voters that the record lists. A silent one is first removed from the record
+ *     election   A candidate swaps the record (compare-and-swap) if it has not changed for a while.
+ *     leases     A swap confirms each round of heartbeats, so a leader that cannot reach the
+ *                arbiter grants no leases.
+ *     commits    A commit needs all voters that the record lists. A silent voter is first removed
+ *                from the record.
  *
- * So each listed voter has all commits, like an in-sync replica of Kafka, and can continue alone. The
- * arbiter sees one swap for each heartbeat, and one for each batch of ticks, whatever the number of
- * members and locks.
+ * Each listed voter therefore has all commits, like an in-sync replica in Kafka, and can continue
+ * alone. The arbiter sees one swap for each heartbeat and one for each batch of ticks, regardless
+ * of the number of members and locks.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
@@ -34,19 +37,28 @@ import {
 import { recordTicks } from "./recorded-ticks.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 
-/** Fencing tokens that one swap reserves. Far more than a ring grants in one heartbeat. */
+/**
+ * The number of fencing tokens that one swap reserves. A ring grants far fewer tokens in one
+ * heartbeat interval.
+ */
 export const RESERVED_TOKENS: number = 1 << 20;
 
 /** A swap has made this node the leader in the arbiter's record. */
 export interface TakeOver {
   readonly type: "takeOver";
   readonly leader: LeaderRecord;
-  /** The record that the swap has replaced, and since when this node knew that record. */
+  /**
+   * The record that the swap has replaced. `seenAt` is the time when this node first saw that
+   * record.
+   */
   readonly before: LeaderRecord | undefined;
   readonly seenAt: Instant;
 }
 
-/** Processes the answer to the call in flight. Returns the change of role that the answer requires, if any. */
+/**
+ * Processes the answer to the call in flight. Returns the change of role that the answer requires,
+ * if any.
+ */
 export function applyArbiterAnswer(
   step: RingStep,
   { id, record, hasFailed }: ArbiterAnswer,
@@ -72,7 +84,7 @@ export function applyArbiterAnswer(
   if (lead !== undefined) {
     const isOwn = arbitration.leader?.run === ring.run && arbitration.leader.term === ring.term;
     if (!isOwn || shouldConcede(step, lead)) return { type: "resign" };
-    // A failed swap may still reach the arbiter. Only a successful one rules that out.
+    // A failed swap may still reach the arbiter later. Only a successful swap rules that out.
     if (call.leader === undefined) renew(step, lead);
     else confirmSwap(step, lead, call.leader);
   } else if (!call.isSwap) tryTakeOver(step);
@@ -91,8 +103,8 @@ function confirmSwap(step: RingStep, lead: LeaderState, { round }: LeaderRecord)
 }
 
 /**
- * As the leader: swaps the record if there is a new round or a new tick, or if the voters in sync
- * have changed.
+ * Called on the leader. Swaps the record if there is a new heartbeat round or a new tick, or if the
+ * set of in-sync voters has changed.
  */
 export function keepLeaderRecord(step: RingStep, lead: LeaderState): void {
   const { call, leader, inDoubt, pausedUntil } = step.ring.arbitration;
@@ -108,7 +120,10 @@ export function areTicksRecorded(lead: LeaderState): boolean {
   return lead.recordedVersion >= lead.lastTickVersion;
 }
 
-/** The voters whose answers a commit needs: all that the record lists, or may list by now. */
+/**
+ * Returns the voters that must acknowledge a commit: those that the record lists, and those that a
+ * swap with an unknown outcome may have added.
+ */
 export function listedVoters({ ring: { arbitration } }: RingStep): Set<number> {
   const { leader, call, inDoubt } = arbitration;
   return new Set([leader, call?.leader, inDoubt].flatMap((one) => one?.seats ?? []));
@@ -117,7 +132,8 @@ export function listedVoters({ ring: { arbitration } }: RingStep): Set<number> {
 function renew(step: RingStep, lead: LeaderState): void {
   const { ring } = step;
   const { leader, inDoubt } = ring.arbitration;
-  // While a swap is in doubt, the voters do not change: this node remembers only two lists.
+  // Keep the voters unchanged while the outcome of a swap is unknown, because this node remembers
+  // only two lists of voters.
   const voterIds = inDoubt?.seats ?? votersInSync(step, lead);
   const lastToken = Math.max(ring.replicated?.lastToken ?? 0, lead.floor);
   const ceiling = Math.max(leader?.ceiling ?? 0, lastToken + RESERVED_TOKENS);
@@ -143,14 +159,18 @@ function votersInSync(step: RingStep, lead: LeaderState): number[] {
     const version = lead.followers.get(member.name)?.version ?? 0;
     return listed.has(member.voterId) || version >= Math.max(1, lead.committedVersion);
   });
-  // Commits skip degraded voters only while two healthy members have them, and the leader stays.
+  // Commits skip degraded voters only if two healthy voters store the commits and the leader is not
+  // leaving the ring.
   const healthy = inSync.filter(({ name }) => !step.cluster.isDegraded(name));
   const copies = healthy.filter(({ voterId }) => listed.has(voterId)).length;
   const awaited = told.isEligible && copies >= 2 && isRecordSufficient(step) ? healthy : inSync;
   return [...new Set([own, ...awaited.map(({ voterId }) => voterId)])];
 }
 
-/** As a candidate that has read the record: takes it, if its leader has stopped renewing it. */
+/**
+ * Called on a candidate that has read the record. Takes over the record if its leader has stopped
+ * renewing it.
+ */
 function tryTakeOver(step: RingStep): void {
   const { ring, cluster, now, timing } = step;
   const { leader, seenAt, handedOver } = ring.arbitration;
@@ -162,7 +182,8 @@ function tryTakeOver(step: RingStep): void {
   // A voter that may lack commits waits until all leases have ended. That lets listed voters go
   // first.
   const graceMs = Math.max(ring.graceMs, timing.graceMs);
-  // The leader's read lease rests on this wait, so it follows the leader's timing if that is slower.
+  // The leader's read lease depends on this wait, so use the leader's timing if it is slower than
+  // this node's timing.
   const waitMs = isListed ? (timing.silenceMs * graceMs) / timing.graceMs : graceMs;
   const isInvited = isListed && (leader?.term === handedOver || leader?.run === ring.run);
   if (voterIds.length > 0 && !isListed) {
@@ -186,8 +207,9 @@ function tryTakeOver(step: RingStep): void {
   );
   const term = Math.max(ring.term, ring.highestTerm, leader?.term ?? 0) + 1;
   const own = { term, round: 0, coordinator: step.self, run: ring.run };
-  // An unlisted voter adds itself only as the leader. Otherwise, after a swap in doubt, it
-  // could take its stale replicated state for the latest.
+  // An unlisted voter adds itself to the record only after it has become the leader. Otherwise,
+  // after a swap with an unknown outcome, it could mistake its stale replicated state for the
+  // latest state.
   const next = isListed ? [ring.voterId, ...others] : voterIds;
   const memory = leader === undefined ? recordTicks(step, 0) : leader.memory;
   callArbiter(step, {

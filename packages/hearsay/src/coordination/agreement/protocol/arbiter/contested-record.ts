@@ -1,10 +1,12 @@
 /**
- * Replaces a degraded leader that reaches the arbiter but not its followers, so cannot transfer leadership.
+ * Replaces a degraded leader that reaches the arbiter but not its followers, and therefore cannot
+ * transfer leadership.
  *
- *     a healthy candidate marks the record ──▶ the leader's swap fails ──▶ it reads the mark, and resigns
+ *     a healthy candidate marks the record as contested
+ *       ──▶ the leader's next swap fails ──▶ the leader reads the mark and resigns
  *
- * The mark proves that a successor exists and can write the record. It shortens no wait: the takeover
- * is the same as after a crash of the leader.
+ * The mark proves that a successor exists and can write the record. It does not shorten any wait:
+ * the takeover is the same as after a crash of the leader.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
@@ -13,15 +15,21 @@ import { isAnswering } from "../consensus/follower-quorums.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { LeaderState } from "../leader-state.ts";
 
-/** Covers a successor that yields to other candidates, touches the record, and waits for the leases. */
+/**
+ * This many grace periods give a successor enough time to yield to other candidates, touch the
+ * record, and wait for the leases to expire.
+ */
 const SUCCESSOR_GRACE_PERIODS = 4;
 
-/** Whether an unlisted member can take over without losing data. A record has no updates of a map, and may lack ticks. */
+/**
+ * Whether an unlisted member can take over without losing data. The record never contains the
+ * updates of a map, and it may lack some ticks.
+ */
 export function isRecordSufficient({ ring: { kind, arbitration } }: RingStep): boolean {
   return kind !== "map" && arbitration.leader?.memory?.memoryMs !== undefined;
 }
 
-/** For an unlisted candidate that has just read the record. */
+/** Whether an unlisted candidate that has just read the record should mark it as contested. */
 export function shouldContest(step: RingStep): boolean {
   const { ring, cluster, self, now } = step;
   const { leader, seenAt } = ring.arbitration;
@@ -32,7 +40,10 @@ export function shouldContest(step: RingStep): boolean {
   return isFit && cluster.isDegraded(leader.coordinator) && isLongLeaderless(step);
 }
 
-/** A leader with a healthy follower ignores the mark, because a transfer keeps all jobs and locks. */
+/**
+ * Whether the leader should resign because its record is contested. A leader with a healthy
+ * follower ignores the mark, because a transfer of leadership preserves all jobs and locks.
+ */
 export function shouldConcede({ ring, cluster, self }: RingStep, lead: LeaderState): boolean {
   if (ring.arbitration.leader?.isContested !== true) return false;
   return [...lead.followers.values()]
@@ -40,7 +51,10 @@ export function shouldConcede({ ring, cluster, self }: RingStep, lead: LeaderSta
     .every(({ name }) => name === self || cluster.isDegraded(name));
 }
 
-/** Whether this node has conceded, and must not take its record back yet. */
+/**
+ * Whether this node has resigned because its record was contested, and must not take the record
+ * back yet.
+ */
 export function hasJustConceded({ ring, now, timing }: RingStep): boolean {
   const { leader, seenAt } = ring.arbitration;
   if (leader?.isContested !== true || leader.run !== ring.run) return false;

@@ -1,12 +1,12 @@
 /**
- * What a candidate concludes from its reads of the arbiter's record.
+ * The conclusions that a candidate draws from its reads of the arbiter's record.
  *
- * A record that does not change shows that its holders are gone only if they could have written it.
- * So after a failed call, or if a member with a later state answers, a candidate first *touches*
- * the record: it writes the same value again, and then gives the others time to take over.
+ * An unchanged record shows that the listed voters are gone only if they were able to write it. So
+ * after a failed call, or if a member with a later state answers, a candidate first *touches* the
+ * record: it writes the same value again, and then gives the other members time to take over.
  *
- * A record that has vanished was held. A placeholder that lists no real voter takes its place, so
- * that every candidate waits until the leases have ended.
+ * If a record has vanished, a leader may still hold leases under it. A placeholder that lists no
+ * real voter replaces the record, so that every candidate waits until the leases have expired.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
@@ -26,13 +26,13 @@ export function onArbiterFailure(step: RingStep): void {
   noteHolder(step, "arbiter");
 }
 
-/** Takes the record that a read has found, or that a swap has written. */
+/** Stores the record that a read has returned or that a swap has written. */
 export function observeRecord(step: RingStep, record: ArbiterRecord | undefined): void {
   const { arbitration } = step.ring;
   const value = record?.value ?? placeholderOf(step);
   arbitration.version = record?.version;
   if (value !== arbitration.value) {
-    // The first read after an outage says nothing about writes.
+    // Only a changed value proves that writes succeed. The first read after an outage does not.
     arbitration.isDoubted &&= arbitration.value === undefined;
     arbitration.value = value;
     arbitration.leader = value === undefined ? undefined : readLeaderRecord(value);
@@ -42,15 +42,17 @@ export function observeRecord(step: RingStep, record: ArbiterRecord | undefined)
   if ((arbitration.leader?.seats.length ?? 0) > 0) noteHolder(step, "arbiter");
 }
 
-/** A member with a later state goes before this node. */
+/**
+ * Notes that a member has a later state than this node, and therefore has priority in a takeover.
+ */
 export function onRivalStatus({ ring }: RingStep, { rule, position }: RingStatus): void {
   if (rule !== "arbiter" || ring.rule !== "arbiter") return;
   if (isAhead(position, statePositionOf(ring))) ring.arbitration.isDoubted = true;
 }
 
 /**
- * For a candidate that the record does not list: whether members with more state must still get
- * their chance. Touches the record if that is due.
+ * Whether a candidate that the record does not list must still wait, so that members with a later
+ * state can take over first. Touches the record when that is due.
  */
 export function defersTakeOver(step: RingStep): boolean {
   const { ring, now, timing } = step;
@@ -63,7 +65,8 @@ export function defersTakeOver(step: RingStep): boolean {
     if (now >= later(seenAt, timing.silenceMs)) touchRecord(step);
     return true;
   }
-  // The others need one silence to miss their leader, and may then have to wait out its leases.
+  // The other members need `silenceMs` to notice that their leader is gone, and may then have to
+  // wait for its leases to expire.
   return now < later(touchedAt, timing.graceMs + 2 * timing.silenceMs);
 }
 
@@ -79,8 +82,8 @@ export function isAboutToTakeOver({ ring, now, timing }: RingStep): boolean {
 }
 
 /**
- * Whether a leader that finds its record missing may create it again. No candidate takes over within
- * `silenceMs` of a write, by a clock that may be a fifth faster.
+ * Whether a leader that finds its record missing may create it again. No candidate takes over
+ * within `silenceMs` of a write, measured on the candidate's clock, which may run 20% faster.
  */
 export function mayRestoreRecord({ ring, now, timing }: RingStep): boolean {
   return (
@@ -88,7 +91,10 @@ export function mayRestoreRecord({ ring, now, timing }: RingStep): boolean {
   );
 }
 
-/** The value that stands in for a missing record; `undefined` if nothing shows that it was ever held. */
+/**
+ * Returns the placeholder for a missing record, or `undefined` if there is no evidence that the
+ * record ever had a leader.
+ */
 function placeholderOf({ ring }: RingStep): string | undefined {
   const { leader, value, version } = ring.arbitration;
   if (version === undefined && leader?.coordinator === UNKNOWN_LEADER.coordinator) return value;
@@ -97,9 +103,10 @@ function placeholderOf({ ring }: RingStep): string | undefined {
     ...UNKNOWN_LEADER,
     term: Math.max(ring.term, ring.highestTerm, leader?.term ?? 0),
     ceiling: Math.max(leader?.ceiling ?? 0, ring.replicated?.lastToken ?? 0),
-    // Without `memoryMs`, because later ticks may have vanished with the record.
+    // Clear `memoryMs`, because later ticks may have been lost with the record.
     memory: { ...leader?.memory, memoryMs: undefined },
-    // This node has only failed to read. Nothing shows that a node without the database has used the ring.
+    // This node has only had failed reads, so there is no evidence that a node without the database
+    // has used the ring.
     ...(ring.claimsRows && leader === undefined && { sharedAt: 0 }),
   });
 }

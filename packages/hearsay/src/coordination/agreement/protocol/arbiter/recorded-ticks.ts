@@ -1,6 +1,7 @@
 /**
- * The ticks in an arbiter's record. A tick is committed only when the record lists it, so whoever
- * takes the record over inherits the ticks, also from a cluster that has crashed or was never met.
+ * The ticks in an arbiter's record. A tick is committed only when the record lists it, so the node
+ * that takes over the record inherits the ticks, even from a cluster that has crashed or that the
+ * node has never met.
  * @see docs/internals/arbiters.md#ticks-in-the-record
  * @module
  */
@@ -14,10 +15,16 @@ import { keepTicks, limitMemory, memoryMsOf, takenTick } from "../grants/tick-me
 import { TICK_MEMORY_FACTOR, ticksOf } from "../grants/tick-memory.ts";
 
 const PREFIX = "tick:";
-/** The most that one voter, or the brackets of one `ttlMs`, add to a record. */
+/**
+ * The maximum number of bytes that a record needs for one voter id, or for the JSON key and
+ * brackets of one `ttlMs`.
+ */
 const ENTRY_BYTES = 16;
 
-/** The newest ticks of the replicated state that fit into a record with this many voters. */
+/**
+ * Returns the newest ticks of the replicated state that fit into a record with the given number of
+ * voters.
+ */
 export function recordTicks(step: RingStep, voters: number): RecordedTicks {
   const { ring, now } = step;
   const all = ticksOf(ring.replicated);
@@ -35,8 +42,8 @@ export function recordTicks(step: RingStep, voters: number): RecordedTicks {
 }
 
 /**
- * Takes the ticks of the record that this node has taken over without being listed in it.
- * @param seenAt since when this node knows that record
+ * Inherits the ticks of a record that this node has taken over without being listed in it.
+ * @param seenAt the time when this node first saw that record
  */
 export function inheritRecord(
   step: RingStep,
@@ -44,7 +51,7 @@ export function inheritRecord(
   seenAt: Instant,
 ): void {
   const { ring, now } = step;
-  // The record comes from outside, so nothing in it is trusted to have its type.
+  // The record comes from an external store, so the type of every field is checked.
   const { memoryMs, wallMs, ticks } = record?.memory ?? {};
   const ageMs = typeof wallMs === "number" ? ring.wallOrigin + now - wallMs : 0;
   for (const [ttl, names] of Object.entries(ticks ?? {})) {
@@ -56,8 +63,9 @@ export function inheritRecord(
       oldestFirst.map((name) => takenTick(PREFIX + name, ttlMs)),
     );
   }
-  // If the first read found the record missing or ended, no call has waited for another ring.
-  // But while a database is added, calls also depend on the time before they began.
+  // If the first read found no record, or the record of an ended ring, no call has waited for
+  // another ring, and the tick memory needs no limit. The exception is the migration to a database,
+  // when calls also depend on the time before they began.
   if (ring.memory.heldUnder === "" && !(ring.claimsRows && isDuration(memoryMs))) return;
   limitMemory(step, isDuration(memoryMs) ? later(seenAt, -memoryMs) : now);
 }

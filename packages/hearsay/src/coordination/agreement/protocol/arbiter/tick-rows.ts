@@ -1,11 +1,11 @@
 /**
- * Decides whether a node with a database may claim a tick by its row alone.
+ * Decides whether a node with a database may claim a tick just by inserting the tick's row.
  *
- * Nodes without the database agree on ticks through the ring, and never see a row. While such nodes
- * may have run a tick, the other nodes need the ring's grant before they claim the row. The leader
- * writes into the arbiter's record when that was last the case, so nodes that start later and
- * clusters that share only the database know it too. A record without that time was written by a
- * leader that does not claim rows.
+ * Nodes without the database agree on ticks through the ring, and never see a row. As long as such
+ * nodes may have run a tick, the other nodes need the ring's grant before they claim the row. The
+ * leader stores the last time when that was the case in the arbiter's record (`sharedAt`). This
+ * also informs nodes that start later, and clusters that share only the database. A record without
+ * `sharedAt` was written by a leader that does not claim rows.
  * @see docs/internals/rings.md#ticks-as-rows
  * @module
  */
@@ -15,7 +15,10 @@ import type { ClusterState } from "../cluster-state.ts";
 import type { LeaderRecord, RingState, RingStep } from "../ring-state.ts";
 import { TICK_MEMORY_FACTOR } from "../grants/tick-memory.ts";
 
-/** `unknown`: the ring has no record or has ended, so an election must first show who else uses its name. */
+/**
+ * How a tick is claimed. `unknown` means that the ring has no record or has ended, so an election
+ * must first show which other nodes use the ring's name.
+ */
 export type TickRoute = "row" | "ringThenRow" | "unknown";
 
 /** A call of `ring.once`. */
@@ -39,8 +42,9 @@ export function tickRouteOf(
 }
 
 /**
- * Whether a node that has not opened the ring yet may claim a row: the last leader claimed rows, and has recorded no recent member
- * that did not. `wallMs` is when the call began.
+ * Whether a node that has not opened the ring yet may claim a row. That requires that the last
+ * leader claimed rows, and has recorded no recent member that did not. `wallMs` is the time when
+ * the call began.
  */
 export function isRowRecorded(
   cluster: ClusterState,
@@ -53,7 +57,7 @@ export function isRowRecorded(
   return record.seats.length > 0 && wallMs - record.sharedAt >= TICK_MEMORY_FACTOR * ttlMs;
 }
 
-/** The fields that a node which claims rows adds to the record that it writes next. */
+/** Returns the fields that a node adds to its next record if the node claims ticks as rows. */
 export function recordSharing({ ring, cluster, now }: RingStep): Pick<LeaderRecord, "sharedAt"> {
   if (!ring.claimsRows) return {};
   const wallMs = ring.wallOrigin + now;
@@ -69,7 +73,7 @@ function lastSharedAt(
   const followers = [...(role.lead?.followers.values() ?? [])];
   if (followers.some(({ settings }) => settings.isEligible && settings.claimsRows !== true))
     return wallMs;
-  // Such a member may open the ring only when its tick is due.
+  // A member without the database may not open the ring until its tick is due.
   if (cluster.hasMemberWithoutDatabase) return wallMs;
   const recorded = record === undefined ? 0 : record.sharedAt;
   return typeof recorded === "number" ? Math.max(recorded, memory.otherPolicyAt ?? 0) : wallMs;

@@ -1,5 +1,6 @@
 /**
- * The state on which the safety of consensus rests: the voter's identity, its term and its replicated state.
+ * The state on which the safety of consensus depends: the voter's identity, its term and its
+ * replicated state.
  *
  * Callers reject invalid messages first, so a failed assertion here is a bug in this node.
  * @module
@@ -35,8 +36,8 @@ export function storeChange(ring: RingState, change: ReplicatedChange): Replicat
   state.isCommitted = false;
   if (base === undefined) {
     markAllRecordsChanged(state);
-    // The node may have missed the commit of a member that this replicated state removes again. That member's
-    // keys are not free yet.
+    // The node may have missed the commit that added a member which this replicated state removes
+    // again. That member's keys are not free yet.
     state.committed &&= state.replicated.prior;
   }
   for (const { key } of change.records) state.changedRecords?.push(key);
@@ -50,7 +51,7 @@ export function markCommitted(state: AcceptorState, view: readonly ViewMember[] 
   state.committed = view;
 }
 
-/** Ends joint consensus: the previous view no longer needs to give a quorum. */
+/** Ends joint consensus: a quorum of the previous view is no longer required. */
 export function dropPrior(ring: RingState): void {
   if (ring.replicated?.prior === undefined || ring.replicated.members.length === 0) return;
   if (ring.replicated.prior !== ring.replicated.members) persist(ring);
@@ -79,7 +80,7 @@ export function replaceVoterId(state: AcceptorState, voterId: number, mayBeAwait
   state.voterId = voterId;
 }
 
-/** Becomes the voter of an earlier process. */
+/** Restores the stored voter of an earlier process, whose identity this node takes over. */
 export function restoreAcceptor(state: AcceptorState, stored: VoterState): void {
   state.voterId = stored.voterId;
   state.formerVoterId = stored.formerVoterId;

@@ -35,7 +35,10 @@ export function noteTerm(state: CampaignState, term: number): void {
   state.highestTerm = Math.max(state.highestTerm, term);
 }
 
-/** Remembers which members a failed election lacked, for the report of a lost quorum. */
+/**
+ * Remembers which members were missing in a failed election, so that the report of a lost quorum
+ * can name them.
+ */
 export function noteAbsentees(state: CampaignState, { pending, answers }: Election): void {
   state.unanswered = pending;
   state.starting = [...answers].filter(([, status]) => status.isStarting).map(([name]) => name);
@@ -51,7 +54,7 @@ export function forgetContact(state: CampaignState, name: string): void {
   state.contacts.delete(name);
 }
 
-/** The node has found a leader. */
+/** Clears the results of earlier attempts. Called when the node has found a leader. */
 export function forgetAttempts(state: CampaignState): void {
   state.unanswered.clear();
   state.starting = [];

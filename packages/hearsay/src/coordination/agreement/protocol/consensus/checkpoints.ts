@@ -1,12 +1,14 @@
 /**
- * Compaction of a replicated state's records: their protocol copies them into its own store, and they then
- * leave the state.
+ * Compaction of the records in a replicated state. The protocol that owns the records copies them
+ * into its own store, and they are then removed from the state.
  *
- *     many records ──▶ the leader names the next checkpoint ──▶ all members have kept it ──▶ it is the base
+ *     too many records ──▶ the leader announces the next checkpoint
+ *       ──▶ all members have stored it ──▶ it becomes the base checkpoint
  *
- * A node has kept a checkpoint if its store has all records that were committed before. Only such a
- * node is admitted to the view. So each member has all that was ever committed, in its store or in
- * its state, as with the snapshots of Raft.
+ * A node has stored (`kept`) a checkpoint if its store contains all records that were committed
+ * before the checkpoint. Only a node that has stored the base checkpoint is admitted to the view.
+ * So each member has everything that was ever committed, in its store or in its replicated state,
+ * as with snapshots in Raft.
  * @module
  */
 import { decodeUtf8, encodeUtf8 } from "../../../../core/codec/index.ts";
@@ -23,15 +25,20 @@ import type { RingStep } from "../ring-state.ts";
 import type { LeaderState, Owning, CheckpointState } from "../leader-state.ts";
 import type { MemberSettings } from "../wire.ts";
 
-/** The key of the record that has the checkpoints. */
+/** The key of the record that contains the checkpoints. */
 export const CHECKPOINTS_KEY = "";
 
-/** Below these limits, records stay in the replicated state and need no store. A snapshot stays small. */
+/**
+ * Below these limits, records stay in the replicated state and need no store. The limits keep a
+ * snapshot of the state small.
+ */
 const FEW_RECORDS = 256;
 const FEW_BYTES: number = 32 << 10;
 const NONE: Checkpoints = { base: "", next: "" };
 
-/** Every commit reads the checkpoints, and few commits change them. */
+/**
+ * A cache of decoded checkpoints. Every commit reads the checkpoints, but few commits change them.
+ */
 const decoded = /* @__PURE__ */ new WeakMap<Uint8Array, Checkpoints>();
 
 export function checkpointsOf({ records }: ReplicatedState): Checkpoints {
@@ -45,18 +52,24 @@ export function checkpointsOf({ records }: ReplicatedState): Checkpoints {
   return checkpoints;
 }
 
-/** Whether a node's store has all records that have left the replicated state. */
+/** Whether a node's store has all records that were compacted out of the replicated state. */
 export function hasKeptBase(replicated: ReplicatedState, { kept }: MemberSettings): boolean {
   const { base, next } = checkpointsOf(replicated);
   return base === "" || kept === base || kept === next;
 }
 
-/** Whether records have left the replicated state, and this node has reported no checkpoint. */
+/**
+ * Whether records were compacted out of the replicated state, and this node has reported no
+ * checkpoint.
+ */
 export function lacksStore(replicated: ReplicatedState, { kept }: MemberSettings): boolean {
   return kept === undefined && checkpointsOf(replicated).base !== "";
 }
 
-/** The records of the next publication: these writes, after a step towards the next checkpoint. */
+/**
+ * Returns the records for the next publication: any changes that announce or complete a checkpoint,
+ * followed by `writes`.
+ */
 export function nextRecords(
   { now, timing }: RingStep,
   lead: LeaderState,
@@ -73,13 +86,15 @@ export function nextRecords(
       return follower?.run === run && follower.settings.kept === next;
     };
     const replicas = view.filter((member) => !isPlaceholder(member));
-    // A placeholder blocks no checkpoint, but the records must remain with a majority.
+    // A placeholder does not block a checkpoint, but a majority of the view must have stored the
+    // records.
     const placeholders = view.length - replicas.length;
     if (replicas.length > placeholders && replicas.every(isKept)) {
       records.push(recordOf({ base: next, next: "" }));
       for (const key of checkpoint.covered) records.push({ key, value: undefined });
       checkpoint.covered = undefined;
-      // A pause, so that a distant node that waits for admission can catch up.
+      // Pause before the next checkpoint, so that a distant node that waits for admission can catch
+      // up.
       checkpoint.dueAt = later(now, timing.heartbeatMs);
     }
   } else if (now >= checkpoint.dueAt && exceeds(replicated, FEW_RECORDS, FEW_BYTES)) {

@@ -1,14 +1,16 @@
 /**
- * A lock passes in one round trip if the leader and the next holder are a quorum, as with three voters.
+ * Early commits: a lock passes to the next holder in one round trip if the leader and that holder
+ * form a quorum, as they do with three voters.
  *
  *     holder ── release ──▶ leader ── publish ──▶ next holder, which accepts and commits
  *
- * The leader has accepted a change before it sends it. A follower that completes the quorum thus
- * knows that the change is chosen, like a Paxos acceptor that is also a learner.
+ * The leader accepts a change before it sends the change. A follower that completes the quorum
+ * therefore knows that the change is chosen, like a Paxos acceptor that is also a learner.
  *
  * The commit then needs no further follower. While a lock passes from holder to holder, the other
- * followers get the change with their next message, which nearly halves the packets.
- * @see Moraru, Andersen and Kaminsky 2013, There Is More Consensus in Egalitarian Parliaments ("thrifty")
+ * followers get the change with their next message, which nearly halves the number of packets.
+ * @see Moraru, Andersen and Kaminsky 2013, There Is More Consensus in Egalitarian Parliaments
+ * ("thrifty")
  * @module
  */
 import type { ReplicatedState, ReplicatedChange } from "../replicated-state.ts";
@@ -17,15 +19,18 @@ import { isLeased, isQuorumOf } from "../quorums.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { LeaderState, Follower } from "../leader-state.ts";
 
-/** How long a change waits for a follower that its commit does not need. A paused next holder delays the ring's other locks by this time. */
+/**
+ * The longest delay before a change is sent to a follower that the commit does not need. If the
+ * next holder of a lock is paused, the ring's other locks are delayed by this time.
+ */
 export const BYSTANDER_DELAY_MS = 5;
 
-/** The leader and one follower. */
+/** The size of a quorum that consists of the leader and one follower. */
 const PAIR = 2;
 
 /**
- * Returns the test of whether a follower may commit the leader's latest change as soon as it has
- * accepted the change, or `undefined` if no follower may.
+ * Returns a predicate that tells whether a follower may commit the leader's latest change as soon
+ * as it has accepted the change. Returns `undefined` if no follower may commit early.
  */
 export function earlyCommitTest(
   { ring, self }: RingStep,
@@ -35,9 +40,10 @@ export function earlyCommitTest(
   const { rule } = ring;
   const { members, prior } = ring.replicated as ReplicatedState;
   if (!isLeased(rule) || rule === "arbiter" || lead.committedVersion === 0) return undefined;
-  // Views take effect at the leader first. Records need not: the leader answers no read of a key while its write is in flight.
+  // A view must take effect at the leader first. That is not necessary for records, because the
+  // leader answers no read of a key while a write of that key is in flight.
   if (change.members.length + change.removed.length > 0 || prior !== members) return undefined;
-  // For each voter, the oldest first, the follower that casts its vote.
+  // The follower that casts the vote of each voter, starting with the oldest voter.
   const voters: (Follower | undefined)[] = [];
   for (const member of members) {
     const follower = followerOf(lead, member);
@@ -45,10 +51,11 @@ export function earlyCommitTest(
   }
   const leader = lead.followers.get(self);
   if (leader === undefined || !voters.includes(leader)) return undefined;
-  // Half of the voters can be a quorum, but their commit waits for one more voter.
+  // Exactly half of the voters can be a quorum, but a commit then waits for one more voter.
   if (2 * PAIR === voters.length) return undefined;
   return (follower) => {
-    // A follower with a disk has not accepted before its write ends, and an unknown process may have a disk.
+    // A follower with a disk accepts a change only when its write has completed, and an unknown
+    // process may have a disk.
     if (follower === leader || follower.settings.process?.hasDisk !== false) return false;
     const hasOldest = voters[0] === leader || voters[0] === follower;
     return isQuorumOf(rule, PAIR, voters.length, hasOldest) && voters.includes(follower);
@@ -64,9 +71,9 @@ export function passesLock(
 }
 
 /**
- * The names of the followers that need not get a change at once. The commit rests on the followers
- * that get a grant, or else on the most current follower.
- * @param early followers that each complete the quorum
+ * Returns the names of the followers that do not need a change immediately. The commit relies on
+ * the followers that receive a grant or, if there are none, on the most up-to-date follower.
+ * @param early the followers that each form a quorum with the leader
  */
 export function bystandersOf(
   early: readonly Follower[],

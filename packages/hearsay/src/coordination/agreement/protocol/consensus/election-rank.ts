@@ -7,19 +7,22 @@ import { Rendezvous } from "../../../../cluster/ownership/index.ts";
 import type { RingStep } from "../ring-state.ts";
 
 /**
- * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they
- * would wait only a little longer.
+ * The number of distinct ranks among the nodes that may bootstrap a ring. All further nodes share
+ * the last rank, because higher ranks would wait only a little longer.
  */
 const MAX_RANKS = 64;
 
-/** Whether the ring has had no leader for a whole lease. The node may then give up its replicated state for that of a younger ring. */
+/**
+ * Whether the ring has had no leader for a whole lease period. The node may then discard its
+ * replicated state in favor of the state of a younger ring.
+ */
 export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
   return ring.role.leader === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
 }
 
 /**
- * The node's rank among the candidates: the oldest voter first. Without a view, the hash of the
- * ring's name decides. A degraded node ranks behind all healthy candidates.
+ * Returns the node's rank among the candidates. The oldest voter ranks first. Without a view, a
+ * rendezvous hash of the ring's name decides. A degraded node ranks behind all healthy candidates.
  */
 export function rankOf({ ring, cluster, self }: RingStep): number {
   const isHealthy = (name: string): boolean => !cluster.isDegraded(name);
@@ -38,8 +41,8 @@ export function rankOf({ ring, cluster, self }: RingStep): number {
 }
 
 /**
- * The wait before a campaign. Each further slot has twice as many ranks, so the wait grows with log
- * n.
+ * Returns the delay before a campaign. Each time slot holds twice as many ranks as the previous
+ * slot, so the delay grows logarithmically with the rank.
  */
 export function staggerOf(step: RingStep): number {
   const slots = 32 - Math.clz32(rankOf(step));

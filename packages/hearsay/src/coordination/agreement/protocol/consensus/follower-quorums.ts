@@ -21,7 +21,10 @@ export function isAnswering({ missedHeartbeats }: Follower): boolean {
   return missedHeartbeats <= SILENT_HEARTBEATS;
 }
 
-/** Whether a member has stopped answering. One that has not registered gets as much time as any other. */
+/**
+ * Whether a member has stopped answering. A member that has not registered yet gets as much time as
+ * any other member.
+ */
 export function isSilent({ cluster }: RingStep, lead: LeaderState, member: ViewMember): boolean {
   const { name, run } = member;
   if (cluster.hasExited(member)) return true;
@@ -30,7 +33,7 @@ export function isSilent({ cluster }: RingStep, lead: LeaderState, member: ViewM
   return cluster.isGone(name) || lead.closed.has(name) || lead.heartbeats > SILENT_HEARTBEATS;
 }
 
-/** Whether the followers that pass a test are a quorum of each view that may be in force. */
+/** Whether the followers that satisfy `passes` form a quorum in each view that may be in force. */
 export function hasQuorum(
   { ring: { replicated, rule }, cluster, now, timing }: RingFacts,
   lead: LeaderState,
@@ -40,7 +43,7 @@ export function hasQuorum(
   const voterIds = new Set<number>();
   for (const follower of lead.followers.values())
     if (passes(follower)) voterIds.add(follower.voterId);
-  // Without leases, each side is its own quorum.
+  // Without leases, only reachable members count, so each side of a partition has its own quorum.
   const isHere = ({ name, voterId }: ViewMember): boolean => {
     const follower = lead.followers.get(name);
     if (follower !== undefined) return follower.voterId === voterId;
@@ -62,7 +65,10 @@ export function hasQuorum(
   });
 }
 
-/** Whether at least the fixed quorum of members passes a test. True under the other policies. */
+/**
+ * Whether at least as many members as the fixed quorum satisfy `passes`. Always true under a policy
+ * without a fixed quorum.
+ */
 export function meetsFixedQuorum(
   { ring }: RingStep,
   lead: LeaderState,
@@ -76,7 +82,10 @@ export function meetsFixedQuorum(
   );
 }
 
-/** Without a policy, a member that membership does not list counts until then. It may have died before this node joined. */
+/**
+ * Without a policy, a member of the view that membership does not list counts towards quorums only
+ * until the returned time, because it may have died before this node joined.
+ */
 export function unlistedUntil({ electedAt }: LeaderState, timing: AgreementTiming): Instant {
   return later(electedAt, timing.graceMs);
 }

@@ -1,9 +1,10 @@
 /**
- * How the many members outside a ring learn of its leader: from a notice that travels down the
- * multicast tree. So the leader needs about log n links for them.
+ * Notices tell the members outside a ring who its leader is. A notice travels down the multicast
+ * tree, so the leader needs only about log n connections to reach n members.
  *
- * The acknowledgement sums up the ring places of the members that got it. Relays may know other members than
- * the leader, so it sends its latest notice again until that sum is the one it expects.
+ * The acknowledgement carries a checksum: the sum of the hash ring positions of the members that
+ * received the notice. Relays may know different members than the leader does, so the leader
+ * resends its latest notice until the checksum matches the members that it knows.
  * @module
  */
 import { Deadlines, earlier, later, LazyMap, NO_PEER } from "../../../../core/kernel/index.ts";
@@ -33,19 +34,19 @@ export interface NoticesParts {
   readonly self: string;
   readonly peers: Peers;
   readonly cluster: ClusterState;
-  /** The notice of a ring, if this node leads it. */
+  /** Returns the notice for a ring, or `undefined` if this node does not lead the ring. */
   noticeOf(ring: string, serial: number): Notice | undefined;
 }
 
-/** The latest multicast of a ring, until its acknowledgement is complete. */
+/** The latest multicast for a ring, which is kept until all members have acknowledged it. */
 interface OwnMulticast {
   readonly serial: number;
   readonly waitMs: number;
 }
 
 /**
- * The wait before a notice is sent again doubles from the first to the second. Gossip needs a
- * second or two.
+ * The delay before a notice is resent starts at `FIRST_REPEAT_MS` and doubles up to
+ * `LAST_REPEAT_MS`. Gossip needs a second or two to spread a membership change.
  */
 const FIRST_REPEAT_MS = 2000;
 const LAST_REPEAT_MS = 32_000;
@@ -70,7 +71,8 @@ export class Notices {
         if (peer === NO_PEER) this.#onOwnAck(id, sumOf(places));
         else effects.post(peer, { type: "noticed", id, sum: sumOf(places) });
       },
-      // It keeps its copy in its session.
+      // A peer that has not answered counts as reached, because its copy of the notice stays queued
+      // in its session.
       passedOver: (peer) => (peers.has(peer) ? [ringPlaceOf(peers.nameOf(peer))] : []),
     });
   }
@@ -79,7 +81,9 @@ export class Notices {
     return earlier(this.multicasts.deadline, this.repeatAt.next);
   }
 
-  /** Tells all members of the ring's leader, if that is this node. */
+  /**
+   * Tells all members that this node leads the ring. Does nothing if this node is not the leader.
+   */
   spread(ring: string, context: Context, waitMs: number = FIRST_REPEAT_MS): void {
     const notice = this.#parts.noticeOf(ring, ++this.serial);
     if (notice === undefined) return this.#end(ring);
@@ -89,7 +93,10 @@ export class Notices {
     this.multicasts.finish(this.multicasts.begin(source, notice, context), [], context);
   }
 
-  /** A node that does not know the leader cannot ask it, so it does not count itself. */
+  /**
+   * Relays a notice. A node that does not know the leader as a live member cannot contact it, so
+   * the node leaves itself out of the checksum.
+   */
   passOn(peer: PeerId, { id, reach, notice }: NoticeMulticast, context: Context): void {
     const { self, cluster } = this.#parts;
     const own = cluster.live.has(notice.leaderName) ? [ringPlaceOf(self)] : [];
@@ -132,7 +139,9 @@ export class Notices {
     this.repeatAt.delete(ring);
   }
 
-  /** It ignores zones: only a directory that is awake keeps track of them. */
+  /**
+   * Builds a tree that ignores zones, because zones are tracked only while the directory is active.
+   */
   #newTree(): MulticastTree {
     const { self, peers, cluster } = this.#parts;
     const place = ringPlaceOf(self);

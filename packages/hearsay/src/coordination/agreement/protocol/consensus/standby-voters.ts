@@ -1,9 +1,10 @@
 /**
  * Standby voters: members that vote in a ring of locks although they have not asked for a lock.
  *
- * A ring that `node.lock` opens may have a single user, whose crash would leave no voter. Its
- * leader therefore announces that it wants voters, and the first members in rendezvous order join
- * with the weight 0. They leave when the ring has no user any more, or enough users to need none.
+ * A ring that `node.lock` opens may have a single user, whose crash would leave no voter. The
+ * ring's leader therefore announces that it wants voters, and the first members in rendezvous order
+ * join with the weight 0. They leave when the ring has no users any more, or has enough users to
+ * need no standby voters.
  * @module
  */
 import { Rendezvous } from "../../../../cluster/ownership/index.ts";
@@ -12,7 +13,7 @@ import type { ViewMember } from "../replicated-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
 import { ENOUGH_VOTERS } from "../quorums.ts";
 
-/** What the leader announces. */
+/** Whether the leader should announce that it wants standby voters. */
 export function wantsVoters(ring: Readonly<RingState>, voters: readonly ViewMember[]): boolean {
   return ring.takesStandbys && voters.length < ENOUGH_VOTERS && voters.some(isUser);
 }
@@ -26,7 +27,10 @@ export function isInvited(cluster: ClusterState, ring: string, self: string): bo
   return line.owners(ring, ENOUGH_VOTERS - hint.witnesses.length).includes(self);
 }
 
-/** Whether a new ring holds back its first grant, for one heartbeat at most, until the standbys have joined. */
+/**
+ * Whether a new ring holds back its first grant, for one heartbeat at most, until the standbys have
+ * joined.
+ */
 export function awaitsStandbys(step: RingStep, view: readonly ViewMember[]): boolean {
   const { ring, cluster, now, timing } = step;
   if (!ring.takesStandbys || now >= (ring.role.lead?.electedAt ?? -Infinity) + timing.heartbeatMs)

@@ -11,7 +11,11 @@ import { setElectionTimer } from "./campaign-state.ts";
 import { viewsOf } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 
-/** A healthy follower starts a pre-vote unless its degraded leader transfers leadership in time. A leader that answers stays. */
+/**
+ * Sets the election timer of a healthy follower whose leader is degraded. The follower starts a
+ * pre-vote unless the leader transfers leadership in time. A leader that answers the pre-vote stays
+ * the leader.
+ */
 export function watchDegradedLeader({ ring, cluster, self, now, timing }: RingStep): void {
   if (isLeased(ring.rule) || ring.role.type !== "follower") return;
   const mayLead = ring.told.isEligible && !cluster.isDegraded(self);
@@ -20,8 +24,8 @@ export function watchDegradedLeader({ ring, cluster, self, now, timing }: RingSt
 }
 
 /**
- * Whether an election proceeds without a member that ignored the previous attempt. The other voters
- * must be a majority of the live voters, so that one of them has every commit.
+ * Whether an election proceeds without a member that did not answer the previous attempt. The other
+ * voters must be a majority of the live voters, so that at least one of them has every commit.
  */
 export function isPassedOver({ ring, cluster, self }: CandidateFacts, member: string): boolean {
   const isUnresponsive = (name: string): boolean =>

@@ -12,9 +12,12 @@ import { isPassedOver } from "./unresponsive-members.ts";
 
 export interface VoteCount {
   readonly supporters: ReadonlyMap<string, RingStatus>;
-  /** Whether the supporters are a quorum of each view that may be in force. Never under the policy `all`. */
+  /**
+   * Whether the supporters are a quorum of each view that may be in force. Always false under the
+   * policy `all`.
+   */
   readonly hasQuorum: boolean;
-  /** Whether no answer is awaited, and no member objects. */
+  /** Whether all required answers have arrived, and no member objects. */
   readonly isUnanimous: boolean;
 }
 
@@ -51,19 +54,24 @@ export function supportersOf(step: CandidateFacts, election: Election): Map<stri
 function supports(step: CandidateFacts, { term, answers }: Election, status: RingStatus): boolean {
   const { ring, cluster, self } = step;
   if (status.rule !== String(ring.rule)) return false;
-  // Attempts are counted again after a restart, so an answer that a slow disk has held back can name the same one.
+  // Check the term, because attempt numbers start again after a restart: an answer that a slow disk
+  // has delayed can carry the number of the current attempt.
   if (term !== 0) return status.isVote && status.term === term;
   const { leaderName, position } = status;
   const hasResigned = (answers.get(leaderName)?.leaderName ?? leaderName) !== leaderName;
   const isFree = leaderName === "" || leaderName === self || hasResigned;
-  // Without leases there are no heartbeats, so only the failure detector shows that a leader is gone.
+  // Without leases there are no heartbeats, so only the failure detector shows that a leader is
+  // gone.
   const isAbandoned = isLeased(ring.rule)
     ? cluster.isExitedMember(leaderName)
     : cluster.isGone(leaderName) || isPassedOver(step, leaderName);
   return (isFree || isAbandoned) && !isAhead(position, statePositionOf(ring));
 }
 
-/** Of two policies for one ring, the one that has a view continues, or else the first by name. */
+/**
+ * Whether an answer blocks the election. If members use two policies for one ring, the policy that
+ * has a view wins, or else the policy whose name sorts first.
+ */
 export function hasObjection(
   { ring }: CandidateFacts,
   { answers }: Election,
@@ -76,7 +84,7 @@ export function hasObjection(
   });
 }
 
-/** For each voter of a view, whether it passes a test. */
+/** Returns the result of `passes` for each voter of a view. */
 export function votersOf(
   view: readonly ViewMember[],
   passes: (voter: ViewMember) => boolean,

@@ -1,5 +1,6 @@
 /**
- * The contents of a vote file: a voter's id, term and replicated state. With them, a restarted process is the same voter.
+ * The contents of a vote file: a voter's id, term and replicated state. A restarted process that
+ * loads them continues as the same voter.
  * @module
  */
 import { DecodeError, HOUR_MS } from "../../../../core/kernel/index.ts";
@@ -35,7 +36,10 @@ export function voterFileOf(ring: RingState): Uint8Array {
   return encodeVoterState(state);
 }
 
-/** The file of a ring that is not open, with these successors; `undefined` if the file has no replicated state of that ring. */
+/**
+ * Returns the vote file of a ring that is not open, with `successors` added. Returns `undefined` if
+ * the file has no replicated state of that ring.
+ */
 export function withSuccessors(
   name: string,
   bytes: Uint8Array,
@@ -46,7 +50,10 @@ export function withSuccessors(
   return encodeVoterState({ ...state, successors });
 }
 
-/** The policy of the ring whose replicated state a file has, and when that ring was bootstrapped; `undefined` if the file has no state. */
+/**
+ * Returns the policy and the bootstrap time of the ring in a vote file, or `undefined` if the file
+ * has no replicated state.
+ */
 export function storedRingOf(
   name: string,
   bytes: Uint8Array,
@@ -57,7 +64,10 @@ export function storedRingOf(
   return { rule: state.rule, foundedMs: origin?.term ?? position.historyId / DRAWS_PER_MS };
 }
 
-/** Whether a file has a replicated state of this ring and policy, from which the node `self` can neither be elected nor recover alone. */
+/**
+ * Whether a vote file has a replicated state of this ring and policy from which the node `self` can
+ * neither be elected nor recover without other voters.
+ */
 export function needsOtherVoters(
   self: string,
   ring: string,
@@ -74,9 +84,9 @@ export function needsOtherVoters(
 }
 
 /**
- * From when the file of an ended ring has nothing that a later ring needs, in ms since 1970;
- * `undefined` if never. A later ring starts its tokens at the wall clock of any member, so the last
- * token is kept for much longer than clocks may differ.
+ * Returns the time, in ms since 1970, after which no later ring needs the vote file of an ended
+ * ring, or `undefined` if the file must be kept. A later ring starts its tokens at the wall clock
+ * of an arbitrary member, so the last token is kept for much longer than the allowed clock skew.
  */
 export function votesObsoleteAtMs(name: string, bytes: Uint8Array): number | undefined {
   const state = decodeVoterState(bytes);
@@ -86,7 +96,7 @@ export function votesObsoleteAtMs(name: string, bytes: Uint8Array): number | und
   return state.floor / DRAWS_PER_MS + HOUR_MS;
 }
 
-/** The name of the ring whose state a file has. */
+/** Returns the name of the ring to which a vote file belongs. */
 export function storedRingName(bytes: Uint8Array): string | undefined {
   return decodeVoterState(bytes)?.ring;
 }
@@ -97,7 +107,7 @@ function encodeVoterState(state: VoterState): Uint8Array {
   return bytes;
 }
 
-/** `undefined` for bytes that are no voter's state. */
+/** Decodes a vote file. Returns `undefined` if the bytes are not a valid voter state. */
 export function decodeVoterState(bytes: Uint8Array): VoterState | undefined {
   const { prefix } = VOTER_STATE;
   if (prefix.some((byte, i) => bytes[i] !== byte)) return undefined;

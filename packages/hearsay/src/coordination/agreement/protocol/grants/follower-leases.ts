@@ -2,8 +2,9 @@
  * A follower's side of leases: its own lease, the leases that it has helped to grant, and its
  * promise for the leader's read lease.
  *
- * A lease confirms that the follower's replicated state was the latest at a timestamp of its own clock. The
- * lease counts from that timestamp, so no network delay makes it longer.
+ * A lease confirms that the follower's replicated state was the latest state at a timestamp from
+ * the follower's own clock. The lease counts from that timestamp, so network delays cannot extend
+ * it.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
@@ -20,7 +21,7 @@ export function noteHeartbeat(step: RingStep, { round, graceMs }: RingHeartbeat)
   extendLeaseBound(step);
 }
 
-/** Takes the lease that a heartbeat grants, if any. */
+/** Accepts the lease that a heartbeat grants, if any. */
 export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: RingHeartbeat): void {
   const { ring, now } = step;
   const state: FollowerLeases = ring;
@@ -33,7 +34,7 @@ export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: RingH
   step.notify({ type: "ringChanged" });
 }
 
-/** Runs before each input, so that a new lease cannot hide that the last one had ended. */
+/** Runs before each input, so that a new lease cannot hide the expiry of the previous lease. */
 export function expireLease(step: RingStep): void {
   const state: FollowerLeases = step.ring;
   if (state.leaseUntil === undefined || step.now < state.leaseUntil) return;
@@ -43,15 +44,18 @@ export function expireLease(step: RingStep): void {
 }
 
 /**
- * This node's answer may complete a quorum that grants leases. Its vote reports to the next
- * leader how long those leases can last.
+ * Records how long leases can last, because this node's answer may complete a quorum that grants
+ * them. The node's next vote reports this bound to the next leader.
  */
 export function extendLeaseBound({ ring, now, timing }: RingStep): void {
   const state: FollowerLeases = ring;
   state.leasesEndAt = later(now, Math.max(state.graceMs, timing.graceMs));
 }
 
-/** As a voter: holds back its votes from now on. The disk gets only the holder, so a renewal costs no write. */
+/**
+ * Promises that this voter withholds its votes during the leader's read lease. Only the lease
+ * holder is stored on disk, so a renewal needs no write.
+ */
 export function makePromise({ ring, now }: RingStep, holder: LeaseHolder, term: number): void {
   if (ring.promise?.term !== term || ring.promise.holder.run !== holder.run) persist(ring);
   const endsAt = later(now, holder.graceMs);
@@ -63,7 +67,7 @@ export function endPromise(state: FollowerLeases): void {
   state.promise = undefined;
 }
 
-/** The lease and the promise end with the replicated state. */
+/** Drops the lease and the promise, which end when the replicated state is discarded. */
 export function dropLeases(state: FollowerLeases): void {
   state.leaseUntil = undefined;
   state.promise = undefined;

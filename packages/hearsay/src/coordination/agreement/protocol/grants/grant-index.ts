@@ -1,5 +1,6 @@
 /**
- * The leader's index of the replicated state's grants, so that a change need not visit the remembered ticks.
+ * The leader's index of the replicated state's grants, so that a change need not visit the
+ * remembered ticks.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
@@ -11,9 +12,9 @@ import { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 
 /**
- * Indexes the replicated state of a new leader. Each tick starts a full period again, which needs no trust in
- * wall clocks. But with frequent elections no tick would ever expire, so a ring that is half full
- * deducts the age of its ticks.
+ * Indexes the replicated state of a new leader. The retention period of each tick starts again,
+ * which avoids trusting wall clocks. But with frequent elections no tick would ever expire, so a
+ * ring that is at least half full subtracts the age of each tick.
  */
 export function indexState(step: RingStep, lead: LeaderState, { grants }: ReplicatedState): void {
   const isHalfFull = 2 * grants.size >= MAX_TICKS;
@@ -27,7 +28,10 @@ export function indexChange(step: RingStep, lead: LeaderState, change: Replicate
   for (const grant of change.grants) index(step, lead, grant, 0);
 }
 
-/** Removes a tick that may be forgotten from the index, and returns its key; `undefined` if there is none. */
+/**
+ * Removes one expired tick from the index and returns its key. Returns `undefined` if no tick has
+ * expired.
+ */
 export function takeExpiredTick(lead: LeaderState, now: Instant): string | undefined {
   return (lead as Owning<GrantIndex>).ticksEndAt.takeDue(now);
 }

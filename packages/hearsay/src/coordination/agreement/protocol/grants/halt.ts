@@ -1,5 +1,6 @@
 /**
- * Whether a node may act in a ring now, and if not, why, and what an operator can do.
+ * Decides whether a node may act in a ring now. If it may not, explains why, and what an operator
+ * can do.
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
@@ -15,16 +16,16 @@ import type { ListObstacle, RingState } from "../ring-state.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { votersOf } from "../consensus/vote-count.ts";
 
-/** Why a node does not act. */
+/** The reason why a node may not act, with a remedy. */
 export interface Halt extends Refused<SideRefusal | "notReady"> {
   readonly cure: string;
-  /** Members whose return, or removal by an operator, would end it. */
+  /** The members whose return, or removal by an operator, would end the halt. */
   readonly missing: readonly string[];
 }
 
 /**
- * Member names in a message about a halt, so that the message fits on one line. The other members
- * are only counted.
+ * The number of member names in a message about a halt, so that the message fits on one line. The
+ * other members are only counted.
  */
 const MAX_LISTED = 5;
 const REMOVE =
@@ -36,7 +37,10 @@ const ON_DISK =
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 
-/** Every election writes to the disk, so a younger write does not explain a halt. */
+/**
+ * Every election writes to the disk, so a write that has taken less time than this does not explain
+ * a halt.
+ */
 const SLOW_WRITE_MS = 250;
 
 const DISK_HALT: Halt = {
@@ -58,14 +62,14 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
   return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
 }
 
-/** Nodes before 0.5 may act by rules of their own. */
+/** Describes the halt that members before 0.5 cause, because they may act by their own rules. */
 export function oldMembersHalt(names: readonly string[]): Halt {
   const words = `${listed(names)} must be upgraded from a version before hearsay 0.5`;
   const cure = "Stop them, or upgrade them through 0.5 and 0.6: see docs/upgrading.md";
   return { why: "olderMember", words, cure, missing: [] };
 }
 
-/** For a node that may not act, or that has no leader. */
+/** Describes why a node may not act, or why it has no leader. */
 export function haltOf(
   ring: Readonly<RingState>,
   cluster: ClusterState,
@@ -86,12 +90,13 @@ export function haltOf(
   // can fail although enough members are present.
   const isStuck = ring.role.leader === undefined && ring.failures > 0;
   const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere)));
-  // In the middle of a change both views count, and an operator must learn of all that are missing at once.
+  // During a view change, both views count. Report the missing members of both, so that an operator
+  // learns of all of them at once.
   const waiting = (short.length === 0 && isStuck ? views : short).flat();
   const needed = waiting.filter(({ name, isVoter }) => isVoter && !cluster.isDismissed(name));
   const voters = [...new Map(needed.map((one) => [one.voterId, one])).values()];
-  // An earlier process of this node cannot vote, but an operator can neither bring it back nor
-  // remove it.
+  // Never report an earlier process of this node as missing. It cannot vote, but an operator can
+  // neither bring it back nor remove it.
   const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);
   const missing = [...new Set(voters.filter((one) => !isSeen(one)).map(({ name }) => name))];
   if (missing.length > 0) {
@@ -124,7 +129,8 @@ export function haltOf(
   }
   if (replicated === undefined && ring.role.leader === undefined) {
     if (awaitsCall({ ring, cluster }, now)) return CALL_HALT;
-    // A node that keeps yielding to other candidates ends no election that could find this.
+    // Check the seeds here, because a node that keeps yielding to other candidates never finishes
+    // an election that would find this obstacle.
     const silent = seedObstacle({ ring, cluster }, cluster.participants.length + 1);
     if (silent !== undefined && isLeased(rule)) return listHalt(silent);
   }
@@ -197,7 +203,7 @@ function whyOf(rule: QuorumRule): SideRefusal {
   return rule === "none" ? "memberMissing" : "minority";
 }
 
-/** Some names, for a message. */
+/** Formats a list of names for a message, and truncates it after `MAX_LISTED` names. */
 export function listed(names: readonly string[]): string {
   const shown = names.slice(0, MAX_LISTED).join(", ");
   return names.length > MAX_LISTED ? `${shown} and ${names.length - MAX_LISTED} more` : shown;

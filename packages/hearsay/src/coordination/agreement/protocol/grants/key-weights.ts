@@ -13,10 +13,13 @@ import type { RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState, Owning, EvictionHistory } from "../leader-state.ts";
 import { isSilent } from "../consensus/follower-quorums.ts";
 
-/** 60 probe intervals, within which a member with heavy packet loss declares itself degraded. */
+/**
+ * This equals 60 probe intervals, within which a member with heavy packet loss declares itself
+ * degraded.
+ */
 const HOLD_DOWN_HEARTBEATS = 120;
 
-/** @param current the member's weight in the view; 0 for a newcomer */
+/** @param current the member's weight in the view, or 0 for a new member */
 export function nextWeight(
   step: RingStep,
   lead: LeaderState,
@@ -25,18 +28,21 @@ export function nextWeight(
 ): number {
   const { ring, cluster } = step;
   if (!mayBeDegraded(cluster, name) && !isHeldDown(step, lead, run)) return weight;
-  // These rings assign no keys by their view.
+  // These rings do not use their view to assign keys.
   if (!isLeased(ring.rule) || ring.kind === "map") return weight;
-  // A doubt only withholds keys, and takes none away.
+  // A member that is only suspected of being degraded gets no new keys, but keeps its current keys.
   return cluster.isDegraded(name) || current < weight ? weight * DEGRADED_SHARE : weight;
 }
 
-/** A member that was declared dead can reach the leader before gossip brings its new condition. */
+/**
+ * A departed member also counts, because a member that was declared dead can reach the leader
+ * before gossip reports that it is degraded.
+ */
 export function mayBeDegraded(cluster: ClusterState, name: string): boolean {
   return cluster.isDegraded(name) || (cluster.hasDeparted(name) && cluster.isDegradationEnabled);
 }
 
-/** Call it before publishing a view without the runs in `removed`. */
+/** Records evictions. Call it before publishing a view that omits the processes in `removed`. */
 export function noteEvictions(
   step: RingStep,
   lead: LeaderState,
@@ -56,8 +62,10 @@ export function noteEvictions(
 }
 
 /**
- * A lease ends sooner than a member can declare itself degraded, so its keys could move back and
- * forth many times until then. If more than a third of the members are affected, the cause is not theirs.
+ * Whether a member keeps a low weight because it was evicted repeatedly. A lease expires sooner
+ * than a member can declare itself degraded, so its keys could otherwise move back and forth many
+ * times. If more than a third of the members are affected, the cause lies elsewhere, and no member
+ * is held down.
  */
 function isHeldDown(
   { now }: RingStep,

@@ -1,11 +1,12 @@
 /**
  * The leader's heartbeats, and the leases that they grant.
  *
- *     follower ── stamp ──▶ leader ── round r ──▶ a quorum answers ──▶ the stamp goes back, as a lease
+ *     follower ── timestamp ──▶ leader ── round r ──▶ a quorum answers
+ *       ──▶ the leader returns the timestamp to the follower as a lease
  *
- * The quorum has answered after the stamp was taken, and had voted for no later term. Each later
- * leader needs the vote of one of these members, and learns from it how long this lease can
- * last. So leases outlive their leader, and its crash stops no other member.
+ * The quorum answered after the timestamp was taken, and had not voted in a later term. Each later
+ * leader needs the vote of a member of that quorum, and learns from the vote how long this lease
+ * can last. So leases outlive their leader, and a crash of the leader stops no other member.
  * @module
  */
 import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
@@ -19,7 +20,10 @@ import type { LeaseRequest } from "../wire.ts";
 import { hasQuorum, meetsFixedQuorum } from "../consensus/follower-quorums.ts";
 import { markDue } from "../consensus/leader-schedule.ts";
 
-/** Sends a round if one is due. A leader whose rounds get no quorum must resign, so that its followers are free to vote. */
+/**
+ * Sends a round of heartbeats if one is due. A leader whose rounds get no quorum must resign, so
+ * that its followers are free to vote.
+ */
 export function sendHeartbeats(step: RingStep, lead: LeaderState): "continue" | "resign" {
   const { now } = step;
   const state = lead as Owning<HeartbeatState>;
@@ -45,26 +49,30 @@ export function sendHeartbeats(step: RingStep, lead: LeaderState): "continue" | 
   return "continue";
 }
 
-/** Schedules an extra round if a follower's lease could end before the next regular one. */
+/** Schedules an extra round if a follower's lease could expire before the next regular round. */
 export function scheduleExtraRound(step: RingStep, lead: LeaderState, follower: Follower): void {
   if (!isLeased(step.ring.rule) || !isLeaseShort(step, lead, follower)) return;
-  // Each round costs a message to every follower, so many followers share one.
+  // Each round costs a message to every follower, so a large ring waits briefly to let several
+  // followers share a round.
   const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.staggerMs : 0;
   sendRoundBy(lead, later(step.now, waitMs));
 }
 
-/** The next round starts at this time, or earlier. */
+/** Ensures that the next round starts no later than `at`. */
 export function sendRoundBy(lead: LeaderState, at: Instant): void {
   (lead as Owning<HeartbeatState>).extraRoundAt = earlier(lead.extraRoundAt, at);
 }
 
-/** A follower has answered this round. */
+/** Counts a follower's answer to a round, and confirms the round if a quorum has answered. */
 export function countRound(step: RingStep, lead: LeaderState, round: number): void {
   if (round <= lead.leasedRound || step.ring.rule === "arbiter") return;
   if (hasQuorum(step, lead, (follower) => follower.round >= round)) confirmRound(step, lead, round);
 }
 
-/** No later leader had been elected when this round began. */
+/**
+ * Grants the leases of a confirmed round. The confirmation proves that no later leader had been
+ * elected when the round began.
+ */
 export function confirmRound(step: RingStep, lead: LeaderState, round: number): void {
   const state = lead as Owning<HeartbeatState>;
   if (round > lead.confirmedRound) state.unconfirmedHeartbeats = 0;
@@ -82,7 +90,7 @@ export function confirmRound(step: RingStep, lead: LeaderState, round: number): 
   }
 }
 
-/** When the lease of a run has surely ended. */
+/** Returns the time by which the lease of the process `run` has certainly expired. */
 export function leaseEndOf(lead: LeaderState, run: number): Instant {
   return Math.max(lead.inheritedEndAt, lead.leasesEndAt.get(run) ?? -Infinity) as Instant;
 }
@@ -93,8 +101,9 @@ export function forgetEndedLeases(lead: LeaderState, now: Instant): void {
 }
 
 /**
- * The rings of a node's database move their heartbeats to multiples of the interval, so that their
- * swaps share a statement. They move in small steps, because silence is counted in heartbeats.
+ * Rings whose arbiter is the node's database align their heartbeats to multiples of the interval,
+ * so that their swaps share one SQL statement. They shift in small steps, because timeouts are
+ * counted in heartbeats.
  */
 function nextHeartbeatAt({ now, ring, timing: { heartbeatMs } }: RingStep): Instant {
   if (ring.rule !== "arbiter" || !ring.claimsRows) return later(now, heartbeatMs);
@@ -106,7 +115,10 @@ function isLeaseShort({ now, timing }: RingStep, lead: LeaderState, { run }: Fol
   return (lead.leasesEndAt.get(run) ?? -Infinity) < now + timing.graceMs / 2;
 }
 
-/** What a heartbeat asks for the read lease (`read-lease.ts`); `undefined` while no reads come. */
+/**
+ * Returns the read lease request for a heartbeat (see `read-lease.ts`), or `undefined` if there
+ * have been no recent reads.
+ */
 function requestLease(step: RingStep, lead: LeaderState): LeaseRequest | undefined {
   const { ring, cluster, now, timing } = step;
   if (lead.readHeartbeats === 0 || ring.rule === "arbiter") return undefined;
@@ -126,7 +138,10 @@ function sendHeartbeat(step: RingStep, lead: LeaderState, follower: Follower): v
   follower.granted = undefined;
 }
 
-/** As the leader: a read has come, so the next heartbeats ask for promises (`read-lease.ts`). */
+/**
+ * Called when the leader receives a read, so that the next heartbeats ask the voters for promises
+ * (see `read-lease.ts`).
+ */
 export function wantReadLease({ ring: { role, rule }, now }: RingStep): void {
   const { lead } = role;
   if (lead === undefined || !isLeased(rule)) return;

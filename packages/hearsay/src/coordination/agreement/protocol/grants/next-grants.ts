@@ -1,9 +1,11 @@
 /**
  * The grants that the leader proposes next.
  *
- *     job    goes to the first healthy claimant in the rendezvous order of its name, so jobs spread over the members
+ *     job    goes to the first healthy claimant in the rendezvous order of the job's name, so that
+ *            jobs spread over the members
  *     lock   goes to the claim that has waited longest
- *     tick   goes to the first claim, and to no other unless that one returns it: a member that falls silent may have run it
+ *     tick   goes to the first claim, and to another claim only if the winner returns the grant,
+ *            because a winner that falls silent may have run the tick
  *
  * @module
  */
@@ -35,7 +37,7 @@ interface Claimant {
 }
 
 export interface GrantChanges {
-  /** By key; `undefined` for a grant that ends. */
+  /** The new grant for each changed key, or `undefined` if the grant ends. */
   readonly changes: Map<string, Grant | undefined>;
   lastToken: number;
 }
@@ -102,14 +104,15 @@ export function nextGrants(
   }
   for (const grant of next.changes.values())
     next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
-  // Forgetting alone is no reason to publish: a ring at rest stays silent.
+  // Expired ticks alone do not justify a publication, so that an idle ring publishes nothing.
   if (next.changes.size > 0 || lacksRoom) forgetExpiredTicks(step, lead, next);
   return next;
 }
 
 /**
- * Adds the ticks that followers have brought from other replicated states, and returns their number. Ticks
- * that do not fit stay offered, so they get any later room before a claim does.
+ * Adds the ticks that followers have brought from other replicated states, and returns their
+ * number. Ticks that do not fit stay in `offeredTicks`, so they get any freed capacity before new
+ * claims do.
  */
 function addOfferedTicks(
   lead: LeaderState,
@@ -129,7 +132,10 @@ function addOfferedTicks(
   return added;
 }
 
-/** The replicated state is full. Forgetting a tick early would let it run twice. */
+/**
+ * Refuses ticks and defers other claims while the replicated state is full. Forgetting a tick early
+ * to free capacity could let the tick run twice.
+ */
 function refuseOrDefer(step: RingStep, lead: LeaderState, queue: readonly Claimant[]): void {
   for (const { follower, claim } of queue) {
     if (claim.ttlMs > 0) sendRefusal(step, follower, claim);
@@ -143,8 +149,9 @@ function hasClaims({ followers }: LeaderState): boolean {
 }
 
 /**
- * The members that may get grants. Those with external work wait until every member knows that the
- * ring has such work, so that any survivor of a crash knows whether it must wait for their leases.
+ * Returns the members that may get grants. Members with external work wait until every member knows
+ * that the ring has such work, so that any survivor of a crash knows whether it must wait for their
+ * leases.
  */
 function mayClaim(
   lead: LeaderState,
@@ -160,7 +167,10 @@ function mayClaim(
   return isKnown ? view : view.filter((one) => !isExternal(one));
 }
 
-/** The claims of members that answer, by key. Of a member's waiters for a lock, only the first can win. */
+/**
+ * Groups the claims of the responsive members by key. If a member has several waiters for a lock,
+ * only the first waiter can win.
+ */
 function queuesOf(
   { ring, now }: RingStep,
   lead: LeaderState,
@@ -173,7 +183,7 @@ function queuesOf(
     // A member that has asked for its removal can stay in the view, but may be removed at any time.
     if (!follower.settings.isEligible) continue;
     for (const claim of follower.claims.active()) {
-      // Its tick may have run, and been forgotten.
+      // Skip a claim that is too old, because its tick may already have run and been forgotten.
       const isTooOld = now - claim.since >= claim.ttlMs || claim.since < ring.memory.since;
       if (claim.ttlMs > 0 && isTooOld) continue;
       const queue = queues.get(claim.key);
@@ -198,14 +208,14 @@ function keep(
   }
   if (!isMember) return undefined;
   // The other side of a split brain has granted greater fencing tokens, so a guarded resource may
-  // refuse this one.
+  // refuse this grant's token.
   const isOutdated = grant.token < lead.strangersFloor && !grant.isRecalled;
   return isOutdated ? { ...grant, isRecalled: true } : grant;
 }
 
 /**
- * Resolves two conflicts: work that the other side of a partition has granted, and a job that
- * should move to a member earlier in its order.
+ * Resolves two kinds of conflict: work that the other side of a partition has granted, and a job
+ * that should move to a member that comes earlier in the job's rendezvous order.
  */
 function resolveConflicts(
   step: RingStep,
@@ -241,7 +251,10 @@ function winnerOf(
   return queue.reduce((first, one) => (one.claim.since < first.claim.since ? one : first));
 }
 
-/** The holder keeps its place even if it is degraded, because degradation stops no running job. */
+/**
+ * Returns the preferred claimant of a job. The current holder keeps its rank even if it is
+ * degraded, because degradation does not stop a running job.
+ */
 function firstInLine(
   { cluster }: RingStep,
   key: string,
@@ -265,7 +278,9 @@ function grantTo(
   return { key, run, claim: id, token, ttlMs, isRecalled: false, isTaken: false, grantedAtMs };
 }
 
-/** The next fencing token; `undefined` while the arbiter has reserved no more. */
+/**
+ * Returns the next fencing token, or `undefined` if the tokens reserved at the arbiter are used up.
+ */
 function nextToken(step: RingStep, last: number): number | undefined {
   const { rule, arbitration } = step.ring;
   if (rule !== "arbiter") return Math.max(last + 1, lowestToken(step));

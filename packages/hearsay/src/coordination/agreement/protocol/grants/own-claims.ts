@@ -1,8 +1,8 @@
 /**
  * The jobs, locks and ticks that this node wants, and whether it wants to be a member.
  *
- *     waiting ──a committed grant, and a lease──▶ held ──the lease ends, or the grant moves──▶ ending
- *        └──────────────────── release ────────────┴───────────────────────────────────────────┘
+ *     waiting ── committed grant and lease ──▶ held ── lease expires or grant moves ──▶ ending
+ *        └──────────────── release ─────────────┴─────────────────────────────────────────┘
  *
  * @module
  */
@@ -65,7 +65,8 @@ export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedCla
 export function reviewClaims(step: RingStep): void {
   const { claims, wanted, replicated } = step.ring;
   if (claims.size === 0) return;
-  // While this node stays a member, only a grant changes the state of a lock's waiter.
+  // As long as this node stays a member, only a grant can change the state of a claim that waits
+  // for a lock.
   const affected =
     wanted.isEligible && !wanted.isClosing
       ? claims.active((key) => replicated?.grants.get(key)?.claim)
@@ -74,8 +75,8 @@ export function reviewClaims(step: RingStep): void {
 }
 
 /**
- * Sends the leader what this node wants now. It asks to be removed only when the work of its
- * grants has ended.
+ * Sends this node's current settings to the leader. The node asks to be removed only when the work
+ * of its grants has ended.
  */
 export function sendSettings(step: RingStep): void {
   const { ring } = step;
@@ -101,8 +102,9 @@ export function sendSettings(step: RingStep): void {
 }
 
 /**
- * A map's ring grants nothing under a lease, so a replica that is opened again need not wait for its
- * removal, during which the ring could end. Its new store must have the compacted records.
+ * Whether the node may withdraw its request for removal. A map's ring grants nothing under a lease,
+ * so a replica that is reopened need not wait for its removal, during which the ring could end. The
+ * replica's new store must have the compacted records.
  */
 function mayCancelRetirement({ kind, rule, wanted, replicated }: RingState): boolean {
   if (kind !== "map" || !isLeased(rule)) return false;
@@ -146,12 +148,12 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   if (!hasLease) return "leaseEnded";
   if (isLeased(ring.rule) && (!isMine || grant.token !== claim.token)) return "moved";
   if (grant === undefined || !ring.isCommitted) return undefined;
-  // When a partition heals, the run with the greater token goes on. With equal tokens, the replicated state
-  // decides.
+  // When a partition heals, the holder with the greater token continues. If the tokens are equal,
+  // the replicated state decides.
   return (isMine ? grant.isRecalled : grant.token >= claim.token) ? "moved" : undefined;
 }
 
-/** A tick needs no lease: its grant never moves unless this node returns it. */
+/** A tick needs no lease, because its grant never moves unless this node returns the grant. */
 function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const { ring, now } = step;
   const grant = ring.isCommitted ? ring.replicated?.grants.get(claim.key) : undefined;
@@ -188,7 +190,7 @@ function sendClaim(step: RingStep, claim: OwnClaim): void {
   sendTo(step, leader, { type: "claim", claim: reportedClaimOf(step, claim) });
 }
 
-/** The node may be a member and act again. */
+/** Allows the node to be a member and to act again. */
 export function endRetirement(state: OwnRequests): void {
   state.isRetired = false;
 }

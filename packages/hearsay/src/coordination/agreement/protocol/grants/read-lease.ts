@@ -1,10 +1,12 @@
 /**
- * The read lease: while it lasts, no later term has a leader, so the leader can answer reads from memory.
+ * The read lease: while it lasts, no later term has a leader, so the leader can answer reads from
+ * memory.
  *
- *     leader ── heartbeat with a stamp ──▶ voter: promises to hold back its vote ── the stamp ──▶ a quorum of stamps is a lease
+ *     leader ── heartbeat with a timestamp ──▶ voter, which promises to withhold its vote
+ *     leader ◀── the same timestamp ────────── voter (replies from a quorum are a lease)
  *
- * The voters enforce the wait, so it also binds a candidate that has missed the heartbeat.
- * A promise ends early when its leader has resigned, or has certainly exited.
+ * The voters enforce the wait, so it also binds a candidate that has missed the heartbeat. A
+ * promise ends early when its leader has resigned, or has certainly exited.
  * @see docs/protocols/agreement.md#read-leases
  * @module
  */
@@ -21,7 +23,10 @@ import type { RingStatus } from "../wire.ts";
 import { endPromise } from "./follower-leases.ts";
 import { hasQuorum } from "../consensus/follower-quorums.ts";
 
-/** Whether this node is the leader and has a read lease. The quorum is counted again, because the view may have changed. */
+/**
+ * Whether this node is the leader and has a read lease. The quorum is counted again, because the
+ * view may have changed.
+ */
 export function hasReadLease(view: RingFacts): boolean {
   const { ring, now, timing } = view;
   const { lead } = ring.role;
@@ -33,14 +38,21 @@ export function hasReadLease(view: RingFacts): boolean {
   return hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp));
 }
 
-/** A leader resigns for good, and has a replicated state of its term only after its election. */
+/**
+ * Ends the promise if a status shows that the lease holder has resigned. This is safe because a
+ * resignation is final, and because a leader has a replicated state of its own term only after its
+ * election.
+ */
 export function onLeaseHolderStatus(step: RingStep, from: string, status: RingStatus): void {
   const { promise } = step.ring;
   if (promise?.holder.run !== status.run || status.position.term < promise.term) return;
   if (status.leaderName !== from) promise.endsAt = step.now;
 }
 
-/** Ends a promise that no longer binds. Returns the vote that the promise has held back, which the caller must send. */
+/**
+ * Ends a promise that no longer binds. Returns the vote that the promise has held back, which the
+ * caller must send.
+ */
 export function reviewPromise(step: RingStep): LeasePromise["vote"] {
   const { ring, cluster, now } = step;
   const { promise } = ring;
@@ -60,8 +72,9 @@ export function promiseDeadline({ promise }: RingState): Instant {
 }
 
 /**
- * Voters that have lost their state have also forgotten their promises. So a candidate that wins without a quorum waits out the
- * read lease itself, unless all absent members have certainly exited. Returns whether it still waits.
+ * Returns whether the candidate must still wait for a read lease to expire. Voters that have lost
+ * their state have also forgotten their promises. So a candidate that wins without a quorum waits
+ * for the read lease itself, unless all absent members have certainly exited.
  */
 export function awaitsLostLease(
   step: RingStep,
@@ -78,7 +91,7 @@ export function awaitsLostLease(
           .flat()
           .some((member) => !runs.has(member.run) && !cluster.hasExited(member));
   if (!mayRead) return false;
-  // `ring.graceMs` is that of the leader with the slowest timing.
+  // `ring.graceMs` is the grace period of the leader with the slowest timing.
   const waitMs = timing.readGraceMs * Math.max(1, ring.graceMs / timing.graceMs);
   election.winsAt ??= later(now, waitMs);
   setElectionTimer(ring, election.winsAt);

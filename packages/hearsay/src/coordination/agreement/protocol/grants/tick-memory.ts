@@ -1,13 +1,14 @@
 /**
- * The rule that keeps a tick from running twice when a ring takes the place of another one:
+ * The rule that keeps a tick from running twice when one ring replaces another:
  *
  *     a ring grants a call only if it knows every tick that can have run since the call began
  *
- * A ring that inherits its predecessor's ticks also inherits the period that they cover. A ring
- * that may lack some starts a new period, and older calls are skipped. A ring without a known
- * predecessor covers all calls, so a new cluster needs no start-up margin.
+ * The *tick memory* is the period for which a ring knows all ticks. A ring that inherits its
+ * predecessor's ticks also inherits the period that they cover. A ring that may lack some ticks
+ * starts a new period, and older calls are skipped. A ring without a known predecessor covers all
+ * calls, so a new cluster needs no start-up delay.
  *
- * Messages carry the period as an age, `memoryMs`. A delay can only shorten the period.
+ * Messages carry the period as an age, `memoryMs`. A network delay can only shorten the period.
  * @see docs/protocols/agreement.md#ticks
  * @module
  */
@@ -26,15 +27,21 @@ import { raiseTokenFloor } from "./token-floor.ts";
  */
 export const TICK_MEMORY_FACTOR = 3;
 
-/** Older than any call, and than any one-time token of a map. */
+/** A period that exceeds the age of any call, and of any one-time token of a map. */
 const FULL_MEMORY_MS: number = 10_000 * DAY_MS;
 
-/** A tick that has run in another history, so no claim here can take it. */
+/**
+ * Creates the grant of a tick that has run in another history of the ring, so that no claim in this
+ * history can take it.
+ */
 export function takenTick(key: string, ttlMs: number): Grant {
   return { key, run: 0, claim: 0, token: 0, ttlMs, isRecalled: false, isTaken: true };
 }
 
-/** Includes open grants, because their holders may have run them. */
+/**
+ * Returns the ticks of a replicated state. Open grants are included, because their holders may have
+ * run the ticks.
+ */
 export function ticksOf(replicated: ReplicatedState | undefined): Grant[] {
   return [...(replicated?.grants.values() ?? [])].filter(({ ttlMs }) => ttlMs > 0);
 }
@@ -51,7 +58,10 @@ export function keepTicks({ ring, now }: RingStep, ticks: readonly Grant[]): voi
   persist(ring);
 }
 
-/** Keeps the ticks of a replicated state that this node gives up. An open grant may never have been committed. */
+/**
+ * Keeps the ticks of a replicated state that this node discards. Open grants that this node has not
+ * taken are omitted, because they may never have been committed.
+ */
 export function keepOwnTicks(step: RingStep): void {
   const { replicated, run, claims } = step.ring;
   const hasRun = (tick: Grant): boolean =>
@@ -59,7 +69,7 @@ export function keepOwnTicks(step: RingStep): void {
   keepTicks(step, ticksOf(replicated).filter(hasRun));
 }
 
-/** Ticks that have run before this instant may be unknown. */
+/** Shortens the tick memory, because ticks that ran before `since` may be unknown. */
 export function limitMemory({ ring: { memory } }: RingStep, since: Instant): void {
   memory.since = Math.max(memory.since, since) as Instant;
 }
@@ -69,13 +79,16 @@ export function memoryMsOf({ ring, now }: RingStep, since: number = ring.memory.
   return Math.max(1, Math.min(FULL_MEMORY_MS, Math.floor(now - since)));
 }
 
-/** For a status or an announcement: 0 if this node knows of no earlier ring. */
+/**
+ * Returns the `memoryMs` for a status or an announcement, which is 0 if this node knows of no
+ * earlier ring.
+ */
 export function reportedMemoryMs(step: RingStep): number {
   const since = Math.max(step.ring.memory.since, heldUntil(step));
   return since === -Infinity ? 0 : memoryMsOf(step, since);
 }
 
-/** For a status: no token that this node can know of is greater. */
+/** Returns the `floor` for a status: an upper bound of all tokens that this node can know of. */
 export function reportedFloor({ ring, now }: RingStep): number {
   const { replicated, floor, memory, wallOrigin } = ring;
   const timed =
@@ -85,7 +98,7 @@ export function reportedFloor({ ring, now }: RingStep): number {
   return Math.ceil(Math.max(floor, timed));
 }
 
-/** There is evidence that a ring with this policy has the name, and may run ticks. */
+/** Records evidence that a ring with the policy `rule` uses this ring's name, and may run ticks. */
 export function noteHolder(step: RingStep, rule: string): void {
   const { ring } = step;
   const { replicated, memory } = ring;
@@ -94,7 +107,10 @@ export function noteHolder(step: RingStep, rule: string): void {
   if (replicated === undefined && (isForeign || memory.heldUnder === "")) memory.heldUnder = rule;
 }
 
-/** Collects what the cluster and the last election show of a ring that this node is not part of. */
+/**
+ * Collects evidence, from announcements and from the last election, of a ring with this name that
+ * this node is not part of.
+ */
 export function watchHolder(step: RingStep): void {
   const { ring, cluster } = step;
   if (ring.replicated !== undefined) return;
@@ -103,7 +119,10 @@ export function watchHolder(step: RingStep): void {
   for (const name of ring.awaited ?? []) ring.memory.awaited.add(name);
 }
 
-/** The sender of a status may have a replicated state of a ring that this node is not part of. */
+/**
+ * Collects evidence from a status whose sender has the replicated state of a ring that this node is
+ * not part of.
+ */
 export function onHolderStatus(step: RingStep, { rule, position, floor }: RingStatus): void {
   const { ring, now } = step;
   const { memory } = ring;
@@ -111,11 +130,12 @@ export function onHolderStatus(step: RingStep, { rule, position, floor }: RingSt
   if (ring.replicated !== undefined || historyId === 0) return;
   if (historyId === memory.ended.historyId && term <= memory.ended.term) return;
   noteHolder(step, rule);
-  // If that ring crashes, its last token is unknown, but cannot have outrun its wall clocks.
+  // If that ring crashes, its last token is unknown, but tokens cannot have grown faster than the
+  // wall clock.
   memory.tokenOrigin = Math.max(memory.tokenOrigin, floor - now * DRAWS_PER_MS);
 }
 
-/** The last member has left a ring. */
+/** Inherits the ticks and tokens of a ring whose last member has left. */
 export function inheritEnded(step: RingStep, announcement: RingAnnouncement): void {
   const { ring, now } = step;
   const { rule, historyId, term, memoryMs, ticks, lastToken } = announcement;
@@ -130,8 +150,9 @@ export function inheritEnded(step: RingStep, announcement: RingAnnouncement): vo
 }
 
 /**
- * Whether an answer may report a gap only because the last ring's final announcement was still in
- * flight. The candidate then asks again, because a gap makes the next ring skip ticks.
+ * Whether an answer may report an empty tick memory only because the previous ring's final
+ * announcement was still in flight. The candidate then asks again, because an empty tick memory
+ * makes the next ring skip ticks.
  */
 export function mayPredateEnd({ ring, timing }: RingStep, election: Election): boolean {
   const { endedAt } = ring.memory;
@@ -140,27 +161,31 @@ export function mayPredateEnd({ ring, timing }: RingStep, election: Election): b
   return [...election.answers.values()].some(({ memoryMs }) => memoryMs === 1);
 }
 
-/** Before a ring is bootstrapped or recovered: takes what the members that answered remember. */
+/**
+ * Inherits the ticks, tick memory and token floors from the answers of an election. Called before a
+ * ring is bootstrapped or recovered.
+ */
 export function inheritAnswers(step: RingStep, answers: Iterable<RingStatus>): void {
   const { ring, now } = step;
   for (const { rule, ticks, memoryMs, floor, position } of answers) {
     if (rule !== String(ring.rule)) continue;
     keepTicks(step, ticks);
-    // A member without a replicated state reports a gap because it has missed what this node's state has.
+    // Ignore the short tick memory of a member without a replicated state, because this node's
+    // state contains the ticks that the member has missed.
     const isOutsider = position.historyId === 0 && ring.replicated !== undefined;
     if (memoryMs > 0 && !isOutsider) limitMemory(step, later(now, -memoryMs));
     if (position.historyId === 0) raiseTokenFloor(ring, floor);
   }
 }
 
-/** This node follows a leader, and from now on relies on that leader's memory. */
+/** Adopts the tick memory of the leader that this node starts to follow. */
 export function adoptMemory(step: RingStep, memoryMs: number): void {
   const { ring, now } = step;
   const { heldUnder } = ring.memory;
   const own = String(ring.rule);
   const isUnaware = memoryMs === 0 && heldUnder !== "" && heldUnder !== own;
   if (isUnaware || memoryMs > 0) limitMemory(step, later(now, -memoryMs));
-  // While this node was away, the ring may have lost its memory.
+  // While this node was away, the ring may have forgotten ticks.
   if (own !== "all" && ring.leaseUntil === undefined && ring.role.lead === undefined)
     keepOwnTicks(step);
   forgetHolder(step);
@@ -177,18 +202,22 @@ function noteOtherPolicy({ ring, now }: RingStep, rule: string): void {
   if (ring.claimsRows && rule !== ring.rule) ring.memory.otherPolicyAt = ring.wallOrigin + now;
 }
 
-/** Until when a ring that this node has not inherited from may have held the name. */
+/**
+ * Returns the latest time at which this name may have been used by a ring whose ticks this node has
+ * not inherited.
+ */
 function heldUntil({ ring, cluster, now }: RingStep): number {
   const { heldUnder, awaited } = ring.memory;
   if (ring.replicated !== undefined) return -Infinity;
   if ([...awaited].some((name) => !cluster.live.has(name))) return now;
-  // Under `all`, a second run is better than none. With an arbiter, the record has the ticks.
+  // Under `all`, running a tick twice is better than skipping it. With an arbiter, the record
+  // contains the ticks.
   const isExempt = ring.rule === "all" || ring.rule === "arbiter";
   if (heldUnder !== "" && !(isExempt && heldUnder === ring.rule)) return now;
   return isExempt ? -Infinity : cluster.unknownPeerDroppedAt;
 }
 
-/** Takes the inherited ticks from the voter's file. */
+/** Restores the inherited ticks from the vote file. */
 export function restoreTicks({ ring }: RingStep, ticks: readonly Grant[]): void {
   const state: InheritedTicks = ring;
   state.ticks = ticks;

@@ -16,7 +16,7 @@ import { isLeased } from "../quorums.ts";
 import { DRAWS_PER_MS, drawTimed, statePositionOf } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 
-/** The difference between wall clocks that docs/run-it-once.md allows. */
+/** The maximum difference between wall clocks that docs/run-it-once.md allows. */
 const MAX_SKEW_MS = 5 * MINUTE_MS;
 
 /** The lower bound of a new token in a ring without an arbiter. */
@@ -31,7 +31,8 @@ export function lowestToken(step: RingStep): number {
 export function lostTokenBound(step: RingStep, { lastToken, position }: ReplicatedState): number {
   const { ring, now } = step;
   const clock = clockToken(step);
-  // A term that is ahead of the clock comes from an earlier recovery, whose replicated state this node may lack.
+  // A term that is ahead of the clock comes from an earlier recovery, whose replicated state this
+  // node may lack.
   const recovered = ring.term * DRAWS_PER_MS;
   const known = Math.max(
     lastToken,
@@ -39,15 +40,17 @@ export function lostTokenBound(step: RingStep, { lastToken, position }: Replicat
     ring.floor,
     recovered > clock ? recovered : 0,
   );
-  // Tokens that started at a faster clock may still be ahead. No leader grants a million a second.
+  // Tokens that started from a faster clock may still be ahead of this clock. No leader grants a
+  // million tokens a second.
   const unseenMs = Math.ceil(now - ring.leaderlessSince) + SECOND_MS;
   return Math.max(clock, known + unseenMs * DRAWS_PER_MS);
 }
 
 /**
- * The same bound for a floor that members without a replicated state have just reported. Their
- * floors follow the clocks of the voters. Adding the time without a leader would put tokens ahead
- * of all clocks by that time, so that they would fall after a restart of all instances.
+ * Like `lostTokenBound`, but for a floor that members without a replicated state have just
+ * reported. Their floors already follow the clocks of the voters. Adding the time without a leader
+ * would put tokens ahead of all clocks by that time, so that tokens would decrease after a restart
+ * of all instances.
  */
 export function inheritedTokenBound(step: RingStep): number {
   const { floor } = step.ring;
@@ -56,9 +59,10 @@ export function inheritedTokenBound(step: RingStep): number {
 }
 
 /**
- * Gives the jobs and locks of a recovered state tokens above `bound`, and returns the last token.
- * Lost voters may have granted the same keys later, so no waiter may start with its old token. Work
- * that runs with an old token is aborted, except on this node, whose lease proves its grants.
+ * Gives the jobs and locks of a recovered state new tokens above `bound`, and returns the last
+ * token. Lost voters may have granted the same keys again, so no waiter may start with its old
+ * token. Work that runs with an old token is aborted, except on this node, whose lease proves that
+ * its grants are still valid.
  */
 export function renewTokens(
   { ring }: RingStep,
@@ -73,7 +77,10 @@ export function renewTokens(
   return token;
 }
 
-/** Peers before 0.5 take their tokens from the clock, so tokens must not lag while one is alive. */
+/**
+ * Peers before 0.5 take their tokens from the clock, so tokens must not lag the clock while such a
+ * peer is alive.
+ */
 export function oldMembersTokenBound(step: RingStep, { elders }: ReplicatedState): number {
   return elders.length === 0 || step.ring.rule === "arbiter" ? 0 : clockToken(step);
 }

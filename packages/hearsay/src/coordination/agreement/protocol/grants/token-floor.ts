@@ -1,5 +1,6 @@
 /**
- * Lower bounds for fencing tokens, which keep tokens growing when one replicated state replaces another.
+ * Lower bounds for fencing tokens, which keep tokens growing when one replicated state replaces
+ * another.
  * @module
  */
 import type { TokenFloors } from "../ring-state.ts";
@@ -8,7 +9,7 @@ export function raiseTokenFloor(state: TokenFloors, token: number): void {
   state.floor = Math.max(state.floor, token);
 }
 
-/** The floor comes from a ring that has acted on the other side of a split brain. */
+/** Notes that the floor comes from a ring that has acted on the other side of a split brain. */
 export function markFloorForeign(state: TokenFloors): void {
   state.strangersFloor = state.floor;
 }

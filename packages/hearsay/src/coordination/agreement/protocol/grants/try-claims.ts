@@ -2,7 +2,8 @@
  * Claims that take a lock only if it is free.
  *
  * The holder's release may still be in flight when such a claim arrives. So the leader refuses the
- * claim only after the holder has answered a later round, which it does behind any earlier release.
+ * claim only after the holder has answered a later heartbeat round. That answer arrives after any
+ * release that the holder sent earlier.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
@@ -13,7 +14,7 @@ import type { LeaderState, Follower, QueuedClaim, Owning, TryState } from "../le
 import { reviewBy } from "../consensus/leader-schedule.ts";
 import { sendRoundBy } from "./leases.ts";
 
-/** A claim with `isTry` waits for a grant or a refusal. */
+/** Notes that a claim with `isTry` is waiting for a grant or a refusal. */
 export function noteTry(lead: LeaderState): void {
   (lead as Owning<TryState>).hasTries = true;
 }

@@ -31,7 +31,8 @@ function completeTakeOver(step: RingStep, { leader, before, seenAt }: TakeOver):
   enterTerm(ring, leader.term);
   raiseTokenFloor(ring, leader.ceiling - RESERVED_TOKENS);
   if (isListed) return startLeadership(step, { leasesEndAt });
-  // A node that still has a replicated state has missed the end of the ring, and perhaps commits before it.
+  // A node that still has a replicated state has missed the end of the ring, and may also have
+  // missed earlier commits.
   const isLost = before !== undefined && (before.seats.length > 0 || ring.replicated !== undefined);
   // If the previous leader claimed rows too, the database has all ticks.
   if (isLost && !(ring.claimsRows && before.sharedAt !== undefined)) {

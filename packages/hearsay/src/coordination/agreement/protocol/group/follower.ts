@@ -1,5 +1,6 @@
 /**
- * A node follows a leader: it accepts replicated states, answers heartbeats, and gets leases.
+ * The follower role: the node accepts replicated states from the leader, answers heartbeats, and
+ * receives leases.
  * @module
  */
 import { assertNever, later } from "../../../../core/kernel/index.ts";
@@ -89,13 +90,14 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
 }
 
 /**
- * Followers learn of the end from the last commit. A node that still has a replicated state has missed
- * commits, and must not start the next ring from its outdated state.
+ * Handles the announcement that the ring has ended. Followers normally learn of the end from the
+ * last commit. So a node that still has a replicated state has missed commits, and must not start
+ * the next ring from its outdated state.
  */
 function onRingEnd(step: RingStep, leader: string): void {
   const { ring } = step;
   const isOutdated = isLeased(ring.rule) && !ring.told.isClosing;
-  // The disks of the last members have those commits, so this node waits for them.
+  // The missed commits are on the disks of the last members, so this node waits for those members.
   if (isOutdated && isKeptOnDisks(ring)) return;
   if (isOutdated && (ring.replicated?.records.size ?? 0) > 0)
     step.notify({ type: "ringMemoryLost", cause: "restarted", names: [leader] });
@@ -147,7 +149,8 @@ function accept(step: RingStep, from: string, { change, completesQuorum }: Publi
   const { ring } = step;
   const { id, term, version } = statePositionOf(ring);
   if (change.position.term !== ring.term) return;
-  // Without a policy, another side can have reached the same term, and a higher version.
+  // Without a policy, another side of a partition can have reached the same term with a higher
+  // version.
   const isOthers = change.baseId === 0 && change.position.id !== id && from !== step.self;
   // A leader has applied its own change already.
   if (isOthers || term !== ring.term || version < change.position.version) {
@@ -159,8 +162,8 @@ function accept(step: RingStep, from: string, { change, completesQuorum }: Publi
 }
 
 /**
- * Applies a change. The node gives up at once what the change takes, and uses what it grants only
- * after the commit.
+ * Applies a change. The node immediately gives up whatever the change revokes, but uses what the
+ * change grants only after the commit.
  */
 export function takeChange(step: RingStep, change: ReplicatedChange): void {
   const { ring } = step;
@@ -186,20 +189,23 @@ export function takeCommit(step: RingStep): void {
   const { ring } = step;
   if (ring.replicated === undefined) return;
   const { members } = ring.replicated;
-  // Also for a repeated commit: if the node was no member when it retired, no further commit may
-  // come.
+  // Check this even for a repeated commit: if the node was not a member when it retired, no further
+  // commit may follow.
   if (ring.isRetired && members.every(({ run }) => run !== ring.run)) endRetirement(ring);
   if (ring.isCommitted) return;
-  // A view without voters would be a quorum of itself. Only its leader keeps it, to end the ring.
+  // A view without voters would always have a quorum. Only the leader keeps such a view, in order
+  // to end the ring.
   if (members.length === 0 && ring.role.lead === undefined) {
-    // This may be the first replicated state that the node has received.
+    // Report the records first, because this may be the first replicated state that the node has
+    // received.
     markCommitted(ring, ring.committed);
     reportRecords(step);
     return endRing(step);
   }
   dropPrior(ring);
   dropCommittedTicks(step, ring.replicated);
-  // Rings with records have no grants.
+  // Rings with records have no grants, so a commit of records with an unchanged view needs no
+  // `ringChanged` event.
   const hasOnlyRecords = ring.committed === members && (ring.changedRecords?.length ?? 0) > 0;
   markCommitted(ring, members);
   reportRecords(step);
@@ -225,7 +231,7 @@ function onHeartbeat(step: RingStep, from: string, heartbeat: RingHeartbeat): vo
   const { read } = heartbeat;
   if (statePositionOf(ring).term !== ring.term) return;
   noteHeartbeat(step, heartbeat);
-  // The leader resigns before it votes, so it needs no promise of its own.
+  // The leader resigns before it votes, so it need not make a promise itself.
   if (read !== undefined && from !== step.self) makePromise(step, read.holder, ring.term);
   answer(step, from, read?.stamp);
   renewOwnLease(step, heartbeat);

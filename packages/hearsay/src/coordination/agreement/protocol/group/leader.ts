@@ -1,6 +1,6 @@
 /**
- * The leader of a ring. It publishes one change at a time, and commits it when a
- * quorum has accepted it. Requests that arrive meanwhile are batched into the next change.
+ * The leader of a ring. It publishes one change at a time, and commits the change when a quorum has
+ * accepted it. Requests that arrive meanwhile are batched into the next change.
  * @module
  */
 import { assertNever, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
@@ -83,13 +83,13 @@ export function onFollowerMessage(
   markDue(lead);
 }
 
-/** The records join the next publication. */
+/** Queues records for the next publication. */
 export function queueWrite(lead: LeaderState, { id, records, epoch }: QueuedWrite): void {
   (lead as Owning<WriteQueue>).writes.push({ id, records, epoch });
   markDue(lead);
 }
 
-/** The answer of a member that does not follow this leader. */
+/** Handles the status of a member that does not follow this leader. */
 export function onOutsiderStatus(
   step: RingStep,
   lead: LeaderState,
@@ -115,7 +115,10 @@ export function onOutsiderStatus(
   else becomeLeaderless(step, step.timing.staggerMs);
 }
 
-/** The follower's session has ended, so messages to it may be lost. It must register again. */
+/**
+ * Drops a follower, for example because its session has ended and messages to it may be lost. The
+ * follower must register again.
+ */
 export function dropFollower(step: RingStep, lead: LeaderState, name: string): void {
   markDue(lead);
   if (!(lead as Owning<LeaderRoster>).followers.delete(name)) return;
@@ -123,7 +126,7 @@ export function dropFollower(step: RingStep, lead: LeaderState, name: string): v
   step.relink(name);
 }
 
-/** Does the leader's work that the last input or the time has made possible. */
+/** Performs the leader's work that has become possible after the last input or timeout. */
 export function advanceLeader(step: RingStep, lead: LeaderState): void {
   const { ring } = step;
   const replicated = ring.replicated as ReplicatedState;
@@ -232,15 +235,15 @@ function commit(step: RingStep, lead: LeaderState, replicated: ReplicatedState):
     "a leader commits only a state of its own term",
   );
   const hasAccepted = (follower: Follower): boolean => follower.version >= version;
-  // The leader's answer to itself proves that its disk has the replicated state.
+  // Wait for the leader's answer to itself, which proves that the replicated state is on its disk.
   if ((lead.followers.get(step.self)?.version ?? 0) < version) return;
   const isChosen =
     ring.rule === "arbiter"
       ? isWithAllListed(step, lead, hasAccepted)
       : hasQuorum(step, lead, hasAccepted) && !awaitsOtherHalf(step, lead, replicated, hasAccepted);
   if (!isChosen) {
-    // A leaving leader may exit before the new voters answer. They could then never get the
-    // votes of the previous view.
+    // A leaving leader may exit before the new voters answer. They could then never get the votes
+    // of the previous view, so the leader tells them as soon as that view has accepted.
     const isLeaving = ring.told.isClosing && !lead.isPriorCommitSent && ring.rule !== "arbiter";
     if (!isLeaving || !hasQuorum(step, lead, hasAccepted, [replicated.prior ?? replicated.members]))
       return;
@@ -259,8 +262,9 @@ function commit(step: RingStep, lead: LeaderState, replicated: ReplicatedState):
 }
 
 /**
- * Half of the voters can be a quorum, such as the older of two. A commit still waits for one more
- * voter while any answers, so that it survives the crash of that half.
+ * Whether a commit must wait for one more voter. Exactly half of the voters can be a quorum, such
+ * as the older of two voters. As long as a voter of the other half is responsive, the commit waits
+ * for one of them, so that it survives a crash of the first half.
  */
 function awaitsOtherHalf(
   step: RingStep,
@@ -278,7 +282,10 @@ function awaitsOtherHalf(
   return lacking.some((member) => lead.followers.has(member.name) && !isSilent(step, lead, member));
 }
 
-/** The leader's own lease proves that no unlisted voter has taken over the record. */
+/**
+ * Whether all voters in the arbiter's record satisfy `passes`. The leader also needs its own lease,
+ * which proves that no unlisted voter has taken over the record.
+ */
 function isWithAllListed(
   step: RingStep,
   lead: LeaderState,
@@ -292,8 +299,8 @@ function isWithAllListed(
 }
 
 /**
- * The replicated state is committed: releases the followers that leave, and publishes the next change, if
- * there is one.
+ * Releases the followers that are leaving, and publishes the next change, if there is one. The
+ * replicated state must be committed.
  */
 function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState): void {
   const { ring, cluster, self } = step;
@@ -306,15 +313,16 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
       replicated.members.some((member) => member.run === run)
     )
       continue;
-    // A process that has restarted from its disk has the vote of its predecessor, and deletes it when it leaves.
+    // A process that has restarted from its disk carries its predecessor's vote, and would delete
+    // that vote when it leaves. Keep the process while the view needs the vote.
     if (replicated.members.some((member) => member.isVoter && member.voterId === voterId)) continue;
     sendTo(step, name, { type: "farewell" });
     dropFollower(step, lead, name);
   }
   renewWitnesses(step, lead);
   if (transferLeadership(step, lead, replicated)) return;
-  // If only a minority accepted a change, its replicated states would be ahead of those of all electable
-  // members.
+  // Publish nothing without a responsive quorum. If only a minority accepted a change, its
+  // replicated state would be ahead of the state of every member that can be elected.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {
     if (lead.heartbeats > 1) return;
   }
@@ -381,10 +389,11 @@ function pollMissing(step: RingStep, lead: LeaderState, { members }: ReplicatedS
 }
 
 /**
- * Whether the last member must wait for a successor. The ring's ticks and records would end with
- * the ring, so the leader asks all members of the cluster whether one has just opened it. It
- * waits one heartbeat for them: a voter that exits without being removed would halt the ring.
- * A replica that would outlive the ring halts in any case, so it gets a lease time more to answer or catch up.
+ * Whether the last member must wait for a successor before it leaves. The ring's ticks and records
+ * would be lost with the ring, so the leader asks all members of the cluster whether one of them
+ * has just opened the ring. It waits only one heartbeat interval for answers, because a voter that
+ * exits without being removed would halt the ring. A replica that outlives the ring would halt in
+ * any case, so it gets one more lease period to answer or catch up.
  */
 function awaitsSuccessor(
   step: RingStep,
@@ -412,7 +421,10 @@ function awaitsSuccessor(
   return true;
 }
 
-/** The view without members is committed. The next node that opens the ring bootstraps it again. */
+/**
+ * Announces the end of the ring once the empty view is committed. The next node that opens the ring
+ * bootstraps it again.
+ */
 function announceRingEnd(step: RingStep, lead: LeaderState): void {
   const { ring, cluster } = step;
   if (ring.rule === "arbiter" && listedVoters(step).size > 0) return;

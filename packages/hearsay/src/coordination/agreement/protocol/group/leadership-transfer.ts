@@ -1,6 +1,7 @@
 /**
- * A leader that is leaving, lacks the store, or is degraded asks a follower to campaign at once.
- * The successor must still win an election, so a transfer at the wrong time costs only a delay.
+ * A leader that is leaving, lacks the compacted records, or is degraded asks a follower to campaign
+ * immediately. The successor must still win an election, so a transfer at the wrong time causes
+ * only a delay.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
@@ -16,7 +17,10 @@ import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "../consensus/vote-count.ts";
 import { reviewBy } from "../consensus/leader-schedule.ts";
 
-/** Transfers leadership if that is due and possible, and returns whether it did. The replicated state must be committed. */
+/**
+ * Transfers leadership if that is due and possible, and returns whether it did. The replicated
+ * state must be committed.
+ */
 export function transferLeadership(
   step: RingStep,
   lead: LeaderState,
@@ -39,7 +43,10 @@ function transferAsUnfit(step: RingStep, lead: LeaderState, replicated: Replicat
   return successor !== undefined;
 }
 
-/** The node stays a member, so its grants and its lease continue under the successor. */
+/**
+ * Transfers the leadership of a degraded leader. The node stays a member, so its grants and its
+ * lease continue under the successor.
+ */
 function transferAsDegraded(
   step: RingStep,
   lead: LeaderState,
@@ -60,14 +67,15 @@ function transferAsDegraded(
     return false;
   }
   if (!isLeased(ring.rule) && lead.resignsAt === undefined) {
-    // Any later input follows the records that this event triggers.
+    // Resign only on a later input, so that the records which this event triggers are queued first.
     state.resignsAt = later(now, 1);
     reviewBy(lead, state.resignsAt);
     step.notify({ type: "ringChanged" });
     return false;
   }
   if (lead.writes.length > 0) return false;
-  // The successor may lose its election, or pass leadership back. Leases must be renewed before the next attempt.
+  // The successor may lose its election, or pass leadership back. Leases must be renewed before the
+  // next attempt.
   pauseTransfers(ring, later(now, 2 * timing.leaseMs));
   resignFor(step, successor);
   return true;
@@ -84,7 +92,10 @@ function healthySuccessor(
   );
 }
 
-/** The members that could lead now. The youngest is first, because a rolling deployment replaces it last. */
+/**
+ * Returns the members that could lead now. The youngest member comes first, because a rolling
+ * deployment replaces it last.
+ */
 function successorsOf(
   { ring, self }: RingStep,
   lead: LeaderState,
@@ -106,8 +117,9 @@ function resignFor(step: RingStep, successor: ViewMember): void {
 }
 
 /**
- * Whether this node closes as the one of two voters that is a quorum by itself. It then commits its
- * own removal first, which the other voter can complete even if it is blocked until this node has exited.
+ * Whether this node is closing, is one of two voters, and is a quorum by itself. It then commits
+ * its own removal first. The other voter can complete that change even if it is blocked until this
+ * node has exited.
  */
 function isLeavingPair({ ring }: RingStep, members: readonly ViewMember[]): boolean {
   const own = votersOf(members, ({ run }) => run === ring.run);

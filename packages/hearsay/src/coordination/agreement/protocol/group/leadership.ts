@@ -32,31 +32,37 @@ import { wantsVoters } from "../consensus/standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
 import { supportersOf } from "../consensus/vote-count.ts";
 
-/** What a publication changes. */
+/** The changes that one publication makes to the replicated state. */
 export type StateEdit = Omit<ReplicatedChange, "position" | "baseId" | "prior">;
 
 interface TermStart {
-  /** When all leases of earlier terms have ended. */
+  /** The time by which all leases of earlier terms have expired. */
   readonly leasesEndAt: Instant;
-  /** The view after a bootstrap or a recovery, which no quorum of the previous view has decided. */
+  /**
+   * The new view after a bootstrap or a recovery. No quorum of the previous view has decided on
+   * this view.
+   */
   readonly members?: readonly ViewMember[];
   /** The view that must also accept `members`, if the ring resumes. */
   readonly prior?: readonly ViewMember[] | undefined;
-  /** After a recovery: no lost voter has granted a greater token. */
+  /** After a recovery, an upper bound of the tokens that the lost voters can have granted. */
   readonly lastToken?: number | undefined;
   /** See `LeaderState.grantsAt`. */
   readonly grantsAt?: Instant;
   /** Whether the replicated state may lack commits of earlier leaders. */
   readonly mayLackCommits?: boolean;
-  /** Whether the stores of replicas may have rows that the replicated state lacks. `mayLackCommits` implies it. */
+  /**
+   * Whether the stores of replicas may have rows that the replicated state lacks. `mayLackCommits`
+   * implies it.
+   */
   readonly mayLackRows?: boolean;
   /** See `ElectionResult.predecessor`. */
   readonly predecessor?: StoredCopy | undefined;
 }
 
 /**
- * Voters that an announcement names. One voter is enough to prevent a second bootstrap of the ring,
- * but some voters may leave.
+ * The number of voters that an announcement names as witnesses. One voter is enough to prevent a
+ * second bootstrap of the ring, but some voters may leave.
  */
 const MAX_WITNESSES = 5;
 
@@ -70,7 +76,7 @@ export function winElection(step: RingStep, election: Election, result: Election
   const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
   const inherited = { leasesEndAt: later(now, leasesMs) };
   if (result.type === "elected") {
-    // A supporter that has given up another ring may still be ending that ring's jobs and locks.
+    // A supporter that has abandoned another ring may still be stopping that ring's jobs and locks.
     const stateless = supporters.filter(([, { position }]) => position.historyId === 0);
     const grantsAt = later(now, Math.max(0, ...stateless.map(([, status]) => status.leasesMs)));
     return startLeadership(step, { ...inherited, grantsAt });
@@ -124,7 +130,8 @@ export function winElection(step: RingStep, election: Election, result: Election
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
-  // Before the answers raise the floor, because their floors include the time without a leader.
+  // Compute this bound before the answers raise the floor, because their floors already include the
+  // time without a leader.
   const ownBound = ring.replicated === undefined ? 0 : lostTokenBound(step, ring.replicated);
   inheritAnswers(step, election.answers.values());
   let lastToken: number | undefined;
@@ -144,7 +151,10 @@ export function winElection(step: RingStep, election: Election, result: Election
   });
 }
 
-/** The one supporter that may enter the view with each voter id. Copies of a disk share an id. */
+/**
+ * Returns, for each voter id, the only supporter that may enter the view with that id. Copies of a
+ * disk share an id.
+ */
 function idHolders(
   self: string,
   supporters: readonly (readonly [string, RingStatus])[],
@@ -161,8 +171,9 @@ function idHolders(
 }
 
 /**
- * Whether the lost voters can have left no work behind. A member with external work gets no grant
- * before all members know of it (`next-grants.ts`), and this node's lease proves that it is a member.
+ * Whether it is certain that the lost voters have left no external work running. A member with
+ * external work gets no grant before all members know about it (see `next-grants.ts`), and this
+ * node's lease proves that this node is a member.
  */
 function hasNoExternalWork({ ring: { replicated, leaseUntil } }: RingStep): boolean {
   if (replicated === undefined || leaseUntil === undefined) return false;
@@ -172,8 +183,8 @@ function hasNoExternalWork({ ring: { replicated, leaseUntil } }: RingStep): bool
 }
 
 /**
- * The first publication changes nothing, like Raft's no-op entry: only a commit in this term proves
- * that the replicated state is the latest.
+ * Starts this node's term as the leader. The first publication changes nothing, like Raft's no-op
+ * entry: only a commit in this term proves that the replicated state is the latest.
  */
 export function startLeadership(step: RingStep, start: TermStart): void {
   const { ring, cluster, now } = step;
@@ -183,7 +194,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   const state = lead as Owning<PublicationState>;
   becomeLeader(ring, lead);
   const replicated = ring.replicated ?? emptyReplicatedState();
-  // An earlier leader may have crashed before the arbiter had its last ticks.
+  // An earlier leader may have crashed before it wrote its last ticks to the arbiter.
   if (ticksOf(replicated).some(({ isTaken }) => !isTaken)) state.lastTickVersion = 1;
   const elders = cluster.oldMembers;
   if (members === undefined) {
@@ -204,8 +215,8 @@ export function startLeadership(step: RingStep, start: TermStart): void {
       if (replicated.grants.size < MAX_GRANTS) replicated.grants.set(tick.key, tick);
       else limitMemory(step, now);
     }
-    // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
-    // admitted.
+    // The compacted records may be lost on all nodes. Drop the checkpoint in that case, because
+    // otherwise no node could ever be admitted.
     const lacksRecords = start.prior === undefined && lacksStore(replicated, ring.told);
     let epoch = epochOfTerm(step, start, position.id, lacksRecords);
     if (start.mayLackCommits === true || start.mayLackRows === true)
@@ -230,7 +241,10 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   announceToAll(step, near);
 }
 
-/** A bootstrap and a possible loss of commits each start a new epoch, with this id. */
+/**
+ * Returns the epoch for the new term. A bootstrap and a possible loss of commits each start a new
+ * epoch with the given `id`.
+ */
 function epochOfTerm(
   { ring }: RingStep,
   start: TermStart,
@@ -286,14 +300,17 @@ export function publish(
   sendToEach(step, others, { type: "publish", change, completesQuorum: undefined });
 }
 
-/** A quorum has accepted this version. */
+/** Records that a quorum has accepted this version. */
 export function noteCommit(lead: LeaderState, version: number): void {
   const state = lead as Owning<PublicationState>;
   state.committedVersion = version;
   state.opening = undefined;
 }
 
-/** The followers are told that a quorum of the previous view has accepted the change in flight. */
+/**
+ * Records that the followers were notified that a quorum of the previous view has accepted the
+ * change in flight.
+ */
 export function notePriorCommit(lead: LeaderState): void {
   (lead as Owning<PublicationState>).isPriorCommitSent = true;
 }
@@ -302,7 +319,7 @@ export function notePriorCommit(lead: LeaderState): void {
 export function witnessesOf({ ring }: RingStep): Witnesses {
   const { rule, replicated } = ring;
   if (!hasQuorums(rule) || replicated === undefined) return NO_WITNESSES;
-  // Without the placeholders, so that standby voters take their places.
+  // Omit the placeholders, so that standby voters take their places.
   const voters = replicated.members
     .filter((one) => one.isVoter && !isPlaceholder(one))
     .slice(0, MAX_WITNESSES);

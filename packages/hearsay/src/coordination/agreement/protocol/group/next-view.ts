@@ -1,12 +1,13 @@
 /**
  * The view that the leader proposes next.
  *
- * - A member that joins votes at once. It gets its keys when all members have accepted a view with
- *   it, because they have then given up those keys.
- * - A silent member loses its keys when its lease ends, or at once if its process has certainly exited.
- * - Under `majority`, `silent-voters.ts` decides whether it keeps its vote. Under the other policies
- *   it loses its vote at once, so that killed members do not use up the quorum.
- * - A member that leaves is removed at once: it stopped acting before it asked.
+ * - A member that joins votes at once. It gets its keys when all members have accepted a view that
+ *   includes it, because they have then given up those keys.
+ * - A silent member loses its keys when its lease ends, or at once if its process has certainly
+ *   exited.
+ * - Under `majority`, `silent-voters.ts` decides whether a silent member keeps its vote. Under the
+ *   other policies it loses its vote at once, so that killed members do not use up the quorum.
+ * - A member that leaves is removed at once, because it stopped acting before it asked to leave.
  *
  * @module
  */
@@ -30,7 +31,10 @@ import { FEW_FOLLOWERS } from "../timing.ts";
 import { keepSilentVoters } from "./silent-voters.ts";
 import { reviewBy } from "../consensus/leader-schedule.ts";
 
-/** Returns `replicated.members` itself in steady state, so that locks and updates compare no views. */
+/**
+ * Returns the next view. In steady state, that is the array `replicated.members` itself, so that
+ * locks and updates need not compare views.
+ */
 export function nextView(
   step: RingStep,
   lead: LeaderState,
@@ -39,8 +43,8 @@ export function nextView(
   const { members } = replicated;
   if (members.length === lead.followers.size && members.every((one) => isSettled(step, lead, one)))
     return members;
-  // Below a fixed quorum no member acts. The view then keeps its voters, because any of them can
-  // restore the quorum.
+  // With fewer members than a fixed quorum, no member acts. The view then keeps its voters, because
+  // any of them can restore the quorum.
   const mayShrink = meetsFixedQuorum(step, lead, isAnswering);
   const remaining = replicated.members.filter((member) => {
     if (isPlaceholder(member)) return false;
@@ -52,7 +56,8 @@ export function nextView(
   const settledVersion = Math.min(...accepted);
   const proposed = remaining.map((member) => {
     const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
-    // A new leader gives members time to register. That must not bring back the vote of one that is cut off.
+    // A new leader gives members time to register. That must not restore the vote of a partitioned
+    // member.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
     const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
     const next = withVote(reweigh(step, lead, replicated, member, settledVersion), isVoter);
@@ -66,15 +71,20 @@ export function nextView(
   admit(step, lead, replicated, proposed);
   const view = keepSilentVoters(step, lead, members, proposed);
   if (view.some(({ isVoter }) => isVoter)) return view;
-  // Absent members may never return, and must not become the only voters. Those that leave stay until their leases have ended.
+  // Absent members may never return, so they must not become the only voters. The leaving members
+  // stay until the leases of the absent members have expired.
   const areAbsent = remaining.every((member) => followerOf(lead, member) === undefined);
   if (remaining.length > 0 && areAbsent && !step.ring.told.isClosing)
     return [...replicated.members];
-  // Starts from the unchanged members, so that a vote that was removed and restored is no change.
+  // Start from the unchanged members, so that a vote that was removed and restored does not count
+  // as a change.
   return remaining.map((member) => withVote(member, true));
 }
 
-/** Whether a member is a voter that answers, and is what its follower wishes to be. */
+/**
+ * Whether a member is a responsive voter whose entry in the view matches the settings that it has
+ * requested.
+ */
 function isSettled(step: RingStep, lead: LeaderState, member: ViewMember): boolean {
   const follower = followerOf(lead, member);
   if (follower === undefined || !member.isVoter || isSilent(step, lead, member)) return false;
@@ -89,7 +99,7 @@ function isSettled(step: RingStep, lead: LeaderState, member: ViewMember): boole
   );
 }
 
-/** The new or changed members of a view, and the runs that it no longer has. */
+/** Returns the new or changed members of a view, and the `run` ids of the removed members. */
 export function viewChange(
   before: readonly ViewMember[],
   view: readonly ViewMember[],
@@ -102,7 +112,9 @@ export function viewChange(
   };
 }
 
-/** The same object if nothing changes: only changed members are published. */
+/**
+ * Returns the same object if the vote does not change, because only changed members are published.
+ */
 function withVote(member: ViewMember, isVoter: boolean): ViewMember {
   return isVoter === member.isVoter ? member : { ...member, isVoter };
 }
@@ -114,7 +126,8 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
   if (cluster.hasExited(member) && member.process?.hasExternalWork === false) return true;
   let endsAt = leaseEndOf(lead, run);
   if (isLeased(ring.rule)) {
-    // A map's ring grants nothing under a lease, and a closing leader cannot wait for a lease to end.
+    // A map's ring grants nothing under a lease, and a closing leader cannot wait for a lease to
+    // end.
     const isUrgent = ring.told.isClosing && ring.kind === "map";
     const isAbsent = !lead.followers.has(name) && (!member.isVoter || !cluster.live.has(name));
     if (!isSilent(step, lead, member)) return isUrgent && isAbsent;
@@ -129,7 +142,10 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
   return now >= endsAt;
 }
 
-/** A weight changes in two steps. In between, the member uses the smaller one, and all others leave it the greater one. */
+/**
+ * Changes a member's weight in two steps. Between the steps, the member acts on the smaller of the
+ * two weights, while all other members assume the greater weight.
+ */
 function reweigh(
   step: RingStep,
   lead: LeaderState,
@@ -151,7 +167,7 @@ function reweigh(
   return requested === weight || !(requested >= 0) ? member : { ...member, weight: requested };
 }
 
-/** Call it before publishing a view without the runs in `removed`. */
+/** Call it before publishing a view that omits the processes in `removed`. */
 export function forgetWeightChanges(lead: LeaderState, removed: readonly number[]): void {
   for (const run of removed) (lead as Owning<ViewProgress>).reweighedIn.delete(run);
 }
@@ -170,7 +186,8 @@ function admit(
     if (runs.has(run) || !settings.isEligible || !isAnswering(follower) || !(settings.weight >= 0))
       continue;
     if (cluster.hasExited(settings)) continue;
-    // A process with the voter id of a member runs on its disk, and so has its store, too.
+    // A process with the voter id of a member runs on that member's disk, and therefore also has
+    // its store.
     const hasStore = (one: ViewMember): boolean => one.voterId === voterId && !isPlaceholder(one);
     if (!hasKeptBase(replicated, settings) && !replicated.members.some(hasStore)) continue;
     const former = view.findIndex((member) => member.voterId === voterId && member.isVoter);
@@ -186,7 +203,9 @@ function admit(
     const weight = nextWeight(step, lead, follower, 0);
     view.push({ name, voterId, run, weight, settledWeight: 0, isVoter: true, process });
   }
-  // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.
+  // Admit new members in batches, because each publication goes to every follower. With an arbiter,
+  // a publication can commit at once, so each new member would otherwise cause a separate
+  // publication.
   if (view.length > before && lead.followers.size > FEW_FOLLOWERS)
     (lead as Owning<ViewProgress>).admitsAt = later(now, timing.staggerMs);
 }

@@ -1,13 +1,16 @@
 /**
  * The transitions between the roles of a node.
  *
- *     becomeCandidate    leaderless, candidate ──▶ candidate    a pre-vote or a vote starts
- *     endCandidacy       candidate ──▶ leaderless               the attempt fails, or yields to another candidate
- *     becomeLeader       candidate, leaderless ──▶ leader       the node wins the vote, or the arbiter's record
- *     becomeFollower     any ──▶ follower                       another node announces its leadership
- *     becomeLeaderless   any ──▶ leaderless                     silence, a vote for another node, or a resignation
+ *     becomeCandidate    leaderless, candidate ──▶ candidate   a pre-vote or a vote starts
+ *     endCandidacy       candidate ──▶ leaderless              the attempt fails, or the node
+ *                                                              yields to another candidate
+ *     becomeLeader       candidate, leaderless ──▶ leader      the node wins the vote, or takes
+ *                                                              over the arbiter's record
+ *     becomeFollower     any ──▶ follower                      another node announces that it leads
+ *     becomeLeaderless   any ──▶ leaderless                    the leader is silent or resigns, or
+ *                                                              the node votes for another node
  *
- * A leader also follows itself (`followSelf`), with the same messages as its other followers.
+ * A leader also follows itself (`followSelf`), using the same messages as its other followers.
  * @module
  */
 import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
@@ -44,7 +47,10 @@ export function becomeLeader(ring: RingState, lead: LeaderState): void {
   setElectionTimer(ring, NEVER);
 }
 
-/** The leader has received its own announcement, which has waited for the disk. */
+/**
+ * Called when the leader receives its own announcement, which is sent only after the disk write has
+ * completed.
+ */
 export function followSelf({ ring, self }: RingStep): void {
   const state: RoleState = ring;
   invariant(state.role.type === "leader", "only a leader follows itself");
@@ -76,7 +82,7 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
     const ids = [...lead.writing, ...lead.writes.map(({ id }) => id)];
     for (const id of ids) step.notify({ type: "recorded", id, isCommitted: false });
     for (const name of lead.followers.keys()) step.relink(name);
-    // The status ends the promises for its read lease.
+    // Sending the status releases the followers from their promises for this leader's read lease.
     if (now < lead.promisesEndAt)
       for (const name of lead.followers.keys()) if (name !== step.self) sendStatus(step, name);
   }
@@ -88,8 +94,8 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
 }
 
 /**
- * Gives up the replicated state, and with it the voter id: a voter that has forgotten must not count as the same
- * one. The node keeps the ticks and the last token for the next ring.
+ * Discards the replicated state and replaces the voter id, because a voter that has lost its state
+ * must not count as the same voter. The node keeps the ticks and the last token for the next ring.
  */
 export function endState(step: RingStep, mayBeAwaited: boolean): void {
   const { ring } = step;
@@ -107,7 +113,7 @@ export function endState(step: RingStep, mayBeAwaited: boolean): void {
   step.notify({ type: "ringChanged" });
 }
 
-/** The node has left the ring gracefully, or the ring has ended. */
+/** Cleans up after the node has left the ring gracefully, or after the ring has ended. */
 export function leaveRing(step: RingStep): void {
   step.cluster.lentRings.delete(step.ring.name);
   if (!keepsState(step.ring)) return endState(step, mayLackVoter(step));
@@ -115,19 +121,24 @@ export function leaveRing(step: RingStep): void {
   becomeLeaderless(step);
 }
 
-/** Whether a voter may be away with an old replicated state. An evicted voter need not be in the view, so any failure since the bootstrap counts. */
+/**
+ * Whether an absent voter may still have an old replicated state. An evicted voter may no longer be
+ * in the view, so any member failure since the bootstrap counts.
+ */
 function mayLackVoter({ ring: { replicated, disk, wallOrigin }, cluster }: RingStep): boolean {
   if (replicated === undefined || !disk.isUsed) return false;
   const bootstrappedAt = replicated.position.historyId / DRAWS_PER_MS - wallOrigin;
   return viewsOf(replicated).flat().some(isPlaceholder) || cluster.hasFailureSince(bootstrappedAt);
 }
 
-/** A ring that the node has left takes no more messages, and is removed after its last write. */
+/**
+ * A ring that the node has left accepts no more messages, and is removed after its last disk write.
+ */
 export function setLeft(state: RoleState, hasLeft: boolean): void {
   state.hasLeft = hasLeft;
 }
 
-/** A dormant ring starts to take part in elections. */
+/** Makes a dormant ring take part in elections. */
 export function wakeRing({ ring, now }: RingStep, waitMs: number): void {
   const state: RoleState = ring;
   if (!state.isDormant) return;
@@ -137,10 +148,14 @@ export function wakeRing({ ring, now }: RingStep, waitMs: number): void {
   setElectionTimer(ring, later(now, waitMs));
 }
 
-/** Ends a split brain: gives up this replicated state for that of a ring which was bootstrapped separately. */
+/**
+ * Ends a split brain: discards this replicated state in favor of the state of a ring that was
+ * bootstrapped separately.
+ */
 export function abandonHistory(step: RingStep, winner: string): void {
   const { name: ring, committed, replicated, rule } = step.ring;
-  // After a restart, only the records show that the ring has acted. The other ring has them if it began with this node's snapshot.
+  // After a restart, only the records show that the ring has acted. The other ring already has
+  // these records if it started from this node's snapshot.
   const hasRecords = (replicated?.records.size ?? 0) > 0 && !step.cluster.lentRings.has(ring);
   const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
   const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
@@ -154,8 +169,8 @@ export function abandonHistory(step: RingStep, winner: string): void {
 }
 
 /**
- * Sends a follower a status that shows that this node is no leader. With a policy, the missing
- * heartbeats do that.
+ * Sends a follower a status that shows that this node is no longer the leader. With a policy that
+ * is unnecessary, because the follower notices the missing heartbeats.
  */
 export function denyLeadership(step: RingStep, follower: string): void {
   if (!isLeased(step.ring.rule) && follower !== step.self) sendStatus(step, follower);

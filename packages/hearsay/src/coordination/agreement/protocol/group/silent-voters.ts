@@ -1,11 +1,14 @@
 /**
- * Under the policy `majority`, silence never reduces the voters below three, as in Elasticsearch.
- * The older of two voters is a quorum by itself, so its crash could lose commits or halt the ring.
+ * Under the policy `majority`, silence never reduces the number of voters below three, as in
+ * Elasticsearch. The older of two voters is a quorum by itself, so its crash could lose commits or
+ * halt the ring.
  *
- *     a silent voter ──its lease ends──▶ removed, if three other voters remain
- *                                    └─▶ otherwise a placeholder, until it returns, departs or is replaced
+ *     a silent voter ── its lease expires ──▶ is removed, if three other voters remain
+ *                                         └─▶ otherwise becomes a placeholder, until it returns,
+ *                                             departs or is replaced
  *
- * The rule only restricts the views that a leader proposes. It does not change how quorums are counted.
+ * The rule only restricts the views that a leader proposes. It does not change how quorums are
+ * counted.
  * @see docs/protocols/agreement.md#silent-voters
  * @module
  */
@@ -50,14 +53,18 @@ export function keepSilentVoters(
   for (let count = most; count > fewest; count--) {
     const view = withVotes(proposed, ranked.slice(0, count));
     const present = view.filter(({ isVoter }) => isVoter).map(({ voterId }) => active.has(voterId));
-    // After a departure, the active voters may be too few for that many silent voters.
+    // After a departure, there may be too few active voters to form a quorum with this many silent
+    // voters in the view.
     if (isQuorum("majority", present)) return view;
   }
-  // If only one of these three voters is active, the ring halts until another returns.
+  // If only one of these three voters is active, the ring halts until another voter returns.
   return withVotes(proposed, ranked.slice(0, fewest));
 }
 
-/** Keeps the objects of unchanged members, because only changed members are published. */
+/**
+ * Restores the votes of `voters` in a view. Reuses the objects of unchanged members, because only
+ * changed members are published.
+ */
 function withVotes(view: readonly ViewMember[], voters: readonly ViewMember[]): ViewMember[] {
   const byRun = new Map(voters.map((voter) => [voter.run, voter]));
   const members = view.map((member) => byRun.get(member.run) ?? member);
@@ -65,7 +72,10 @@ function withVotes(view: readonly ViewMember[], voters: readonly ViewMember[]): 
   return [...members, ...Array.from(byRun.values(), placeholderOf)];
 }
 
-/** Whether more than silence shows that a voter is gone: it has left, exited or restarted, or was removed. */
+/**
+ * Whether there is stronger evidence than silence that a voter is gone: it has left, exited or
+ * restarted, or was removed.
+ */
 function hasDeparted(step: RingStep, lead: LeaderState, voter: ViewMember): boolean {
   const { cluster } = step;
   const { name } = voter;
@@ -76,7 +86,10 @@ function hasDeparted(step: RingStep, lead: LeaderState, voter: ViewMember): bool
   return cluster.hasEnded(name) || isLongUnlisted(step, name);
 }
 
-/** A process that restarts from a disk can have the same voter id under another name. */
+/**
+ * Finds a follower by voter id, because a process that restarts from a disk can have the same voter
+ * id under another name.
+ */
 function followerOfVoter(
   { followers }: LeaderState,
   { voterId }: ViewMember,

@@ -1,6 +1,6 @@
 /**
- * The messages about a ring that go to any member: a node's status, and the leader's
- * announcement.
+ * The messages about a ring that may be sent to any member of the cluster: a node's status, and the
+ * leader's announcement.
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
@@ -17,12 +17,15 @@ import { storedCopyOf } from "../recovery/kept-states.ts";
 import { knownWitnesses } from "../recovery/witnesses.ts";
 
 /**
- * For so many lease times after its start, a process may still be opening its rings. A longer time
- * delays recovery.
+ * The number of lease periods after its start during which a process may still be opening its
+ * rings. A larger number delays recovery.
  */
 const STARTING_LEASES = 2;
 
-/** @param attempt of the vote request that it answers; 0 if it answers none */
+/**
+ * @param attempt the attempt number of the vote request that this status answers, or 0 if it
+ * answers no request
+ */
 export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = false): void {
   const { ring, cluster, now } = step;
   const { voterId, formerVoterId, run, told: settings } = ring;
@@ -40,7 +43,8 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     leaderName: ring.role.lead === undefined ? (ring.role.leader ?? "") : step.self,
     ...knownWitnesses(cluster, ring.name),
     isStarting: false,
-    // With an arbiter there are no votes.
+    // Ticks normally travel with a vote. With an arbiter there are no votes, so the answer to a
+    // pre-vote carries them.
     ticks: isVote || (ring.rule === "arbiter" && attempt > 0) ? ring.ticks : [],
     memoryMs: reportedMemoryMs(step),
     floor: reportedFloor(step),
@@ -61,7 +65,7 @@ export function askStatus(step: RingStep, names: Iterable<string>): void {
   for (const name of names) sendTo(step, name, { type: "canvass", ...question });
 }
 
-/** The answer of a node that does not have the ring open. */
+/** Returns the status with which a node answers if it does not have the ring open. */
 export function closedStatus(
   ring: string,
   attempt: number,
@@ -109,8 +113,8 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
 }
 
 /**
- * Announces this leader to these members, and to all others that do not follow it. If those
- * are many, they get a notice.
+ * Announces this leader to all members that do not follow it yet. Members in `near` always get a
+ * direct announcement. If there are many other members, they get a multicast notice instead.
  */
 export function announceToAll(step: RingStep, near: ReadonlySet<string>): void {
   const { ring, cluster } = step;

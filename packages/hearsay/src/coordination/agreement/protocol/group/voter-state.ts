@@ -1,5 +1,6 @@
 /**
- * When a voter writes its vote file, and how a restarted process restores its state from that file.
+ * Decides when a voter writes its vote file, and restores the state of a restarted process from
+ * that file.
  * @module
  */
 import { NEVER } from "../../../../core/kernel/index.ts";
@@ -14,7 +15,7 @@ import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { voterFileOf, decodeVoterState } from "../consensus/vote-file.ts";
 
-/** Asks for a write, if something has changed and none is in flight. */
+/** Requests a write of the vote file if the state has changed and no write is in flight. */
 export function saveVoter({ ring, now, notify }: RingStep): void {
   const { disk } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
@@ -36,7 +37,10 @@ export function setKeepsState({ disk }: RingState, keepsState: boolean): void {
   disk.keepsState = keepsState;
 }
 
-/** A vote that is not stored must not count, so the node abstains, and the other voters continue without it. */
+/**
+ * A vote that is not stored must not count, so the node abstains, and the other voters continue
+ * without it.
+ */
 export function onSaveFailed(step: RingStep): void {
   const { ring } = step;
   if (ring.disk.isFailing) return;
@@ -46,7 +50,10 @@ export function onSaveFailed(step: RingStep): void {
   step.notify({ type: "ringChanged" });
 }
 
-/** No write has succeeded yet, so no vote of this process has left it, and it can still become the earlier voter. */
+/**
+ * Restores a vote file that became readable only after the ring was opened. No write has succeeded
+ * yet, so this process has sent no vote, and can still take over the earlier voter's identity.
+ */
 export function restoreLate(step: RingStep, bytes: Uint8Array): void {
   const { ring } = step;
   onSaveFailed(step);
@@ -56,7 +63,10 @@ export function restoreLate(step: RingStep, bytes: Uint8Array): void {
   onSaved(step, ring.disk.asked);
 }
 
-/** Restores the state of an earlier process. If that had another policy, only its tokens and ticks count. */
+/**
+ * Restores the state of an earlier process. If that process used another policy, only its tokens
+ * and ticks are restored.
+ */
 export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
   const { ring } = step;
   const state = decodeVoterState(bytes);
@@ -71,7 +81,8 @@ export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
   restoreAcceptor(ring, state);
   noteRecordTime(ring, state.recordedAtMs);
   if (state.replicated === undefined) return;
-  // Answered heartbeats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
+  // Answers to heartbeats are not stored, so assume that this voter has just helped to grant a
+  // lease, as in PaxosLease.
   extendLeaseBound(step);
   if (state.promisedTo !== undefined)
     makePromise(step, state.promisedTo, state.replicated.position.term);

@@ -1,5 +1,6 @@
 /**
- * What became of the members that an election lacks, and whether they may still act. Nothing here changes state.
+ * Determines what happened to the members that are missing from an election, and whether they may
+ * still act. Nothing here changes state.
  * @see docs/protocols/recovery.md
  * @module
  */
@@ -14,7 +15,7 @@ import type { RingStatus } from "../wire.ts";
 import { exitOf, isExemptFromCheck, isUnlisted } from "./discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
-/** Voters that are gone with their state, and may have been the only ones with some commit. */
+/** The voters that are gone with their state, and that may have had the only copies of a commit. */
 export interface MemoryLoss {
   readonly cause: "restarted" | "dismissed" | "unlisted";
   readonly names: readonly string[];
@@ -26,16 +27,19 @@ export interface MemoryLoss {
  */
 const FAILED_COUNT_MS = OUTAGE_MS;
 
-/** What became of the voters that a quorum lacks. */
+/** The explanation for the voters that are missing from a quorum. */
 interface Absence {
   readonly loss: MemoryLoss | undefined;
   /** Whether `forceLeave` alone has restored the quorum. */
   readonly isByOperator: boolean;
-  /** From then on, they have certainly or presumably committed nothing. */
+  /** The time after which the missing voters have certainly or presumably committed nothing. */
   readonly since: Instant;
 }
 
-/** `undefined` while the absent voters could still be a quorum somewhere, or return with their votes. */
+/**
+ * Explains the absence of voters. Returns `undefined` while the absent voters could still form a
+ * quorum elsewhere, or return with their votes.
+ */
 export function explainAbsence(
   step: CandidateFacts,
   election: Election,
@@ -68,7 +72,7 @@ export function explainAbsence(
   const isByOperator = remaining.every((view) => decides(view, isPresent));
   const areBack = remaining.every((view) => {
     if (decides(view, isPresent)) return true;
-    // While the others could still be a quorum somewhere, a restarted voter has no vote.
+    // A restarted voter has no vote while the other voters could still form a quorum elsewhere.
     if (decides(view, (one) => !isRestarted(one))) return false;
     if (view.some(mayBringUpdates)) return false;
     return decides(view, (one) => isPresent(one) || isRestarted(one));
@@ -78,7 +82,8 @@ export function explainAbsence(
     : remaining.flat().filter((one) => !isPresent(one) && !isRestarted(one));
   const unproven = missing.filter((one) => exitOf(step, one) === undefined);
   if (!areBack) {
-    // A member without a process may have a disk, or may run 0.3 and elect a leader by its own rules.
+    // A member whose `process` is unknown may have a disk, or may run 0.3 and elect a leader by its
+    // own rules.
     const isCovered = cluster.instances.isExpected && rule !== "none";
     if (!isCovered || remaining.flat().some(({ process }) => process === undefined))
       return undefined;
@@ -103,14 +108,17 @@ export function explainAbsence(
   };
 }
 
-/** Voters that cannot vote, but have lost no commit: their ring is not open, or they have seen it end. */
+/**
+ * Returns the voters that cannot vote but have lost no commit, because they do not have the ring
+ * open or have seen it end.
+ */
 function intactVoters({ answers }: Election, { members }: ReplicatedState): Set<number> {
   const voterIdOf = ({ rule, voterId, formerVoterId }: RingStatus): number | never[] =>
     rule === "" ? voterId : members.length === 0 ? formerVoterId : [];
   return new Set([...answers.values()].flatMap(voterIdOf));
 }
 
-/** Whether the ring may continue at a voter that an announcement has named. */
+/** Whether the ring may still be running on a witness (a voter that an announcement has named). */
 function isAwaited(step: CandidateFacts, election: Election, name: string): boolean {
   const { ring, cluster } = step;
   if (election.answers.has(name) || cluster.hasEnded(name)) return false;
@@ -121,13 +129,13 @@ function isAwaited(step: CandidateFacts, election: Election, name: string): bool
   return mayRun && !isUnlisted(step, election, name);
 }
 
-/** The members whose disks this node has waited for, until an operator removed them. */
+/** Reports as lost the members whose disks this node waited for until an operator removed them. */
 export function dismissedDisks({ ring, cluster }: CandidateFacts): MemoryLoss | undefined {
   const names = [...ring.memory.awaited].filter((name) => cluster.isDismissed(name));
   return ring.disk.keepsState && names.length > 0 ? { cause: "dismissed", names } : undefined;
 }
 
-/** Whether a member's disk may still bring a replicated state that this election has not seen. */
+/** Whether a member's disk may still hold a replicated state that this election has not seen. */
 export function mayShowState(
   { cluster }: CandidateFacts,
   { answers }: Election,
@@ -138,7 +146,9 @@ export function mayShowState(
   return answer.isStarting && !showsState(answer);
 }
 
-/** The successors that an operator has removed, or that have answered without a replicated state. */
+/**
+ * The successors that an operator has removed, or that have answered without a replicated state.
+ */
 export function lostSuccessors(
   { answers }: Election,
   successors: readonly string[],
@@ -148,7 +158,10 @@ export function lostSuccessors(
   return names.length > 0 ? { cause, names } : undefined;
 }
 
-/** In all versions, the answer for a stored state has its term or its voter id. */
+/**
+ * Whether an answer shows that its sender has a replicated state. In all versions, the answer for a
+ * ring that is only stored on disk carries a term or a voter id.
+ */
 function showsState(answer: RingStatus | undefined): boolean {
   if (answer === undefined) return false;
   return answer.rule === ""
@@ -156,7 +169,7 @@ function showsState(answer: RingStatus | undefined): boolean {
     : answer.position.historyId !== 0;
 }
 
-/** Missing members that could bootstrap the ring on the other side of a partition. */
+/** Returns the missing members that could bootstrap the ring on the other side of a partition. */
 export function otherSide(step: CandidateFacts, election: Election): string[] {
   const { ring, cluster, self } = step;
   if (typeof ring.rule === "number") return [];
@@ -165,7 +178,8 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   const failed = cluster
     .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
     .filter((name) => !isUnlisted(step, election, name));
-  // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
+  // A session ends before its peer is declared dead, so being live is not enough. Only a member
+  // that does not take part in agreement counts as present without an answer.
   const cannotAnswer = (name: string): boolean =>
     !cluster.isGone(name) && !cluster.participates(name);
   const isPresent = (name: string): boolean =>
@@ -183,12 +197,18 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
     : known.filter((name) => all.includes(name) && !isPresent(name));
 }
 
-/** The voters that announcements have named, and at which the ring may continue. */
+/**
+ * Returns the witnesses (the voters that announcements have named) on which the ring may still be
+ * running.
+ */
 export function missingWitnesses(step: CandidateFacts, election: Election): string[] {
   return namedWitnesses(election).filter((name) => isAwaited(step, election, name));
 }
 
-/** A replicated state may be stale, and its voters may have left gracefully. Then their answers name their successors. */
+/**
+ * Returns the missing voters that may have continued the ring. This node's replicated state may be
+ * stale, and its voters may have left gracefully. Their answers then name their successors.
+ */
 export function missingSuccessors(
   step: CandidateFacts,
   election: Election,
@@ -201,7 +221,10 @@ export function missingSuccessors(
   return [...new Set(named)].filter((name) => !known.has(name) && isAwaited(step, election, name));
 }
 
-/** Whether the answers of a few members show that a recovery may succeed, which needs those of all. */
+/**
+ * Whether the answers from a few members show that a recovery may succeed. The recovery itself
+ * needs the answers of all members.
+ */
 export function mayRecover(step: CandidateFacts, election: Election): boolean {
   const { replicated, rule } = step.ring;
   if (replicated === undefined || rule === "arbiter" || !isLeased(rule)) return false;
@@ -209,14 +232,18 @@ export function mayRecover(step: CandidateFacts, election: Election): boolean {
   return explainAbsence(step, election, replicated) !== undefined;
 }
 
-/** Whether the ring may continue under another policy: at a member that has answered, or at a silent leader. */
+/**
+ * Whether the ring may be running under another policy, either on a member that has answered or on
+ * a leader that has not answered.
+ */
 export function mayRunOtherwise(step: CandidateFacts, election: Election): boolean {
   const { answers, pending } = election;
   const { ring, cluster } = step;
   const own = String(ring.rule);
   const hint = cluster.hintOf(ring.name);
   const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.leaderName);
-  // As in `hasObjection`. Otherwise both policies could bootstrap the ring at the same moment.
+  // Use the same tie-break as `hasObjection`. Otherwise both policies could bootstrap the ring at
+  // the same moment.
   const isOther = ({ rule, position }: RingStatus): boolean =>
     rule !== "" && rule !== own && (position.historyId !== 0 || rule < own);
   return isHinted || [...answers.values()].some(isOther);

@@ -1,7 +1,9 @@
 /**
- * The rule for the current copy of a stored map, for elections that no quorum of a running ring decides:
+ * The rule that selects the current copy of a stored map. It applies to elections that are not
+ * decided by a quorum of a running ring:
  *
- *     the copy with the most advanced state is current, unless some copy knows of voters that have continued after it
+ *     the copy with the most advanced state is current, unless some copy knows of voters that
+ *     have continued the ring after that state
  *
  * @see docs/protocols/recovery.md#the-current-copy
  * @module
@@ -11,7 +13,10 @@ import type { StatePosition } from "../replicated-state.ts";
 import type { CrashedState, StoredCopy } from "../wire.ts";
 
 interface CurrentCopy {
-  /** The copy whose history the candidate continues; `undefined` if no copy is ahead of its own replicated state. */
+  /**
+   * The copy whose history the candidate continues, or `undefined` if no copy is ahead of the
+   * candidate's replicated state.
+   */
   readonly predecessor: StoredCopy | undefined;
   /** The members whose disks have a later state than any of these copies. */
   readonly successors: readonly string[];
@@ -28,7 +33,8 @@ export function currentCopy(
 ): CurrentCopy {
   let predecessor: StoredCopy | undefined;
   for (const copy of copies) {
-    // A replicated state never changes its history id. A rival's state competes when its ring opens.
+    // Skip the copies of a rival ring, because a replicated state never changes its history id. The
+    // rival's state competes when its ring is opened.
     const isRival = own.historyId !== 0 && own.historyId !== copy.position.historyId;
     if (!isRival && isAhead(copy.position, predecessor?.position ?? own)) predecessor = copy;
   }

@@ -1,10 +1,10 @@
 /**
- * The rule for bootstrapping a ring, and for recovering one without its dead voters: every instance
- * that discovery lists has answered or is certainly gone.
+ * The rule for bootstrapping a ring, and for recovering a ring without its dead voters: every
+ * instance that discovery lists must have answered or be certainly gone.
  *
- * Evidence alone is not enough. The dead voters may have committed a view with new members that
- * this node never saw, and those members may still act. But discovery lists them, so they must
- * answer, and their later state then wins the election.
+ * Evidence that the voters have exited is not enough. The dead voters may have committed a view
+ * with new members that this node never saw, and those members may still act. But discovery lists
+ * those members, so they must answer, and their later state then wins the election.
  * @see docs/protocols/recovery.md
  * @module
  */
@@ -15,11 +15,14 @@ import type { Election, ListObstacle, CandidateFacts } from "../ring-state.ts";
 
 /**
  * With the policy `"listed-majority"`, a voter counts as gone when discovery has not listed it for
- * this long. A partitioned voter that has lost its quorum stops acting well before.
+ * this long. A partitioned voter that has lost its quorum stops acting much earlier.
  */
 export const UNLISTED_MS: number = 20 * SECOND_MS;
 
-/** What the rule holds against a bootstrap by this candidate, if anything. */
+/**
+ * Returns the reason why the discovery check forbids this candidate to bootstrap the ring, if there
+ * is one.
+ */
 export function bootstrapObstacle(
   step: CandidateFacts,
   election: Election,
@@ -28,7 +31,8 @@ export function bootstrapObstacle(
   const { isExpected, latest, since } = cluster.instances;
   if (!isExpected) return undefined;
   if (latest === undefined) return { type: "noList" };
-  // A list without this node is out of date. Its entries still connect all nodes that read it.
+  // A list without this node is out of date, but is usable unless it is empty, because its entries
+  // still connect all nodes that read it.
   const isEmpty = !latest.hasSelf && latest.addresses.length === 0;
   if (isEmpty && !(ring.dropsUnlisted && now >= later(since, UNLISTED_MS)))
     return { type: "staleList" };
@@ -36,8 +40,8 @@ export function bootstrapObstacle(
 }
 
 /**
- * The same for a recovery.
- * @param since when the lost voters could last have admitted a member
+ * Returns the reason why the discovery check forbids a recovery, if there is one.
+ * @param since the last time when the lost voters could have admitted a member
  */
 export function recoveryObstacle(
   step: CandidateFacts,
@@ -50,7 +54,10 @@ export function recoveryObstacle(
   return unansweredInstances(step, election);
 }
 
-/** When this node learned that a member has exited, unless the member may return with its votes. */
+/**
+ * Returns the time when this node learned that a member has exited. Returns `undefined` if no exit
+ * is known, or if the member may return with its votes.
+ */
 export function exitOf({ cluster }: CandidateFacts, member: ViewMember): Instant | undefined {
   const { process, isVoter } = member;
   return process === undefined || (isVoter && process.hasDisk)
@@ -58,7 +65,9 @@ export function exitOf({ cluster }: CandidateFacts, member: ViewMember): Instant
     : cluster.exitedAt(process.id);
 }
 
-/** Whether the ring's policy gives up a missing member, because discovery no longer lists it. */
+/**
+ * Whether the ring's policy treats a missing member as gone, because discovery no longer lists it.
+ */
 export function isUnlisted(step: CandidateFacts, election: Election, name: string): boolean {
   const { ring, cluster, timing } = step;
   const { instances } = cluster;
@@ -74,8 +83,8 @@ export function isUnlisted(step: CandidateFacts, election: Election, name: strin
 
 /**
  * Whether a member that has not answered is unable to bootstrap the ring elsewhere, although this
- * node has no evidence of its exit. An exact list has dropped the member. Even if the member were
- * running, it would read the same list, and wait for this node.
+ * node has no evidence of its exit. That is the case if an exact list has dropped the member: even
+ * if the member were running, it would read the same list, and wait for this node.
  */
 export function isExemptFromCheck(step: CandidateFacts, election: Election, name: string): boolean {
   const { cluster, now } = step;
@@ -84,7 +93,10 @@ export function isExemptFromCheck(step: CandidateFacts, election: Election, name
   return cluster.isLostFromList(name, now) || isReplaced(step, election, name);
 }
 
-/** Whether the next list may end the ring's wait for members on another side. */
+/**
+ * Whether the next list may end the ring's wait for members that could be on the other side of a
+ * partition.
+ */
 export function awaitsDrop({ ring, cluster }: CandidateFacts): boolean {
   const isWaiting = ring.replicated === undefined && ring.awaited !== undefined;
   return isWaiting && cluster.instances.latest?.isExact === true;
@@ -105,14 +117,18 @@ function unansweredInstances(
   const waiting = new Set(ring.dropsUnlisted ? addresses : [...addresses, ...overdue]);
   for (const address of cluster.bystanders) waiting.delete(address);
   for (const name of answers.keys()) waiting.delete(cluster.addressOf(name) as Address);
-  // A refusal is no evidence. It only shows that no new process has replaced one that has exited.
+  // A refused connection is no evidence of an exit. It only shows that no new process has replaced
+  // a process that is known to have exited.
   const vacated = cluster.vacatedAddresses;
   for (const address of refusing)
     if (ring.dropsUnlisted || vacated.has(address)) waiting.delete(address);
   return waiting.size > 0 ? { type: "unanswered", addresses: [...waiting] } : undefined;
 }
 
-/** Whether a leader under `"listed-majority"` gives up a silent voter, because discovery no longer lists it. */
+/**
+ * Whether a leader under `"listed-majority"` treats a silent voter as gone, because discovery no
+ * longer lists it.
+ */
 export function isLongUnlisted({ ring, cluster }: CandidateFacts, name: string): boolean {
   const { latest } = cluster.instances;
   const address = cluster.addressOf(name);

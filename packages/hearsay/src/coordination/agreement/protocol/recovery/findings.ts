@@ -5,7 +5,7 @@
 import { isLeased } from "../quorums.ts";
 import type { RecoveryFindings, RingStep } from "../ring-state.ts";
 
-/** What an election has found. An absent field was not examined, and keeps its value. */
+/** The findings of an election. An absent field was not examined, and keeps its previous value. */
 export type ElectionFindings = Partial<Pick<RecoveryFindings, "awaited" | "obstacle">>;
 
 export function noteFindings(state: RecoveryFindings, findings: ElectionFindings): void {
@@ -16,12 +16,15 @@ export function awaitMembers(state: RecoveryFindings, names: readonly string[]):
   state.awaited = names.length > 0 ? names : undefined;
 }
 
-/** Another member has a replicated state, so this node waits for that member's ring to elect a leader. */
+/**
+ * Another member has a replicated state, so this node waits for that member's ring to elect a
+ * leader.
+ */
 export function awaitElection(state: RecoveryFindings): void {
   state.awaited = [];
 }
 
-/** The node has found a leader. */
+/** Clears the findings. Called when the node has found a leader. */
 export function stopAwaiting(state: RecoveryFindings): void {
   state.awaited = undefined;
   state.obstacle = undefined;
@@ -35,7 +38,10 @@ export function forgetSighting(state: RecoveryFindings): void {
   state.sighted = undefined;
 }
 
-/** A newcomer has seen a ring without a leader, whose last member crashed before it could be admitted. */
+/**
+ * Reports a loss of state if this node saw an earlier, leaderless ring whose last member crashed
+ * before this node could be admitted.
+ */
 export function reportLostPredecessor(
   { ring, cluster, notify }: RingStep,
   historyId: number,

@@ -1,8 +1,11 @@
 /**
- * The ring of a map keeps its replicated state on disk after a graceful leave, so that its members can restart in any order.
+ * The ring of a map keeps its replicated state on disk after a graceful leave, so that its members
+ * can restart in any order.
  *
- *     a member that others outlived    its state names those others, so it cannot act without a quorum of them
- *     the last members                 their state has no members, and a quorum of its prior view resumes the ring
+ * - The state of a member that left early lists the members that stayed, so it cannot act without a
+ *   quorum of those members.
+ * - The state of the last members has an empty view, and a quorum of its prior view resumes the
+ *   ring.
  *
  * @see docs/protocols/recovery.md
  * @module
@@ -15,7 +18,10 @@ import type { RingSuccessors, StoredCopy } from "../wire.ts";
 
 type RunningFollower = Pick<Follower, "name" | "run" | "voterId" | "settings">;
 
-/** @param announced later successors than the voters of the replicated state */
+/**
+ * @param announced successors from a later announcement, which replace the voters of the replicated
+ * state
+ */
 export function storedCopyOf(
   { position, epoch, members }: ReplicatedState,
   announced: RingSuccessors | undefined,
@@ -29,16 +35,22 @@ export function keepsState(ring: RingState): boolean {
   return (ring.told.isClosing || isReopenedTooLate(ring)) && isKeptOnDisks(ring);
 }
 
-/** Whether one of the last members has opened the ring again while its end was being committed. */
+/**
+ * Whether this node is one of the last members, and has reopened the ring while the ring's end was
+ * being committed.
+ */
 function isReopenedTooLate(ring: RingState): boolean {
   const { wanted, hasLeft, replicated, isCommitted } = ring;
   const hasEnded = isCommitted && replicated?.members.length === 0;
-  // The decision stands while the last write is in flight.
+  // Once the node has left, keep the decision unchanged while the last write is in flight.
   const isWanted = wanted.isEligible || hasLeft;
   return hasEnded && isWanted && isInView(replicated.prior ?? [], ring);
 }
 
-/** A process that has restarted from its disk has the vote of its predecessor, which a commit may need. */
+/**
+ * A matching voter id also counts, because a process that has restarted from its disk carries its
+ * predecessor's vote, which a commit may need.
+ */
 function isInView(
   view: readonly ViewMember[],
   { run, voterId }: Pick<ViewMember, "run" | "voterId">,
@@ -48,7 +60,9 @@ function isInView(
   );
 }
 
-/** Whether a follower would have to wait for the disks of the last members, if the ring ended now. */
+/**
+ * Whether a follower would have to wait for the disks of the last members, if the ring ended now.
+ */
 export function outlivesRing(
   { ring, self }: RingStep,
   { name, settings }: RunningFollower,
@@ -58,8 +72,9 @@ export function outlivesRing(
 }
 
 /**
- * Whether a follower that got the ring's last replicated state would discard its own, and bootstrap a second ring.
- * With its older state, it continues the history or waits for the disks of the last members.
+ * Whether a follower would discard its own state and bootstrap a second ring if it received the
+ * ring's last replicated state. If it keeps its older state, it continues the history or waits for
+ * the disks of the last members.
  */
 export function mayBootstrapAgain(
   step: RingStep,
@@ -70,7 +85,10 @@ export function mayBootstrapAgain(
   return !isMember && outlivesRing(step, follower);
 }
 
-/** Whether all voters keep the replicated state on disk. A node must not wait for voters that can never return with their votes. */
+/**
+ * Whether all voters keep the replicated state on disk. A node must not wait for voters that can
+ * never return with their votes.
+ */
 export function isKeptOnDisks({ disk, replicated }: RingState): boolean {
   if (!disk.keepsState || replicated === undefined) return false;
   return viewsOf(replicated).every((view) =>
@@ -78,7 +96,10 @@ export function isKeptOnDisks({ disk, replicated }: RingState): boolean {
   );
 }
 
-/** Whether the replicated state comes from the disk, and this process has taken no part in the ring yet. */
+/**
+ * Whether the replicated state comes from the disk, and this process has taken no part in the ring
+ * yet.
+ */
 export function isOnlyRestored({ replicated, run, committed, role }: RingState): boolean {
   if (replicated === undefined || committed !== undefined || role.leader !== undefined)
     return false;

@@ -33,7 +33,10 @@ import { isTooEarly, missingCallers, seedObstacle } from "./seed-check.ts";
 import { namedWitnesses, witnessesAfter, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult = {
-  /** A copy that is ahead of the candidate's replicated state. The ring continues its history, with the rows of its snapshot. */
+  /**
+   * A copy that is ahead of the candidate's replicated state. The ring continues its history, with
+   * the rows of its snapshot.
+   */
   readonly predecessor?: StoredCopy | undefined;
 } & (
   | { readonly type: "elected" }
@@ -69,7 +72,7 @@ type Row =
 
 interface RecoveryDecision {
   readonly row: Row;
-  /** Absent if the candidate must wait. */
+  /** The result, which is absent if the candidate must wait. */
   readonly result?: ElectionResult;
   readonly findings?: ElectionFindings;
 }
@@ -103,7 +106,7 @@ export function decideRecovery(
   return decision.result ? { ...decision, result: { ...decision.result, predecessor } } : decision;
 }
 
-/** @param lost the disks with later states, which will not return */
+/** @param lost the members whose disks have later states, but will not return */
 function restart(
   facts: CandidateFacts,
   election: Election,
@@ -126,8 +129,9 @@ export function rivalsOf({ ring }: CandidateFacts, { answers }: Election): RingS
 }
 
 /**
- * If all supporters have restarted from their disks, a new instance may have bootstrapped the ring
- * while none of them ran. So every listed instance must answer, and such a ring must have yielded.
+ * Decides for a candidate with a quorum. If all supporters have restarted from their disks, a new
+ * instance may have bootstrapped the ring while none of them was running. So every listed instance
+ * must answer, and such a rival ring must have yielded.
  */
 function continuation(
   facts: CandidateFacts,
@@ -157,7 +161,10 @@ function continuation(
   return { row: "restart", findings: { obstacle }, ...(!obstacle && { result: ELECTED }) };
 }
 
-/** A recovery may have given up this quorum's disks. Then a member may know who has continued the ring. */
+/**
+ * Decides whether an ended ring may resume. A recovery may have written off this quorum's disks, in
+ * which case a member may know which voters have continued the ring.
+ */
 function resumption(
   facts: CandidateFacts,
   election: Election,
@@ -220,7 +227,7 @@ function bootstrap(
       bootstrapObstacle(facts, election) ?? seedObstacle(facts, election.answers.size);
     return proceed("new ring", { type, loss }, obstacle);
   }
-  // The ring has died with all its voters, which may have admitted other members before.
+  // All voters of the ring are gone, but they may have admitted other members first.
   const processes = names.flatMap((name) => witnessProcesses(facts, election, name));
   const exits = processes.map((process) => cluster.exitedAt(process));
   const since = Math.max(...exits.map((at) => at ?? ring.leaderlessSince)) as Instant;
@@ -228,7 +235,10 @@ function bootstrap(
   return afterFreshCheck(facts, election, since, "ring lost", { type, loss: { cause, names } });
 }
 
-/** @param since when the lost voters could last have admitted a member. Both the list and the answers must be newer. */
+/**
+ * @param since the last time when the lost voters could have admitted a member. Both the list and
+ * the answers must be newer.
+ */
 function afterFreshCheck(
   facts: CandidateFacts,
   election: Election,
@@ -242,7 +252,7 @@ function afterFreshCheck(
   return proceed(row, result, obstacle);
 }
 
-/** Gives the result, unless the discovery check has found an obstacle. */
+/** Returns a decision with the result, unless the discovery check has found an obstacle. */
 function proceed(row: Row, result: ElectionResult, obstacle?: ListObstacle): RecoveryDecision {
   return { row, findings: { awaited: undefined, obstacle }, ...(!obstacle && { result }) };
 }

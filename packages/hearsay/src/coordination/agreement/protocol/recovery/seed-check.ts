@@ -1,6 +1,6 @@
 /**
- * The rules of `seed-list.ts` for one ring: which voters call the seeds, and when a candidate
- * without a complete list of instances may bootstrap the ring.
+ * Applies the rules of `seed-list.ts` to one ring: which voters periodically contact ("call") the
+ * seeds, and when a candidate without a complete list of instances may bootstrap the ring.
  * @see docs/protocols/recovery.md#seeds-and-incomplete-lists
  * @module
  */
@@ -10,13 +10,17 @@ import { isPlaceholder } from "../replicated-state.ts";
 import type { ViewMember } from "../replicated-state.ts";
 import type { CandidateFacts, Election, ListObstacle, RingFacts } from "../ring-state.ts";
 
-/** Voters that call the seeds beside the leader. The number is fixed, so the load on a seed is too. */
+/**
+ * The number of voters that call the seeds in addition to the leader. The number is fixed, so the
+ * load on a seed is constant.
+ */
 const CALLERS = 3;
 
 /**
- * Whether this node calls the seeds for a ring. The leader calls because it is known to run, and
- * the oldest voters call because a ring can lack a leader. Voters that are seeds come last, since
- * they are the nodes that must be found. A ring that silent seeds block calls to learn of a change.
+ * Whether this node calls the seeds for a ring. The leader calls because it is known to be running,
+ * and the oldest voters call because a ring can lack a leader. Voters that are seeds come last,
+ * since they are the nodes that must be found. A node whose bootstrap is blocked by silent seeds
+ * also calls, so that it notices when they answer.
  */
 export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   if (ring.hasLeft || !hasQuorums(ring.rule)) return false;
@@ -33,7 +37,7 @@ export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   return [...others, ...seeds].slice(0, CALLERS).some(({ run }) => run === ring.run);
 }
 
-/** Whether a call from the voters of this ring may still be on its way to this node. */
+/** Whether this node must still wait for the voters of an existing ring to call it. */
 export function awaitsCall(
   { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
   at: Instant,
@@ -50,8 +54,9 @@ export function isTooEarly(facts: CandidateFacts, election: Election): boolean {
 }
 
 /**
- * The older members that may have called this node for the ring, and were cut off before they
- * could answer it. Any other older member that answers would know of that ring.
+ * Returns the older members that may have called this node on behalf of the ring, and were
+ * partitioned before they could answer in the election. Any other older member that answers would
+ * know of that ring.
  */
 export function missingCallers(facts: CandidateFacts, election: Election): string[] {
   const { ring, cluster } = facts;
@@ -61,7 +66,10 @@ export function missingCallers(facts: CandidateFacts, election: Election): strin
   return older.filter((name) => !cluster.hasEnded(name) && !cluster.isExitedMember(name));
 }
 
-/** Silent seeds may be a majority that runs the ring. A fixed quorum needs no majority. */
+/**
+ * Blocks a bootstrap if the silent seeds could be a majority that already runs the ring. The check
+ * does not apply to a fixed quorum, which needs no majority.
+ */
 export function seedObstacle(
   { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
   members: number,

@@ -1,10 +1,13 @@
 /**
- * Replicated states on the disk, of rings that are not open. No election may continue without those of an earlier process.
+ * The replicated states on disk of rings that are not open. No election may proceed without the
+ * states that an earlier process has stored. The node's answer to a candidate depends on the case:
  *
- *     the disk is not read yet  the node does not answer a candidate that could bootstrap the ring
- *     the process crashed       its votes count until the program opens the ring
- *     it left gracefully        its snapshot has its updates, so lending that is enough. The voters that outlived it must answer too
- *     this process has left     the node answers every candidate
+ * - If the disk has not been read yet, the node does not answer a candidate that could bootstrap
+ *   the ring.
+ * - If the earlier process crashed, its votes still count until the program opens the ring.
+ * - If the earlier process left gracefully, its snapshot contains its updates, so it is enough to
+ *   serve that snapshot to another node. The voters that stayed in the ring must also answer.
+ * - If the current process has left the ring, the node answers every candidate.
  *
  * @see docs/protocols/recovery.md
  * @module
@@ -21,11 +24,14 @@ export interface StoredStateSummary {
   readonly rule: string;
   readonly voterId: number;
   readonly copy: StoredCopy;
-  /** How the node's part in the ring has ended. Only `closed` is of this process. */
+  /**
+   * How the node's membership in the ring ended. `closed` refers to the current process, and the
+   * other values to an earlier process.
+   */
   readonly end: "crashed" | "left" | "closed";
 }
 
-/** What the disk keeps of a ring that this process has left. */
+/** Summarizes the state that stays on disk for a ring that this process has left. */
 export function keptStateOf(ring: RingState): StoredStateSummary | undefined {
   const { replicated, voterId, rule } = ring;
   if (replicated === undefined || !keepsState(ring)) return undefined;
@@ -37,7 +43,10 @@ export function keptStateOf(ring: RingState): StoredStateSummary | undefined {
   };
 }
 
-/** The answer to a candidate while the vote files are not read, in place of `closed`. */
+/**
+ * Returns the answer to a candidate while the vote files have not been read yet, or `undefined` to
+ * send no answer. `closed` is the usual status for a ring that is not open.
+ */
 export function unreadStatus(
   { ring, rule, position }: VoteRequest,
   closed: RingStatus,
@@ -46,7 +55,7 @@ export function unreadStatus(
   return position.historyId === 0 ? undefined : { ...closed, isStarting: true };
 }
 
-/** `undefined` if the file has no replicated state. */
+/** Summarizes a vote file. Returns `undefined` if the file has no replicated state. */
 export function storedSummaryOf(name: string, bytes: Uint8Array): StoredStateSummary | undefined {
   const state = decodeVoterState(bytes);
   if (state?.ring !== name || state.replicated === undefined) return undefined;
@@ -56,7 +65,10 @@ export function storedSummaryOf(name: string, bytes: Uint8Array): StoredStateSum
   return { rule, voterId, copy: storedCopyOf(replicated, successors), end };
 }
 
-/** An answer with the records of its copy, unless the vote file has lost that copy's replicated state. */
+/**
+ * Adds the records from the vote file to the `copy` in a status, unless the file no longer has that
+ * copy's replicated state.
+ */
 export function withRecords(status: RingStatus, bytes: Uint8Array | undefined): RingStatus {
   const { copy } = status;
   const replicated = bytes && decodeVoterState(bytes)?.replicated;
@@ -65,19 +77,26 @@ export function withRecords(status: RingStatus, bytes: Uint8Array | undefined): 
   return { ...status, copy: { ...copy, records } };
 }
 
-/** The successors of a stored state that an announcement shows; `undefined` if they are the known successors. */
+/**
+ * Returns the new successors of a stored state according to an announcement, or `undefined` if they
+ * are unchanged.
+ */
 export function announcedSuccessors(
   { copy: { position, successors }, end }: StoredStateSummary,
   { historyId, term, witnesses, processes }: Omit<Notice, "leaderName" | "serial">,
 ): RingSuccessors | undefined {
   if (end === "crashed" || historyId !== position.historyId || term < successors.term)
     return undefined;
-  // A ring with a voter without a disk keeps no replicated state for which this node could wait.
+  // If any voter has no disk, the ring keeps no replicated state that this node could wait for.
   const names = processes.every((id) => id === "") ? witnesses : [];
   return names.join("\n") === successors.names.join("\n") ? undefined : { term, names };
 }
 
-/** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
+/**
+ * Returns the answer to a candidate for a ring with a stored state, based on the usual status
+ * `closed`. Returns `undefined` if any answer would let the candidate continue without updates that
+ * are on this disk.
+ */
 export function storedStatus(
   { voterId, copy, end }: StoredStateSummary,
   isLent: boolean,
@@ -85,15 +104,18 @@ export function storedStatus(
   closed: RingStatus,
 ): RingStatus | undefined {
   const isLater = isAhead(copy.position, candidate);
-  // A node that is starting does not count as restarted without its votes.
+  // Report this node as starting, so that it does not count as a voter that restarted without its
+  // votes.
   if (end === "crashed") return isLater ? undefined : { ...closed, isStarting: true };
   // The voter id shows that this voter has accepted nothing that the candidate lacks.
   if (!isLater) return { ...closed, copy, voterId };
   if (end === "left" && !isLent) return undefined;
-  // The candidate takes a later term, so that this replicated state cannot replace its successor.
+  // Report the stored term, so that the candidate takes a later term and this replicated state
+  // cannot replace its successor.
   const status = { ...closed, copy, term: copy.position.term };
   if (end === "closed" || closed.witnesses.length > 0) return status;
-  // A candidate waits for witnesses, so the successors are named as witnesses. The exit of a process does not end a vote on a disk.
+  // A candidate waits for witnesses, so name the successors as witnesses. Their process ids are
+  // empty, because a vote on a disk survives the exit of its process.
   const { names } = copy.successors;
   return { ...status, witnesses: names, processes: names.map(() => "") };
 }

@@ -1,6 +1,6 @@
 /**
- * The voters of a ring that members outside the ring know of. A candidate that has joined after the
- * ring's last announcement learns of them from the answers in its election.
+ * Witnesses are the voters of a ring that members outside the ring know about. A candidate that has
+ * joined after the ring's last announcement learns about them from the answers in its election.
  * @module
  */
 import type { ClusterState } from "../cluster-state.ts";
@@ -9,7 +9,7 @@ import type { HistoryTerm, RingStatus } from "../wire.ts";
 
 type KnownWitnesses = Pick<RingStatus, "witnesses" | "processes" | "announcedIn">;
 
-/** The voters of the ring's last announcement that may still act. */
+/** Returns the voters from the ring's last announcement that may still act. */
 export function knownWitnesses(cluster: ClusterState, ring: string): KnownWitnesses {
   const hint = cluster.hintOf(ring);
   const witnesses = hint?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
@@ -25,8 +25,9 @@ export function namedWitnesses({ answers }: Election): string[] {
 }
 
 /**
- * The witnesses that may have continued a ring after its end. No leader continues in the term of
- * the end, so an announcement of that term or an earlier one names only former voters.
+ * Returns the witnesses that may have continued a ring after its end. No leader continues in the
+ * term in which the ring ended, so an announcement from that term or an earlier term names only
+ * former voters.
  */
 export function witnessesAfter({ answers }: Election, end: HistoryTerm): string[] {
   return [...answers.values()].flatMap(({ witnesses, announcedIn }) =>
@@ -35,8 +36,8 @@ export function witnessesAfter({ answers }: Election, end: HistoryTerm): string[
 }
 
 /**
- * The processes whose exit ends the vote of a witness. There are several if members have missed
- * announcements, and none if no exit would end the vote.
+ * Returns the processes whose exit ends the vote of a witness. There are several if members have
+ * missed announcements, and none if no exit would end the vote.
  */
 export function witnessProcesses(
   { ring, cluster }: RingFacts,
