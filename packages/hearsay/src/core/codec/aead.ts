@@ -2,7 +2,7 @@
  * The interfaces that encryption needs from the host: a cipher, and a source of nonces.
  *
  *     ┌────────────┬───────────────────────┬──────────┐
- *     │ nonce (12) │ plaintext, ciphertext │ tag (16) │      one stretch of a buffer
+ *     │ nonce (12) │ plaintext, ciphertext │ tag (16) │      contiguous in one buffer
  *     └────────────┴───────────────────────┴──────────┘
  *                  ▲ start                 ▲ end
  *

@@ -1,5 +1,5 @@
 /**
- * memberlist's compound: several messages in one packet.
+ * memberlist's compound message, which carries several messages in one packet.
  *
  *     07  count  length u16 be × count  message × count
  *
@@ -10,19 +10,22 @@ import { TYPE_BYTE } from "./type-byte.ts";
 
 /**
  * Messages in one compound message that this node sends. The count is a byte, but memberlist before
- * 0.2.4 misreads 128 and more.
+ * 0.2.4 misreads counts of 128 and more.
  */
 export const MAX_COMPOUND_PARTS = 127;
 
-/** Bytes of one message in a compound, which has two bytes for each length. */
+/** Bytes of one message in a compound message, whose header stores each length in two bytes. */
 const MAX_PART_BYTES = 0xffff;
 
-/** Bytes before the first message of a compound. */
+/** Returns the number of bytes that precede the first message of a compound message. */
 export function compoundHeaderSize(parts: number): number {
   return 2 + 2 * parts;
 }
 
-/** Writes the header for messages of these sizes at `offset`; returns where the first message goes. */
+/**
+ * Writes the header for messages of these sizes at `offset`, and returns the offset of the first
+ * message.
+ */
 export function writeCompoundHeader(
   sizes: readonly number[],
   target: Uint8Array,

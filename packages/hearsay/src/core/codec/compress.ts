@@ -23,7 +23,10 @@ interface Compressed {
   readonly body: Uint8Array;
 }
 
-/** Bytes of any length that are read without a copy: the contents are decompressed at once. */
+/**
+ * A byte field of any length. It is read without a copy, because its contents are decompressed
+ * immediately.
+ */
 const BODY: Field<Uint8Array> = {
   ...optionalFixedBytes(),
   read: (reader) => reader.view(Math.max(0, readRawHeader(reader, Infinity))),
@@ -35,8 +38,9 @@ const COMPRESSED: Field<Compressed> = struct<Compressed>({
 });
 
 /**
- * The plaintext in a wrapper after its type byte.
- * @throws DecodeError `unsupported`, `badCompression`, `tooLarge`, `empty` and those of any struct
+ * Decompresses a wrapper. `start` is the offset after the wrapper's type byte.
+ * @throws DecodeError `unsupported`, `badCompression`, `tooLarge`, `empty`, or any error of
+ * decoding a struct
  */
 export function decompress(
   bytes: Uint8Array,
@@ -47,7 +51,7 @@ export function decompress(
   const { algorithm, body } = COMPRESSED.read(new Reader(bytes, start, end));
   checkAlgorithm(algorithm);
   const plain = decodeLzw(body, 0, body.length, maxBytes);
-  // memberlist up to 0.6.0 crashes on this, so honest nodes never send it.
+  // memberlist up to 0.6.0 crashes on an empty payload, so well-behaved nodes never send one.
   if (plain.length === 0) throw new DecodeError("empty", "empty compressed payload");
   return plain;
 }

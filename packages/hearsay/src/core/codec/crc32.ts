@@ -1,18 +1,19 @@
 /**
- * CRC-32/IEEE, memberlist's packet checksum, in plain JavaScript. It finds accidents, not attackers.
+ * CRC-32/IEEE, memberlist's packet checksum, in plain JavaScript. It detects accidental corruption,
+ * but not tampering.
  * @module
  */
 
 /** A CRC-32 function. A host can pass a faster implementation, such as zlib's. */
 export type Crc32 = (bytes: Uint8Array) => number;
 
-/** Bytes before a packet with a checksum: the type byte and the CRC. */
+/** The number of bytes that a checksum adds in front of a packet: the type byte and the CRC. */
 export const CRC_BYTES = 5;
 
 /** The reflected form of the polynomial 0x04c11db7. */
 const POLYNOMIAL = 0xedb88320;
 
-/** Built at first use, because most hosts pass their own function. */
+/** The table is built on first use, because most hosts pass their own function. */
 let table: Uint32Array | undefined;
 
 /**

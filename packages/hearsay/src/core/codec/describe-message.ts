@@ -1,5 +1,6 @@
 /**
- * Messages and the layers between them in JSON: the part of `describe.ts` inside checksum and encryption.
+ * Describes messages, and the compound and compression layers around them, as JSON. This is the
+ * part of `describe.ts` that applies after the checksum and the encryption have been removed.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -21,7 +22,7 @@ export type TagsOf = (meta: Uint8Array) => ReadonlyMap<string, string>;
 /** Members in one push/pull: memberlist's `maxPushStateNodes`. */
 const MAX_NODES = 1_048_576;
 
-/** Messages that are one struct. */
+/** The messages that consist of a single struct. */
 const STRUCTS: ReadonlyMap<number, DescribedName> = new Map<number, DescribedName>([
   [TYPE_BYTE.ping, "ping"],
   [TYPE_BYTE.indirectPing, "indirectPing"],
@@ -30,7 +31,7 @@ const STRUCTS: ReadonlyMap<number, DescribedName> = new Map<number, DescribedNam
   [TYPE_BYTE.alive, "alive"],
   [TYPE_BYTE.dead, "dead"],
   [TYPE_BYTE.nack, "nack"],
-  // Only answered on streams, but it can be in a packet, too.
+  // An `err` message is sent only as a reply on a stream, but it can be decoded from a packet too.
   [TYPE_BYTE.err, "err"],
 ]);
 
@@ -51,7 +52,7 @@ export function describeMessage(packet: Uint8Array, tagsOf: TagsOf | undefined):
 }
 
 /**
- * What a stream carries when it is decrypted.
+ * Describes the decrypted contents of a stream.
  * @throws DecodeError
  */
 export function describeStreamMessage(
@@ -134,7 +135,7 @@ function describeTags(
   try {
     return Object.fromEntries(tagsOf(meta));
   } catch (error) {
-    // Metadata of another application: shown as bytes, and that is all that is known of it.
+    // The metadata belongs to another application, so it can only be shown as bytes.
     if (error instanceof DecodeError) return undefined;
     throw error;
   }
@@ -150,7 +151,7 @@ function describeCompressed(
   const body = raw.get("Buf") ?? NO_BYTES;
   const plain = decodeLzw(body, 0, body.length, maxBytes);
   if (plain.length === 0) {
-    // The old peers are those with memberlist up to 0.6.0.
+    // "Old" means memberlist up to 0.6.0.
     throw new DecodeError(
       "empty",
       "empty compressed payload, which crashes old memberlist versions",
@@ -163,7 +164,7 @@ function describeCompressed(
     Algo: algorithm,
     compressedLen: body.length,
     uncompressedLen: plain.length,
-    // The first code, nine bits from the least significant on, is 256.
+    // The clear code is 256. The first code has nine bits, least significant bit first.
     startsWithClearCode: body[0] === 0 && ((body[1] ?? 0) & 1) === 1,
   };
   return { plain, layer };
@@ -178,7 +179,7 @@ function describePushPull(reader: Reader): Description {
   if (count > MAX_NODES) {
     throw new DecodeError("tooMany", `${count} nodes, the limit is ${MAX_NODES}`);
   }
-  // A node takes a byte at least.
+  // Each node takes at least one byte.
   reader.need(count);
   let nodeKeyOrder: readonly string[] = [];
   const nodes: Description[] = [];

@@ -1,10 +1,13 @@
 /**
- * memberlist's structs in JSON, under the names and in the order that they have on the wire.
+ * Describes memberlist's structs as JSON, with the field names and the field order that they have
+ * on the wire.
  *
- *     82 a4 "Node" a2 "n1" a5 "SeqNo" 01   ──▶   keyOrder ["Node", "SeqNo"], fields { Node: "n1", SeqNo: 1 }
+ *     82 a4 "Node" a2 "n1" a5 "SeqNo" 01
+ *       ──▶  keyOrder ["Node", "SeqNo"], fields { Node: "n1", SeqNo: 1 }
  *
- * Unlike the tables with which nodes read messages, this shows exactly what the input contains: no
- * zero values, no limits but that of the input, and unknown fields, too.
+ * Unlike the field tables with which nodes read messages, this shows exactly what the input
+ * contains: it adds no zero values for missing fields, applies no limit other than the length of
+ * the input, and includes unknown fields.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -21,7 +24,7 @@ import * as read from "./msgpack-read.ts";
 import type { Reader } from "./reader.ts";
 import { MAX_STRUCT_ENTRIES } from "./struct.ts";
 
-/** The type of a field. nil is `null` for all types. */
+/** The type of a field. A MessagePack nil is shown as `null` for every type. */
 export type DescribedKind =
   | "text"
   | "bytes"
@@ -32,7 +35,10 @@ export type DescribedKind =
   | "uint32"
   | "count";
 
-/** Names of fields in the order of Go's declarations, which counts where a struct is written as an array. */
+/**
+ * The fields of a struct, in the order of their Go declarations. The order matters when a struct is
+ * encoded as an array.
+ */
 export type DescribedTable = Readonly<Record<string, DescribedKind>>;
 
 export interface DescribedStruct {
@@ -42,7 +48,10 @@ export interface DescribedStruct {
   readonly raw: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Messages that are one struct, and the structs that others are made of. */
+/**
+ * The names of the messages that consist of a single struct, and of the structs that are part of
+ * other messages.
+ */
 export type DescribedName =
   | "ping"
   | "indirectPing"
@@ -99,7 +108,7 @@ export const DESCRIBED: Readonly<Record<DescribedName, DescribedTable>> = {
 };
 
 /**
- * The struct that starts here.
+ * Describes the struct at the reader's position.
  * @throws DecodeError
  */
 export function describeStruct(reader: Reader, table: DescribedTable): DescribedStruct {
@@ -127,7 +136,10 @@ export function describeStruct(reader: Reader, table: DescribedTable): Described
 
 const BYTES = /* @__PURE__ */ bytes(Infinity);
 
-/** Length of a version vector. memberlist 0.2.2 crashes on a shorter one that is not empty. */
+/**
+ * The length of memberlist's version vector (`Vsn`). memberlist 0.2.2 crashes on a vector that is
+ * shorter but not empty.
+ */
 const VERSION_BYTES = 6;
 
 function describeField(
@@ -154,7 +166,7 @@ function describeField(
       if (kind === "bytes") return describeBytes(value);
       if (kind === "address") return describeAddress(value);
       if (value.length > 0 && value.length < VERSION_BYTES) {
-        // The old peers are those with memberlist 0.2.2.
+        // "Old" means memberlist 0.2.2.
         throw new DecodeError(
           "malformed",
           `Vsn of ${value.length} bytes, which crashes old memberlist versions`,

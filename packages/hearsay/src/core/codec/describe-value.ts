@@ -36,8 +36,8 @@ export interface Description {
 
 export function hexOf(bytes: Uint8Array): string {
   const parts: string[] = [];
-  // Builds the text from character codes. Concatenation would make a rope with a node for each
-  // digit.
+  // Build the string from character codes, because concatenation would create a rope with a node
+  // for each digit.
   for (let at = 0; at < bytes.length; at += HEX_STEP) {
     const codes: number[] = [];
     for (const byte of bytes.subarray(at, at + HEX_STEP)) {
@@ -48,14 +48,14 @@ export function hexOf(bytes: Uint8Array): string {
   return parts.join("");
 }
 
-/** Bytes as hex, and as text if all are printable ASCII. */
+/** Describes bytes as hex, and also as a string if they are all printable ASCII. */
 export function describeBytes(bytes: Uint8Array): Description {
   const $hex = hexOf(bytes);
   const isPrintable = bytes.length > 0 && bytes.every((byte) => byte >= 0x20 && byte < 0x7f);
   return isPrintable ? { $hex, utf8: decodeUtf8(bytes) } : { $hex };
 }
 
-/** The bytes of an IP address; in IPv6 no zeros are left out. */
+/** Describes the bytes of an IP address. IPv6 addresses are written without `::` compression. */
 export function describeAddress(bytes: Uint8Array): Description {
   const $hex = hexOf(bytes);
   if (bytes.length === 4) return { $hex, ip: bytes.join(".") };
@@ -66,7 +66,7 @@ export function describeAddress(bytes: Uint8Array): Description {
   return { $hex, ip: groups.join(":") };
 }
 
-/** Text, or its bytes if it is not UTF-8. */
+/** Decodes a string, or describes its bytes if they are not valid UTF-8. */
 export function describeText(bytes: Uint8Array): string | Description {
   try {
     return decodeUtf8(bytes);
@@ -76,14 +76,14 @@ export function describeText(bytes: Uint8Array): string | Description {
   }
 }
 
-/** Text as the name of a field: invalid UTF-8 becomes `$hex:…`. */
+/** Decodes a field name. Invalid UTF-8 becomes `$hex:…`. */
 export function describeName(bytes: Uint8Array): string {
   const text = describeText(bytes);
   return typeof text === "string" ? text : `$hex:${String(text["$hex"])}`;
 }
 
 /**
- * A value of any type, for unknown fields.
+ * Describes a value of any type. This is used for unknown fields.
  * @throws DecodeError
  */
 export function describeUnknown(reader: Reader, depth = 0): DescribedValue {
@@ -103,7 +103,10 @@ export function describeUnknown(reader: Reader, depth = 0): DescribedValue {
   return describeScalar(reader, head);
 }
 
-/** Bytes converted at a time. Few enough to pass as arguments without a stack overflow. */
+/**
+ * The number of bytes converted at a time. It is small enough to pass them as arguments without a
+ * stack overflow.
+ */
 const HEX_STEP = 4096;
 
 /** The codes of the characters 0 to 9 and a to f. */
@@ -118,7 +121,8 @@ function describeMap(reader: Reader, depth: number): Description {
     const name = typeof key === "string" ? key : JSON.stringify(key);
     entries.push([name, describeUnknown(reader, depth + 1)]);
   }
-  // Not by assignment: a field named __proto__ is a field.
+  // Use `fromEntries` instead of assignment, so that a field named `__proto__` becomes an ordinary
+  // property.
   return Object.fromEntries(entries);
 }
 
@@ -161,12 +165,12 @@ function describeExtension(reader: Reader, length: number): Description {
   return { $ext: type, $hex: hexOf(reader.view(length)) };
 }
 
-/** JSON cannot represent `NaN` and the infinities, so they become text. */
+/** JSON cannot represent `NaN` and the infinities, so they become strings. */
 function finite(value: number): number | string {
   return Number.isFinite(value) ? value : String(value);
 }
 
-/** 64 bits: as digits in text if a number would not be exact. */
+/** Returns a 64-bit integer as a number, or as a decimal string if a number would not be exact. */
 function wide(high: number, low: number): number | string {
   const value = high * 0x1_0000_0000 + low;
   return Number.isSafeInteger(value) ? value : String(BigInt(high) * 0x1_0000_0000n + BigInt(low));

@@ -1,12 +1,12 @@
 /**
- * The contents of a packet or a stream, layer by layer, as plain JSON, for debugging.
+ * Describes the contents of a packet or a stream, layer by layer, as plain JSON for debugging.
  *
  *     F4 label ▸ 00|01 encrypted ▸ 0C checksum ▸ compress ▸ compound ▸ messages      a packet
  *     F4 label ▸ 0A encrypted ▸ compress ▸ one message                               a stream
  *
- * Fields have their names on the wire, and user messages are shown as bytes. Unlike a node, this
- * throws at the first unreadable message. The limits are a node's: `DEFAULT_LAYER_LIMITS` for
- * packets, and memberlist's for streams.
+ * Fields are shown under their wire names, and user messages are shown as bytes. Unlike a node,
+ * these functions throw at the first unreadable message. They apply the same limits as a node:
+ * `DEFAULT_LAYER_LIMITS` for packets, and memberlist's limits for streams.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -100,8 +100,8 @@ function describeSealedPacket(
   label: Uint8Array,
   options: DescribeOptions,
 ): Description {
-  // The encryption versions 0 and 1 are also the type bytes of pings. So this tries to decrypt
-  // first, and then to read plain bytes.
+  // The encryption versions 0 and 1 are also the type bytes of pings. So try to decrypt first, and
+  // fall back to reading the bytes as plaintext.
   const maySeal = bytes.length >= MIN_PAYLOAD_BYTES && (bytes[0] as number) <= 1;
   const { keys = [], tagsOf } = options;
   let refusal: DecodeError | undefined;
@@ -151,7 +151,7 @@ function describeSealedStream(
   return { ...frame, ...about, inner: describeStreamMessage(plain, tagsOf) };
 }
 
-/** Errors of decryption after which the bytes may still be a plain packet. */
+/** The decryption errors after which the bytes may still be an unencrypted packet. */
 const UNOPENED: ReadonlySet<string> = new Set(["undecryptable", "encrypted", "truncated"]);
 
 interface Opened {
@@ -189,7 +189,7 @@ function open(payload: Uint8Array, keys: readonly DescribeKey[], aad: Uint8Array
   throw refusal;
 }
 
-/** A packet that may have a checksum. */
+/** Describes a packet that may start with a checksum. */
 function describeChecked(bytes: Uint8Array, tagsOf: TagsOf | undefined): Description {
   if (bytes[0] !== TYPE_BYTE.crc) return describeMessage(bytes, tagsOf);
   if (bytes.length < CRC_BYTES) throw new DecodeError("truncated", "truncated checksum");

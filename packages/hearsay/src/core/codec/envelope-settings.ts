@@ -20,9 +20,13 @@ export interface Sealing {
   readonly verifyIncoming: boolean;
   /** Whether sent data is encrypted; memberlist calls it GossipVerifyOutgoing. */
   readonly verifyOutgoing: boolean;
-  /** Without it, streams keep the old formats. @internal */
+  /**
+   * The primitives for the Noise handshake. Without them, streams use the older formats, which have
+   * no handshake.
+   * @internal
+   */
   readonly noise?: NoisePrimitives | undefined;
-  /** Whether streams in the old formats are refused. @internal */
+  /** Whether streams in the older formats, which have no handshake, are refused. @internal */
   readonly requireHandshake?: boolean;
 }
 

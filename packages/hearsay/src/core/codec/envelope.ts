@@ -1,8 +1,8 @@
 /**
  * The envelope of a packet: checksum, compression, encryption and label.
  *
- *     0C  crc32 be  packet        to peers that speak version 5 of memberlist's protocol, or later (`PMax`)
- *     packet                      to all others; receivers accept both
+ *     0C  crc32 be  packet    to peers that speak memberlist's protocol 5 or later (`PMax`)
+ *     packet                  to all other peers; receivers accept both forms
  *
  * Envelopes nest: `LabelledEnvelope` ▸ `SealedEnvelope` ▸ `CompressingEnvelope` ▸ `PlainEnvelope`.
  * @module
@@ -15,7 +15,11 @@ import { MIN_PAYLOAD_BYTES } from "./sealed-payload.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 export interface Envelope {
-  /** How datagrams are encrypted, so that streams can match. Unknown for a custom envelope. @internal */
+  /**
+   * How datagrams are encrypted, so that streams can be encrypted in the same way. It is
+   * `undefined` for a custom envelope.
+   * @internal
+   */
   readonly encryption?:
     | { readonly sealing: Sealing; readonly rule: LabelRule }
     | "none"
@@ -98,9 +102,9 @@ export class PlainEnvelope implements Envelope {
 }
 
 /**
- * An encrypted packet starts with 0 or 1, and so do pings. In a ping, a struct follows: a map, an
- * array or nil of msgpack. Only 37 of 256 random bytes begin a struct. So six of seven encrypted
- * packets are reported as "encrypted", and the rest as "malformed".
+ * An encrypted packet starts with 0 or 1, and so does a ping. In a ping, the next byte begins a
+ * struct, which is a msgpack map, array or nil. Only 37 of the 256 byte values do that, so six of
+ * seven encrypted packets are reported as "encrypted", and the rest as "malformed".
  */
 function looksEncrypted(datagram: Uint8Array): boolean {
   if (datagram.length < MIN_PAYLOAD_BYTES || (datagram[0] as number) > 1) return false;

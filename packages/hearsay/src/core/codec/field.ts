@@ -1,8 +1,9 @@
 /**
- * Field descriptions: one object knows how a value is read, written and measured.
+ * Field descriptors. Each descriptor is one object that reads, writes and measures a value.
  *
- * Messages are tables of these (`message.ts`), so decoding, encoding and size cannot disagree.
- * Every field of variable size takes a limit, which is checked before memory is allocated.
+ * Messages are tables of descriptors (`message.ts`), so decoding, encoding and size cannot
+ * disagree. Every field of variable size takes a limit, which is checked before memory is
+ * allocated.
  * @module
  */
 import {
@@ -35,7 +36,10 @@ export interface Field<T> {
   isEmpty(value: T): boolean;
 }
 
-/** The common part of fields that are always written, although a reader accepts their absence. @internal */
+/**
+ * The common part of fields that are always written, although a reader accepts their absence.
+ * @internal
+ */
 export const NEVER_EMPTY = { mandatory: false, isEmpty: (): boolean => false };
 
 /** An integer in `[min, max]`. `beyond` is the drop reason for values outside that range. */
@@ -311,7 +315,11 @@ export function optional<T>(field: Field<T>): Field<T | undefined> {
 /** A shared empty byte array. */
 export const NO_BYTES: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
 
-/** Reads a string that rarely repeats, and would only evict names from the cache. @internal */
+/**
+ * Reads a string without using the cache of recent strings. Use it for strings that rarely repeat,
+ * which would only evict names from the cache.
+ * @internal
+ */
 export function readKey(reader: Reader, maxBytes: number): string {
   const length = read.readRawHeader(reader, maxBytes);
   return length <= 0 ? "" : decodeUtf8(reader.bytes, reader.at, (reader.at += length));
@@ -361,7 +369,8 @@ function isAscii(known: string, source: Uint8Array, start: number): boolean {
 function writeText(writer: Writer, value: string): void {
   const { length } = value;
   if (length < 32) {
-    // Most text is short ASCII: then its length is its size, and one pass is enough.
+    // Most strings are short and ASCII, so their byte size fits the one-byte header, and one pass
+    // is enough.
     const head = writer.at;
     writer.at = writeUtf8(value, writer.bytes, head + 1);
     const size = writer.at - head - 1;
@@ -380,7 +389,7 @@ function textSize(value: string): number {
   return write.rawHeaderSize(size) + size;
 }
 
-/** A copy by hand, because `slice` of Node's `Buffer` is a view. */
+/** The bytes are copied explicitly, because `slice` of a Node.js `Buffer` returns a view. */
 function readBytes(reader: Reader, maxBytes: number, slab?: Slab): Uint8Array | undefined {
   const head = reader.at < reader.end ? (reader.bytes[reader.at] as number) : 0;
   if (read.isArray(head)) return readByteArray(reader, maxBytes);
@@ -396,7 +405,7 @@ function readBytes(reader: Reader, maxBytes: number, slab?: Slab): Uint8Array | 
   return copy;
 }
 
-/** Some encoders write bytes as an array of integers, and Go reads them. */
+/** Some encoders write bytes as an array of integers, and Go's decoder accepts that form. */
 function readByteArray(reader: Reader, maxBytes: number): Uint8Array {
   const count = read.readArrayHeader(reader, maxBytes);
   const copy = new Uint8Array(count);
@@ -413,7 +422,10 @@ function bytesSize(value: Uint8Array): number {
   return write.rawHeaderSize(value.length) + value.length;
 }
 
-/** The order of the bytes, which differs from the order of UTF-16 units beyond the basic plane. */
+/**
+ * Compares strings by their UTF-8 bytes. That order differs from the order of UTF-16 code units for
+ * characters outside the Basic Multilingual Plane.
+ */
 function compareUtf8(a: string, b: string): number {
   const end = Math.min(a.length, b.length);
   for (let i = 0; i < end; i++) {

@@ -1,24 +1,34 @@
 /**
- * Limits the key exchanges that unknown peers can cause. Only a member can make an offer, but anyone who
- * has recorded one can repeat it. Each answer is a debt until the dialer completes the handshake.
+ * Limits the key exchanges that unknown peers can cause. Only a member can create a handshake
+ * offer, but anyone who has recorded an offer can replay it. Each answered offer is therefore
+ * charged to its source address as a debt, until the dialer completes the handshake.
  * @module
  */
 import { addressHost } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 
 /**
- * Handshakes from one IP address that were answered and not completed. More are refused
- * (`tooManyHandshakes`). The limit is twice the 500 nodes that a test may run on one host.
+ * Handshakes from one IP address that were answered but not completed. Further handshakes are
+ * refused (`tooManyHandshakes`). The limit is twice the 500 nodes that a test may run on one host.
  */
 export const MAX_UNFINISHED_HANDSHAKES = 1024;
 
-/** Unfinished handshakes of one IP address that are forgiven each second. Each has cost about 0.3 ms. */
+/**
+ * The rate at which an IP address's count of unfinished handshakes decreases. Each handshake costs
+ * about 0.3 ms.
+ */
 const FORGIVEN_PER_SECOND = 20;
 
-/** Unknown IP addresses with their own count of unfinished handshakes. All further ones share one count. */
+/**
+ * Unknown IP addresses that have their own count of unfinished handshakes. All further addresses
+ * share one count.
+ */
 const MAX_HANDSHAKE_SOURCES = 16;
 
-/** IP addresses that have completed a handshake, and so always have their own count. The least recent one is forgotten. */
+/**
+ * Remembered IP addresses that have completed a handshake, and therefore always have their own
+ * count of unfinished handshakes. Beyond the limit, the least recent address is forgotten.
+ */
 const MAX_PROVEN_SOURCES = 1024;
 
 interface Debt {
@@ -28,10 +38,16 @@ interface Debt {
 
 export class HandshakeBudget {
   readonly #debts = new Map<string, Debt>();
-  /** Without them, replays from many addresses would exhaust the count that members share. */
+  /**
+   * The addresses that have completed a handshake. Without this set, replays from many addresses
+   * would exhaust a count that members have to share.
+   */
   readonly #proven = new Set<string>();
 
-  /** Returns the refund for a completed handshake, or `undefined` if the source must be refused. */
+  /**
+   * Charges one handshake to its source. Returns a function that refunds the charge when the
+   * handshake completes, or `undefined` if the source must be refused.
+   */
   charge(from: Address, now: number): (() => void) | undefined {
     const debts = this.#debts;
     for (const [host, debt] of debts) {

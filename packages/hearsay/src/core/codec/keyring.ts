@@ -3,7 +3,8 @@
  *
  *     rotation, on every node in turn     install new ─▶ use new ─▶ remove old
  *
- * All nodes must be able to read the new key before the first one uses it. Rules are memberlist's.
+ * All nodes must have installed the new key before the first node encrypts with it. The rules are
+ * the same as in memberlist.
  * @see docs/internals/encryption.md
  * @module
  */
@@ -12,8 +13,12 @@ import type { Aead, AeadKey } from "./aead.ts";
 import { decodeBase64 } from "./base64.ts";
 import { markOf } from "./secret-mark.ts";
 
-// A rotation needs two or three, and each key adds to the cost of a forged packet.
-/** Keys of a keyring. A packet that no key decrypts costs one attempt with each. */
+// A rotation needs only two or three keys, and each key adds to the cost of rejecting a forged
+// packet.
+/**
+ * Keys in a keyring. Installing a further key fails with `ERR_KEY`. A packet that no key decrypts
+ * costs one decryption attempt per key.
+ */
 export const MAX_KEYS = 16;
 
 /** A key as raw bytes, or as a base64 string such as the output of `serf keygen`. */
@@ -25,7 +30,7 @@ export interface KeyView {
   readonly fingerprint: string;
   /** The length of the key: 16, 24 or 32. */
   readonly bytes: number;
-  /** Whether it is the key that encrypts. */
+  /** Whether this is the primary key, which is used for encryption. */
   readonly primary: boolean;
 }
 
@@ -37,13 +42,13 @@ interface Row {
 export class Keyring {
   /** Called after a key was removed. @internal */
   onRemoved: (() => void) | undefined;
-  /** The marks of the secrets from which the keys are derived, the newest first. @internal */
+  /** The marks of the secrets from which the keys are derived, newest first. @internal */
   marks: readonly number[] = [];
   readonly #aead: Aead;
-  /** The primary first. */
+  /** The installed keys, with the primary key first. */
   #rows: readonly Row[] = [];
   #keys: readonly AeadKey[] = [];
-  /** Keys that become the primary when another node uses them, the newest first. */
+  /** The keys that become the primary key as soon as another node uses them, newest first. */
   #successors: readonly Row[] = [];
 
   /**
@@ -57,9 +62,9 @@ export class Keyring {
   }
 
   /**
-   * A keyring that encrypts with the oldest key until another node uses a newer key, so that a
-   * key changes in two deployments.
-   * @param keys the newest first
+   * Creates a keyring that encrypts with the oldest key until another node uses a newer key, so
+   * that a key can be rotated in two deployments.
+   * @param keys the keys, newest first
    * @internal
    */
   static ofSuccession(aead: Aead, keys: readonly KeyInput[]): Keyring {
@@ -69,12 +74,18 @@ export class Keyring {
     return keyring;
   }
 
-  /** The mark of the newest secret, until another node has used that secret. @internal */
+  /**
+   * The mark of the newest secret, or `undefined` once another node has used that secret.
+   * @internal
+   */
   get pendingMark(): number | undefined {
     return this.#successors.length === 0 ? undefined : this.marks[0];
   }
 
-  /** Another node has encrypted with this key. @internal */
+  /**
+   * Records that another node has encrypted with this key, which may make it the primary key.
+   * @internal
+   */
   readonly noteUse = (key: AeadKey): void => {
     if (this.#successors.length === 0) return;
     const place = this.#successors.findIndex((row) => row.key === key);
@@ -127,8 +138,8 @@ export class Keyring {
   }
 
   /**
-   * Encrypts with this key from now on.
-   * @throws HearsayError `ERR_KEY` unless it is installed
+   * Makes this key the primary key, which is used for encryption.
+   * @throws HearsayError `ERR_KEY` if the key is not installed
    */
   use(key: KeyInput): void {
     const row = this.#find(parseKey(key));

@@ -1,9 +1,11 @@
 /**
- * Labels separate clusters that share a network: a node drops packets with another label.
+ * Labels separate clusters that share a network: a node drops packets that have a different label.
+ * This header precedes each packet, and the data that the dialer of a stream writes:
  *
- *     F4  length (1-255)  label        before a packet, and before what the dialer of a stream writes
+ *     F4  length (1-255)  label
  *
- * A label is no secret and no protection; with encryption it is authenticated with everything else.
+ * A label is not secret, and provides no security. With encryption, the label is authenticated
+ * together with the data.
  * @module
  */
 import { DecodeError, optionError } from "../kernel/index.ts";
@@ -16,7 +18,7 @@ import { utf8Size, writeUtf8 } from "./utf8.ts";
 /** Bytes of a label: memberlist's `LabelMaxSize`. */
 export const MAX_LABEL_BYTES = 255;
 
-/** The type byte and the length, as in memberlist. */
+/** The size of the type byte and the length byte, as in memberlist. */
 const HEADER_BYTES = 2;
 
 export type { LabelRule } from "./envelope-settings.ts";
@@ -25,7 +27,7 @@ export type { LabelRule } from "./envelope-settings.ts";
 export const NO_LABEL: LabelRule = { label: NO_BYTES, skipInboundCheck: false };
 
 /**
- * The bytes of a label.
+ * Encodes a label as UTF-8.
  * @throws HearsayError `ERR_OPTION`
  */
 export function labelBytes(label: string): Uint8Array {
@@ -38,14 +40,15 @@ export function labelBytes(label: string): Uint8Array {
   return bytes;
 }
 
-/** What goes before a packet or a stream; nothing for no label. */
+/** Returns the header that precedes a packet or a stream. It is empty if there is no label. */
 export function labelHeader(label: Uint8Array): Uint8Array {
   if (label.length === 0) return NO_BYTES;
   return Uint8Array.of(TYPE_BYTE.label, label.length, ...label);
 }
 
 /**
- * Where the label header at the start of `bytes` ends, 0 if there is none; `undefined` while it is not whole.
+ * Checks the label header at the start of `bytes`. Returns the offset at which the header ends, 0
+ * if there is no header, or `undefined` if the header is still incomplete.
  * @throws DecodeError `wrongLabel`, `missingLabel`, `unexpectedLabel` or `malformed`
  */
 export function checkLabel(bytes: Uint8Array, rule: LabelRule): number | undefined {
@@ -72,7 +75,7 @@ export function checkLabel(bytes: Uint8Array, rule: LabelRule): number | undefin
   return HEADER_BYTES + length;
 }
 
-/** A label around another envelope. */
+/** An envelope that adds a label to the datagrams of another envelope. */
 export class LabelledEnvelope implements Envelope {
   readonly headroomBytes: number;
   readonly overheadBytes: number;

@@ -1,12 +1,12 @@
 /**
  * Unpacks the layers of a packet after its envelope was removed.
  *
- *     compress ▸ compound ▸ message          each optional, nested up to a limit
+ *     compress ▸ compound ▸ message          each layer is optional; nesting is limited
  *                         ▸ message
  *
- * An unreadable message is dropped with its reason, and the others are still read. The sender of a
- * packet decides how much work it causes, so three limits hold for the whole packet: the depth of
- * layers, the number of messages, and the bytes after decompression.
+ * An unreadable message is dropped with its reason, and the other messages are still read. The
+ * sender controls how much work a packet causes, so three limits apply to the whole packet: the
+ * depth of layers, the number of messages, and the number of bytes after decompression.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -31,7 +31,8 @@ export interface LayerLimits {
   readonly inflatedBytes: number;
 }
 
-// A few times what honest peers send, which bounds the work of one hostile packet.
+// These limits are a few times what well-behaved peers send, and bound the work that one hostile
+// packet can cause.
 /** The defaults of `LayerLimits`. */
 export const DEFAULT_LAYER_LIMITS: LayerLimits = {
   depth: 4,
@@ -39,7 +40,7 @@ export const DEFAULT_LAYER_LIMITS: LayerLimits = {
   inflatedBytes: 256 * 1024,
 };
 
-/** Where a packet's contents go. */
+/** The receiver of a packet's contents. */
 export interface LayerSink {
   /**
    * Receives a message in `bytes[start, end)`, starting with its type byte. The bytes are valid
@@ -50,7 +51,10 @@ export interface LayerSink {
   drop(reason: DecodeReason): void;
 }
 
-/** Hands every message of the packet to `sink`, in order. Throws only what `sink` throws. */
+/**
+ * Passes every message of the packet to `sink`, in order. It throws only the errors that `sink`
+ * throws.
+ */
 export function readLayers(packet: Uint8Array, limits: LayerLimits, sink: LayerSink): void {
   new LayerReader(limits, sink).read(packet, 0, packet.length, 0);
 }
@@ -78,7 +82,7 @@ class LayerReader {
       case TYPE_BYTE.compress:
         if (depth >= this.#maxDepth) return this.#drop("tooDeep");
         return this.#readCompressed(bytes, start + 1, end, depth + 1);
-      // These go around a packet, never into it.
+      // These layers are valid only around a packet, never inside it.
       case TYPE_BYTE.crc:
       case TYPE_BYTE.encrypt:
       case TYPE_BYTE.label:
@@ -100,7 +104,7 @@ class LayerReader {
     for (let i = 0; i < count; i++) {
       const high = bytes[lengths + 2 * i] as number;
       const partEnd = at + ((high << 8) | (bytes[lengths + 2 * i + 1] as number));
-      // The parts before it were whole and have been read, as memberlist does.
+      // As in memberlist, the complete parts before the truncated part have already been delivered.
       if (partEnd > end) return this.#drop("truncated");
       if (!this.read(bytes, at, partEnd, depth)) return false;
       at = partEnd;
@@ -114,7 +118,8 @@ class LayerReader {
       plain = decompress(bytes, start, end, this.#inflatedLeft);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      // A failed decompression uses up the whole budget, because its work is unknown.
+      // A failed decompression uses up the whole budget, because the amount of work that it did is
+      // unknown.
       if (error.reason === "tooLarge" || error.reason === "badCompression") this.#inflatedLeft = 0;
       return this.#drop(error.reason);
     }
@@ -128,7 +133,10 @@ class LayerReader {
     return true;
   }
 
-  /** Counts one message or drop. The one too many is reported, and ends the packet. */
+  /**
+   * Counts one message or drop. The first one beyond the limit is reported as `tooMany`, and the
+   * rest of the packet is skipped.
+   */
   #count(): boolean {
     if (this.#messagesLeft-- > 0) return true;
     this.#sink.drop("tooMany");

@@ -18,7 +18,8 @@ class LazyField<T> implements Field<T> {
     this.#make = make;
   }
 
-  // No getter: V8 calls its runtime for a private one, which costs more than reading a short message.
+  // This is a method because V8 makes a runtime call for a private getter, which costs more than
+  // reading a short message.
   #field(): Field<T> {
     return (this.#made ??= this.#make());
   }

@@ -1,12 +1,14 @@
 /**
- * LZW as Go's `compress/lzw` has it: least significant bit first, eight-bit literals, as in GIF.
+ * LZW as implemented by Go's `compress/lzw`: least significant bit first, with eight-bit literals,
+ * as in GIF.
  *
  *     0-255   literals
- *     256     clear: forget the table        257   end; without it the data are cut off
- *     258-…   entries: what an earlier entry stood for, and one byte more
+ *     256     clear: resets the table
+ *     257     end: data without this code is truncated
+ *     258-…   table entries: the bytes of an earlier code, plus one more byte
  *
- * Codes start at 9 bits and grow to 12 with the table; a full table stays as it is until a clear code.
- * Some encoders open with a clear code, some do not.
+ * Codes start at 9 bits and grow to 12 bits with the table. A full table stays unchanged until a
+ * clear code arrives. Some encoders start with a clear code, and some do not.
  * @module
  */
 import { DecodeError, invariant, stateClass } from "../kernel/index.ts";
@@ -21,19 +23,25 @@ const MAX_WIDTH = 12;
 const TABLE_SIZE = 1 << MAX_WIDTH;
 const NONE = -1;
 
-/** Decodes in steps, so that a large body neither blocks the loop nor exists twice. */
+/**
+ * Decodes incrementally, so that a large body neither blocks the event loop nor is held in memory
+ * twice.
+ */
 export class LzwDecoder {
   static {
     stateClass("LzwDecoder", this);
   }
 
-  /** Whether the end code has been read and all of the output handed out. */
+  /** Whether the end code has been read, and all output has been delivered. */
   get finished(): boolean {
     return this.ended && this.expansionAt === TABLE_SIZE;
   }
   private readonly prefix = new Uint16Array(TABLE_SIZE);
   private readonly suffix = new Uint8Array(TABLE_SIZE);
-  /** The text of the last code, filled from the end; the rest of it still has to be delivered. */
+  /**
+   * The expansion of the last code, filled from the end. The bytes from `expansionAt` on have not
+   * been delivered yet.
+   */
   private readonly expansion = new Uint8Array(TABLE_SIZE);
   private expansionAt = TABLE_SIZE;
   private input = NO_BYTES;
@@ -47,7 +55,7 @@ export class LzwDecoder {
   private last = NONE;
   private ended = false;
 
-  /** Sets the next input. It must not change until `read` has used it up. */
+  /** Sets the next input. The input must not be modified until `read` has consumed it. */
   feed(input: Uint8Array, start = 0, end: number = input.length): void {
     invariant(this.inputAt === this.inputEnd, "LZW input fed before the last was read");
     this.input = input;
@@ -56,9 +64,9 @@ export class LzwDecoder {
   }
 
   /**
-   * Writes output into `target[start, end)` and returns where it ends. Less than asked for means that
-   * the input is used up or `finished`.
-   * @throws DecodeError `badCompression` for a code that stands for nothing yet
+   * Writes output into `target[start, end)`, and returns the end offset of the output. If the
+   * output does not fill the range, the input is exhausted or the decoder is `finished`.
+   * @throws DecodeError `badCompression` for a code that is not defined yet
    */
   read(target: Uint8Array, start: number, end: number): number {
     let at = this.drain(target, start, end);
@@ -96,12 +104,13 @@ export class LzwDecoder {
     return code;
   }
 
-  /** Follows the entry back to its first byte. */
+  /** Expands a table entry by following its prefixes back to its first byte. */
   private expand(code: number): void {
     if (code > this.next) throw new DecodeError("badCompression", `undefined LZW code ${code}`);
     let at = TABLE_SIZE;
     let entry = code;
-    // The entry that is being made: the last one, and its own first byte again.
+    // The code may refer to the entry that is still being defined. That entry is the previous entry
+    // followed by its own first byte.
     const selfMade = code === this.next && this.last !== NONE;
     if (selfMade) {
       entry = this.last;
@@ -117,7 +126,7 @@ export class LzwDecoder {
     this.learn(entry);
   }
 
-  /** Completes the pending entry with the first byte of what followed. */
+  /** Completes the pending entry with the first byte of the following code's expansion. */
   private learn(byte: number): void {
     if (this.last === NONE) return;
     this.prefix[this.next] = this.last;
@@ -130,7 +139,7 @@ export class LzwDecoder {
     if (this.next < 1 << this.width) return;
     if (this.width < MAX_WIDTH) this.width++;
     else {
-      // The table is full: from here on nothing is learnt.
+      // The table is full, so no further entries are added.
       this.last = NONE;
       this.next--;
     }
@@ -146,8 +155,8 @@ export class LzwDecoder {
 }
 
 /**
- * The plaintext of `bytes[start, end)`, all at once.
- * @throws DecodeError `badCompression`, or `tooLarge` when it is more than `maxBytes`
+ * Decompresses `bytes[start, end)` in one call.
+ * @throws DecodeError `badCompression`, or `tooLarge` if the output exceeds `maxBytes`
  */
 export function decodeLzw(
   bytes: Uint8Array,
@@ -174,7 +183,7 @@ export function decodeLzw(
   }
 }
 
-/** Compresses, byte for byte as Go 1.19 does. */
+/** Compresses `bytes`. The output is identical to that of Go 1.19. */
 export function encodeLzw(bytes: Uint8Array): Uint8Array {
   const codes = new CodeWriter();
   const table = new Map<number, number>();
@@ -183,7 +192,7 @@ export function encodeLzw(bytes: Uint8Array): Uint8Array {
   codes.write(CLEAR, width);
   let pending = NONE;
 
-  /** Counts an emitted code; `false` when the table was full and has been cleared. */
+  /** Counts an emitted code. Returns `false` if the table was full and has been cleared. */
   const advance = (): boolean => {
     next++;
     if (next === 1 << width) width++;

@@ -8,10 +8,11 @@ import type { Sealing } from "./sealed-envelope.ts";
 import { StreamEnvelope } from "./stream-envelope.ts";
 
 /**
- * Returns the envelope for a node's streams: `streams`, or else an envelope with the keys and the
- * label of the datagrams.
- * @param warn receives a mismatch that can be harmless, as on a transport without datagrams
- * @throws HearsayError `ERR_OPTION` if `streams` protects less than `envelope`
+ * Returns the envelope for a node's streams: `streams` if it is given, or otherwise an envelope
+ * with the same keys and label as the datagrams.
+ * @param warn receives a mismatch that may be harmless, for example on a transport without
+ * datagrams
+ * @throws HearsayError `ERR_OPTION` if `streams` gives less protection than `envelope`
  */
 export function matchingStreams(
   envelope: Envelope,

@@ -1,5 +1,5 @@
 /**
- * Messages as tables: from field descriptions to the kernel's `MessageType`.
+ * Builds the kernel's `MessageType` from a table of field descriptors.
  *
  *     memberlistMessage   type byte · struct                 00 82 a4 "Node" … a5 "SeqNo" …
  *     applicationMessage  08 · kind · struct                 08 03 84 a2 "CC" …
@@ -31,8 +31,9 @@ export interface WireMessage<M extends Message = Message> extends MessageType<M>
 }
 
 /**
- * A message of memberlist, with `fields` in the order of Go's declaration. `sizeOf` is an optional
- * faster way to compute its size, and `fast` makes a codec that takes the place of the table.
+ * Defines a memberlist message, with `fields` in the order of their Go declaration. `sizeOf` is an
+ * optional faster way to compute its size, and `fast` creates a hand-written codec that replaces
+ * the table.
  *
  * @example
  *     const NACK: WireMessage<Nack> = memberlistMessage<Nack>(TYPE_BYTE.nack, "nack", {
@@ -63,7 +64,7 @@ export function applicationMessage<M extends Message>(
   return new TableMessage<M>(type, [TYPE_BYTE.user, kind], body);
 }
 
-/** A hand-written codec for a frequent message. It must make the same bytes as the table. */
+/** A hand-written codec for a frequent message. It must produce the same bytes as the table. */
 export type FastBody<M> = Pick<Field<M>, "read" | "write" | "sizeOf">;
 
 /**
@@ -77,7 +78,9 @@ export function channelMessage<M extends Message>(
   type: M["type"],
   fields: RecordTable<M>,
   fast?: (table: Field<M>) => FastBody<M>,
-  /** Trailing fields that later versions added, which are omitted when empty. */
+  /**
+   * The number of trailing fields that later versions added. They are omitted when they are empty.
+   */
   added = 0,
 ): WireMessage<M> {
   invariant(kind >= 0 && kind <= 0xff, `kind of ${type} must be one byte, got ${kind}`);
@@ -86,7 +89,8 @@ export function channelMessage<M extends Message>(
   return new TableMessage<M>(type, prefix, fast === undefined ? table : fast(table));
 }
 
-// Shared by all messages, because encoding and decoding never nest.
+// All messages share one writer and one reader, which is safe because encoding and decoding never
+// nest.
 const WRITER = /* @__PURE__ */ new Writer(NO_BYTES);
 const READER = /* @__PURE__ */ new Reader(NO_BYTES);
 
@@ -106,7 +110,8 @@ class TableMessage<M extends Message> implements WireMessage<M> {
     this.prefix = prefix;
     this.sizeOf = sizeOf;
     this.#body = body;
-    // All nodes of a process share it, so restoring one of them must not write to it.
+    // Mark this object as wiring: all nodes of a process share it, so restoring a node's state must
+    // not write to it.
     wiring(this);
   }
 
@@ -118,7 +123,7 @@ class TableMessage<M extends Message> implements WireMessage<M> {
     return WRITER.at;
   }
 
-  /** Bytes behind the body are ignored, as memberlist does. */
+  /** Bytes after the body are ignored, as in memberlist. */
   decode(bytes: Uint8Array, start: number, end: number): M {
     READER.moveTo(bytes, start, end);
     return this.#body.read(READER);

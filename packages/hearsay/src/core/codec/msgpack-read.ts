@@ -1,12 +1,12 @@
 /**
- * Reads msgpack as Go's memberlist does: the old and the new format, and all else that its decoder
- * accepts.
+ * Reads msgpack as Go's memberlist does: both the old and the new format, and everything else that
+ * its decoder accepts.
  *
- *     a0-bf d9 da db | c4 c5 c6   text and bytes alike, in every form
+ *     a0-bf d9 da db | c4 c5 c6   strings and bytes, interchangeably, in every form
  *     00-7f cc-cf | e0-ff d0-d3   integers, signed or not, in any width
- *     90-9f dc dd                 arrays: of bytes for bytes, of fields for a struct
+ *     90-9f dc dd                 arrays, also as the encoding of bytes or of a struct
  *     80-8f de df                 maps
- *     c0                          nil: the zero value of whatever was expected
+ *     c0                          nil: the zero value of the expected type
  *
  * Each length is compared with a limit and with the remaining bytes before memory is allocated.
  * @see docs/wire/memberlist.md
@@ -29,7 +29,7 @@ export function readNil(reader: Reader): boolean {
   return isNil;
 }
 
-/** An integer in `[min, max]`; nil is 0. */
+/** Reads an integer in `[min, max]`. Nil is read as 0. */
 export function readInt(
   reader: Reader,
   min: number,
@@ -44,7 +44,7 @@ export function readInt(
   return value;
 }
 
-/** A boolean; 0 and 1 will do, nil is false. */
+/** Reads a boolean. The integers 0 and 1 are accepted too, and nil is read as false. */
 export function readBool(reader: Reader): boolean {
   const head = reader.uint8();
   if (head === 0xc3) return true;
@@ -53,7 +53,7 @@ export function readBool(reader: Reader): boolean {
   return readInt(reader, 0, 1, "malformed") === 1;
 }
 
-/** A floating point number; integers and float32 will do, nil is 0. */
+/** Reads a floating-point number. Integers and float32 are accepted too, and nil is read as 0. */
 export function readFloat64(reader: Reader): number {
   const head = reader.uint8();
   if (head === 0xcb) return reader.float64();
@@ -62,8 +62,8 @@ export function readFloat64(reader: Reader): number {
 }
 
 /**
- * Reads the header of text or bytes, and returns their length; -1 for nil. The length is at most
- * `max`, and the bytes are available.
+ * Reads the header of a string or byte array, and returns its length, or -1 for nil. It checks that
+ * the length is at most `max`, and that the bytes are available.
  */
 export function readRawHeader(reader: Reader, max: number): number {
   const head = reader.uint8();
@@ -93,12 +93,15 @@ export function readRawLength(reader: Reader, head: number): number {
   }
 }
 
-/** Whether `head` opens an array. */
+/** Whether `head` is the first byte of an array. */
 export function isArray(head: number): boolean {
   return (head & 0xf0) === 0x90 || head === 0xdc || head === 0xdd;
 }
 
-/** Elements of the array that starts here; -1 for nil. An element takes a byte at least. */
+/**
+ * Reads an array header, and returns the number of elements, or -1 for nil. The input must have at
+ * least one byte left for each element.
+ */
 export function readArrayHeader(reader: Reader, max: number): number {
   const head = reader.uint8();
   let count: number;
@@ -112,7 +115,10 @@ export function readArrayHeader(reader: Reader, max: number): number {
   return count;
 }
 
-/** Entries of the map that starts here; -1 for nil. An entry takes two bytes at least. */
+/**
+ * Reads a map header, and returns the number of entries, or -1 for nil. The input must have at
+ * least two bytes left for each entry.
+ */
 export function readMapHeader(reader: Reader, max: number): number {
   const head = reader.uint8();
   let count: number;
@@ -128,7 +134,7 @@ export function readMapHeader(reader: Reader, max: number): number {
 
 /** Skips one value of any type. It does not recurse, so deep nesting cannot overflow the stack. */
 export function skipValue(reader: Reader): void {
-  // How many values are still open at each level.
+  // The number of values that remain to be skipped at each nesting level.
   const open: number[] = [1];
   while (open.length > 0) {
     const level = open.length - 1;
@@ -162,16 +168,19 @@ function skipHead(reader: Reader): number {
   return 0;
 }
 
-/** Bytes after the heads 0xca to 0xd8: floats, integers, extensions of fixed size. */
+/**
+ * The number of bytes that follow each of the first bytes 0xca to 0xd8 (floats, integers, and
+ * extensions of fixed size).
+ */
 const SCALAR_BYTES: readonly number[] = [4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 2, 3, 5, 9, 17];
 
-/** An extension: its length, then one byte of type. */
+/** Reads the length of an extension, and adds one for its type byte. */
 function extLength(reader: Reader, head: number): number {
   if (head === 0xc7) return reader.uint8() + 1;
   return (head === 0xc8 ? reader.uint16() : reader.uint32()) + 1;
 }
 
-/** The integers that take more than their first byte. */
+/** Reads an integer in any form other than a positive fixint. */
 function readLongInt(reader: Reader, head: number): number {
   switch (head) {
     case 0xcd:

@@ -1,10 +1,11 @@
 /**
- * Writing msgpack as Go's memberlist 0.2 does (go-msgpack 0.5.5), which every version reads.
+ * Writes msgpack as Go's memberlist 0.2 does (go-msgpack 0.5.5), because every version can read
+ * that format.
  *
- * - Text and bytes are "raw": fixstr, str16, str32. That version reads neither str8 as a key nor
- *   bin as text.
- * - Integers take the smallest unsigned form, negative ones the smallest signed form.
- * - Floating point numbers always take eight bytes.
+ * - Strings and bytes are written as "raw": fixstr, str16, str32. That version reads neither str8
+ *   as a key nor bin as a string.
+ * - Integers use the smallest unsigned form, and negative integers the smallest signed form.
+ * - Floating-point numbers always take eight bytes.
  * @module
  */
 import { invariant } from "../kernel/index.ts";
@@ -13,7 +14,7 @@ import type { Writer } from "./writer.ts";
 
 const TWO_32 = 0x100000000;
 
-/** Bytes of a raw header for `length` bytes. */
+/** Returns the size of the raw header for `length` bytes. */
 export function rawHeaderSize(length: number): number {
   if (length < 32) return 1;
   return length < 0x10000 ? 3 : 5;
@@ -30,7 +31,7 @@ export function writeRawHeader(writer: Writer, length: number): void {
   }
 }
 
-/** Bytes of an array's or map's header. */
+/** Returns the size of the header of an array or a map. */
 export function containerHeaderSize(count: number): number {
   if (count < 16) return 1;
   return count < 0x10000 ? 3 : 5;
@@ -59,7 +60,7 @@ export function writeFloat64(writer: Writer, value: number): void {
   writer.float64(value);
 }
 
-/** Bytes of an integer as `writeInt` writes it. */
+/** Returns the number of bytes that `writeInt` writes for an integer. */
 export function intSize(value: number): number {
   if (value >= 0) {
     if (value < 0x80) return 1;
@@ -106,7 +107,7 @@ function writeNegative(writer: Writer, value: number): void {
   } else writeLong(writer, 0xd3, value);
 }
 
-/** Eight bytes, two's complement. */
+/** Writes an integer as eight bytes in two's complement. */
 function writeLong(writer: Writer, head: number, value: number): void {
   if (!Number.isSafeInteger(value))
     invariant(false, `${value} is not an integer that can be written`);
@@ -116,7 +117,7 @@ function writeLong(writer: Writer, head: number, value: number): void {
   writer.uint32(value - high * TWO_32);
 }
 
-/** The 16-bit form at `head`, the 32-bit form after it. */
+/** `head` is the first byte of the 16-bit form. The 32-bit form uses `head + 1`. */
 function writeLongHeader(writer: Writer, head: number, count: number): void {
   if (count < 0x10000) {
     writer.uint8(head);

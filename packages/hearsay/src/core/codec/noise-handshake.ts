@@ -15,10 +15,10 @@ import { NOISE_KEY_BYTES } from "./noise-primitives.ts";
 import type { NoiseCipher, NoiseKeyPair, NoisePrimitives } from "./noise-primitives.ts";
 import { encodeUtf8 } from "./utf8.ts";
 
-/** It has exactly the length of a hash, so it is not hashed. */
+/** The name is exactly as long as a hash, so it is used without being hashed. */
 const PROTOCOL_NAME = "Noise_NNpsk0_25519_AESGCM_SHA256";
 
-/** Bytes of either handshake message without a payload. */
+/** The size of each of the two handshake messages, excluding any payload. */
 export const HANDSHAKE_MESSAGE_BYTES: number = NOISE_KEY_BYTES + TAG_BYTES;
 
 /** The keys of a connection, one for each direction. */
@@ -27,7 +27,10 @@ export interface NoiseCiphers {
   readonly receiving: NoiseCipher;
 }
 
-/** The initiator calls `write`, `read` and `split`; the responder `read`, `write` and `split`. */
+/**
+ * The initiator calls `write`, `read` and `split`, in that order. The responder calls `read`,
+ * `write` and `split`.
+ */
 export class NoiseHandshake {
   readonly #primitives: NoisePrimitives;
   #ck: Uint8Array;
@@ -41,7 +44,8 @@ export class NoiseHandshake {
     this.#primitives = primitives;
     this.#ck = this.#h = encodeUtf8(PROTOCOL_NAME);
     this.#mixHash(prologue);
-    // MixKeyAndHash. Its third output would be replaced by the token `e` before any use.
+    // This is MixKeyAndHash. Its third output is not computed, because the token `e` would replace
+    // it before any use.
     const [ck, hash] = hkdf(primitives, this.#ck, psk);
     this.#ck = ck;
     this.#mixHash(hash);
@@ -83,7 +87,7 @@ export class NoiseHandshake {
     return { sending: primitives.cipher(sending), receiving: primitives.cipher(receiving) };
   }
 
-  /** The token `e`, and in the second message also the token `ee`. */
+  /** Processes the token `e`, and in the second message also the token `ee`. */
   #mixEphemeral(publicKey: Uint8Array): void {
     this.#mixHash(publicKey);
     this.#mixKey(publicKey);
@@ -102,7 +106,7 @@ export class NoiseHandshake {
   }
 }
 
-/** The first two blocks of HKDF (RFC 5869). Noise leaves `info` empty. */
+/** Returns the first two output blocks of HKDF (RFC 5869). Noise leaves `info` empty. */
 export function hkdf(
   primitives: NoisePrimitives,
   salt: Uint8Array,

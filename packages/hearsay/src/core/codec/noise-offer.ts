@@ -1,8 +1,8 @@
 /**
- * The first handshake message travels as an extra field of memberlist's TCP ping.
+ * The first handshake message, the offer, is sent as an extra field of memberlist's TCP ping.
  *
  * Serf, memberlist and hearsay 0.3 skip the field and answer with an ack. So they log no error, and
- * the dialer gets authenticated proof that the peer has no handshake.
+ * the dialer gets authenticated proof that the peer does not support the handshake.
  * @see docs/wire/handshake.md
  * @module
  */
@@ -21,7 +21,7 @@ interface Offer {
   readonly message: Uint8Array | undefined;
 }
 
-/** It also reads an ack, which has the same field `SeqNo`. */
+/** This struct also decodes an ack, which has the same field `SeqNo`. */
 const OFFER: Field<Offer> = /* @__PURE__ */ struct<Offer>({
   seq: named("SeqNo", uint32()),
   message: named("Noise", bytes(HANDSHAKE_MESSAGE_BYTES)),
@@ -35,14 +35,14 @@ export function writeOffer(message: Uint8Array): Uint8Array {
   return writer.bytes;
 }
 
-/** The handshake message in a stream's plaintext, if there is one. */
+/** Returns the handshake message in a stream's plaintext, if there is one. */
 export function readOffer(plain: Uint8Array): Uint8Array | undefined {
   const message = read(TYPE_BYTE.ping, plain)?.message;
   return message?.length === 0 ? undefined : message;
 }
 
 /**
- * Whether the plaintext is the ack of the offer with this message.
+ * Whether the plaintext is the ack of the offer that carried this handshake message.
  * @throws DecodeError
  */
 export function isAckOf(message: Uint8Array, plain: Uint8Array): boolean {
@@ -53,7 +53,10 @@ export function isAckOf(message: Uint8Array, plain: Uint8Array): boolean {
   return read(TYPE_BYTE.ack, ack)?.seq === seqOf(message);
 }
 
-/** From the ephemeral key, so that a recorded ack answers no other offer. The top bit is above the numbers of real probes. */
+/**
+ * Derives the ping's sequence number from the ephemeral key, so that a recorded ack cannot answer a
+ * different offer. The top bit is set to keep the number above those of real probes.
+ */
 function seqOf(message: Uint8Array): number {
   return (new DataView(message.buffer, message.byteOffset).getUint32(0) | 0x8000_0000) >>> 0;
 }

@@ -1,11 +1,13 @@
 /**
- * One side of a connection with its own keys.
+ * One side of a connection that negotiates its own keys in a handshake.
  *
- *     dialer    [label] 0A offer ──────────▶                 in memberlist's frame, under the primary key
- *                                ◀────────── E3 message      or an old node's ack, which declines
- *               ◀────── frame frame … ─────▶                 the acceptor's machine learns nothing before the first frame
+ *     dialer                                 acceptor
+ *        ── [label] 0A offer ──────────────▶   in memberlist's frame, under the primary key
+ *        ◀───────────────────── E3 message ──  or an old node's ack, which declines the offer
+ *        ◀──────── frame frame … ──────────▶
  *
- * The pre-shared key is derived from the cluster key that the offer is encrypted with.
+ * The acceptor's state machine is not told about the connection before the first frame arrives. The
+ * pre-shared key is derived from the cluster key that the offer is encrypted with.
  * @see docs/wire/handshake.md
  * @module
  */
@@ -30,7 +32,7 @@ export class NoiseStream {
   frames: NoiseFrames | undefined;
   readonly #keyring: Keyring;
   readonly #clusterKey: AeadKey;
-  /** Dropped after the handshake, with its ephemeral key. */
+  /** The handshake state. It is discarded after the handshake, together with its ephemeral key. */
   #handshake: NoiseHandshake | undefined;
   #offered: Uint8Array = NO_BYTES;
   #reply: Uint8Array = NO_BYTES;
@@ -52,7 +54,7 @@ export class NoiseStream {
     this.#clusterKey = key;
   }
 
-  /** Whether the cluster key behind this connection was removed. */
+  /** Whether the cluster key from which this connection's keys were derived has been removed. */
   get isRevoked(): boolean {
     return !this.#keyring.keys.includes(this.#clusterKey);
   }
@@ -69,7 +71,7 @@ export class NoiseStream {
   }
 
   /**
-   * The acceptor's reply to the message of an offer.
+   * Returns the acceptor's reply to the handshake message of an offer.
    * @throws DecodeError
    */
   answer(message: Uint8Array): Uint8Array {
@@ -80,7 +82,7 @@ export class NoiseStream {
     return reply;
   }
 
-  /** Whether this chunk belongs to a reply of `answer`. */
+  /** Whether this chunk is part of a reply that the acceptor created with `answer`. */
   isReply(chunk: Uint8Array): boolean {
     return (this.#reply[0] ?? chunk[0]) === STREAM_OPENER.handshake;
   }

@@ -12,7 +12,10 @@
  */
 import { DecodeError } from "../kernel/index.ts";
 
-/** Copying a number here costs less than creating a view of it. */
+/**
+ * A scratch buffer for floats. Copying a number into it costs less than creating a `DataView` of
+ * the input.
+ */
 const FLOAT = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
 
 export class Reader {
@@ -36,7 +39,7 @@ export class Reader {
     this.wantedEnd = 0;
   }
 
-  /** Bytes that are left to read. */
+  /** The number of bytes that are left to read. */
   get left(): number {
     return this.end - this.at;
   }

@@ -1,10 +1,10 @@
 /**
  * Encrypts and authenticates packets.
  *
- *     [payload [ CRC ] packet ]           the whole datagram, or what a label is around
+ *     [payload [ CRC ] packet ]           the whole datagram, or the part after its label
  *
- * Opening tries every key; sealing uses the primary, in place. It does not prevent replay attacks:
- * see docs/internals/encryption.md.
+ * Decryption tries every key. Encryption uses the primary key, and works in place. The envelope
+ * does not prevent replay attacks: see docs/internals/encryption.md.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -79,13 +79,13 @@ export class SealedEnvelope implements Envelope {
   }
 }
 
-/** The most helpful reason why a packet could not be decrypted. */
+/** Returns the error that best explains why a packet could not be decrypted. */
 function refusalOf(datagram: Uint8Array, error: DecodeError): DecodeError {
   const [first = 0, second = 0, third = 0, ...name] = datagram.subarray(0, 7);
   if (first === TYPE_BYTE.label)
     return new DecodeError("unexpectedLabel", "the packet has a label, but this node has none");
-  // Types 0 and 1 look like encryption versions. A plain message goes on with a small map and a
-  // field name, which a nonce hardly ever matches.
+  // The message types 0 and 1 look like encryption versions. An unencrypted message continues with
+  // a small map and a field name, which a random nonce hardly ever matches.
   const isName = /^[A-Z][A-Za-z]{3}$/u.test(String.fromCharCode(...name));
   const isNamedMap = (second & 0xf0) === 0x80 && (third & 0xe0) === 0xa0 && isName;
   const isPlain = first > 1 ? first <= TYPE_BYTE.err : isNamedMap;

@@ -1,10 +1,11 @@
 /**
- * memberlist's encrypted payload, the same in packets and on streams.
+ * memberlist's encrypted payload, which has the same format in packets and on streams.
  *
  *     version 1     01  nonce (12)  ciphertext            tag (16)
- *     version 0     00  nonce (12)  ciphertext, padded    tag (16)      PKCS #7 to 16, one byte at least
+ *     version 0     00  nonce (12)  ciphertext, padded    tag (16)
  *
- * A memberlist with protocol 1 sends version 0. All nodes read both.
+ * Version 0 uses PKCS #7 padding to a multiple of 16 bytes, which adds at least one byte. A
+ * memberlist node with protocol 1 sends version 0. All nodes read both versions.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -17,26 +18,26 @@ export type PayloadVersion = 0 | 1;
 /** The block size of AES. */
 const BLOCK_BYTES = 16;
 
-/** Bytes before the ciphertext. */
+/** The number of bytes that precede the ciphertext. */
 export const PAYLOAD_HEAD_BYTES: number = 1 + NONCE_BYTES;
 
-/** The shortest payload: version, nonce and tag. */
+/** The size of the shortest payload, which consists of the version, the nonce and the tag. */
 export const MIN_PAYLOAD_BYTES: number = PAYLOAD_HEAD_BYTES + TAG_BYTES;
 
-/** Bytes that a payload has beside its plaintext, at most. */
+/** Returns the maximum number of bytes that a payload adds to its plaintext. */
 export function payloadOverhead(version: PayloadVersion): number {
   return PAYLOAD_HEAD_BYTES + TAG_BYTES + (version === 0 ? BLOCK_BYTES : 0);
 }
 
-/** Exact bytes of a payload. */
+/** Returns the exact size of the payload for a plaintext of `plainBytes`. */
 export function payloadSize(version: PayloadVersion, plainBytes: number): number {
   const padding = version === 0 ? BLOCK_BYTES - (plainBytes % BLOCK_BYTES) : 0;
   return PAYLOAD_HEAD_BYTES + plainBytes + padding + TAG_BYTES;
 }
 
 /**
- * Makes a payload of the plaintext in `buffer[start, end)`, in place: it begins `PAYLOAD_HEAD_BYTES` before
- * `start`. Returns where it ends.
+ * Encrypts the plaintext in `buffer[start, end)` in place. The resulting payload begins
+ * `PAYLOAD_HEAD_BYTES` before `start`. Returns the end offset of the payload.
  */
 export function sealPayload(
   buffer: Uint8Array,
@@ -60,8 +61,8 @@ export function sealPayload(
 }
 
 /**
- * Decrypts the payload in `bytes[start, end)` with the first of `keys` that fits. The result may be
- * empty.
+ * Decrypts the payload in `bytes[start, end)` with the first of `keys` that authenticates it. The
+ * result may be empty.
  * @throws DecodeError `empty`, `unsupported`, `truncated`, `undecryptable`, `badPadding`
  */
 export function openPayload(
@@ -72,7 +73,10 @@ export function openPayload(
   aad: Uint8Array,
   noteUse?: (key: AeadKey) => void,
 ): Uint8Array;
-/** Throws `oldSecret` instead of `undecryptable` if the payload has one of `marks`. @internal */
+/**
+ * Throws `oldSecret` instead of `undecryptable` if the payload's nonce starts with one of `marks`.
+ * @internal
+ */
 export function openPayload(
   bytes: Uint8Array,
   start: number,

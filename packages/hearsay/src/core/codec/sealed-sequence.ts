@@ -1,16 +1,19 @@
 /**
- * The format of long-lived streams without the handshake: a sequence of frames in each direction. A node
- * uses it if its host or the peer's host has a cipher, but no primitives for Noise.
+ * The format of long-lived streams without the handshake: a sequence of frames in each direction. A
+ * node uses this format if its host or the peer's host has a cipher, but no primitives for Noise.
  *
- *     E2  id (12)                              once, before the first frame of a side
- *     more|last  length u32 be  payload        payload: memberlist's, version 1; at most 64 KiB of plaintext
+ *     E2  id (12)                          once, before the first frame of each side
+ *     more|last  length u32 be  payload    memberlist's payload, version 1, with at most
+ *                                          64 KiB of plaintext
  *
  *     authenticated with each frame:
  *     more|last  length  side  number u64 be  id  the dialer's id  label
  *
- * The number makes lost, repeated and moved frames unreadable. The ids, random for every stream, do
- * the same for frames of another stream or of the other side. The last frame distinguishes an end
- * from a cut. memberlist opens no stream with E2, and its authenticated data has another length.
+ * The frame number makes decryption fail if a frame is lost, replayed or reordered. The ids, which
+ * are random for every stream, do the same for frames from another stream or from the other side.
+ * The `last` frame distinguishes a clean end from a truncation. The format cannot be confused with
+ * memberlist's, because memberlist starts no stream with E2, and its authenticated data has a
+ * different length.
  * @see docs/internals/encryption.md
  * @module
  */
@@ -22,11 +25,11 @@ import { PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.t
 import type { StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER } from "./type-byte.ts";
 
-// One read of a socket. A frame is buffered whole before it is decrypted.
+// This is the size of one socket read. A frame is buffered completely before it is decrypted.
 /** Bytes of plaintext in an encrypted frame between hearsay nodes. */
 export const MAX_SEALED_PART_BYTES: number = 64 * 1024;
 
-/** Kind and length. */
+/** The size of a frame's header, which consists of the frame's kind and length. */
 export const FRAME_HEADER_BYTES = 5;
 
 export const ID_BYTES: number = NONCE_BYTES;
@@ -39,7 +42,7 @@ const VERSION = 1;
 /** Bytes of payload in an encrypted frame between hearsay nodes. */
 export const MAX_SEQUENCE_PAYLOAD_BYTES: number = payloadSize(VERSION, MAX_SEALED_PART_BYTES);
 
-/** Counts the frames of one side, and makes the data that is authenticated with each. */
+/** Counts the frames of one side, and builds the additional authenticated data for each frame. */
 export class SequenceNumbers {
   readonly #aad: Uint8Array;
   readonly #view: DataView;
@@ -56,7 +59,10 @@ export class SequenceNumbers {
     this.#view = new DataView(aad.buffer);
   }
 
-  /** For the next frame with this header; valid until the next call. */
+  /**
+   * Returns the authenticated data for the next frame, which has this header. The result is valid
+   * until the next call.
+   */
   next(header: Uint8Array): Uint8Array {
     const number = this.#next++;
     this.#aad.set(header);
@@ -88,12 +94,15 @@ export class SequenceWriter {
     this.#numbers = new SequenceNumbers(side, this.id, dialerId ?? this.id, label);
   }
 
-  /** The frames for `plain`, after the opener if they are the first. */
+  /**
+   * Returns the frames for `plain`. The first frames of a stream are preceded by its opener (E2 and
+   * the id).
+   */
   frames(plain: Uint8Array): Uint8Array {
     return this.#write(plain, MORE_FRAMES);
   }
 
-  /** The last frame. */
+  /** Returns the final frame, which ends this side of the stream. */
   end(): Uint8Array {
     return this.#write(NO_BYTES, LAST_FRAME);
   }
@@ -128,7 +137,7 @@ export class SequenceWriter {
   }
 }
 
-/** Puts a length into a frame's header, behind its first byte. */
+/** Writes a length into a frame's header, after its first byte. */
 export function writeLength(header: Uint8Array, length: number): void {
   header[1] = length >>> 24;
   header[2] = length >>> 16;
@@ -136,7 +145,7 @@ export function writeLength(header: Uint8Array, length: number): void {
   header[4] = length;
 }
 
-/** The length in a frame's header. */
+/** Reads the length from a frame's header. */
 export function readLength(header: Uint8Array): number {
   const [, a, b, c, d] = header as unknown as [number, number, number, number, number];
   return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;

@@ -1,26 +1,36 @@
 /**
- * Tells a sender that is changing its secret from a sender with a wrong secret.
+ * Distinguishes a sender that is rotating its secret from a sender with a wrong secret.
  *
- * A node with `new,old` encrypts with the old secret until it sees the new secret in use, and a node
- * with only `new` cannot decrypt that. Meanwhile the sender therefore begins each nonce with a key
- * identifier of the new secret, the mark. Other receivers see an ordinary nonce. The mark is not
- * authenticated, so it only selects the reason of a refusal.
+ * A node with the secrets `new,old` encrypts with the old secret until it sees the new secret in
+ * use, and a node with only `new` cannot decrypt those packets. During that time, the sender
+ * therefore begins each nonce with the _mark_, a key identifier of the new secret. Other receivers
+ * see an ordinary nonce. The mark is not authenticated, so it only determines which reason is
+ * reported for a rejected packet.
  * @see docs/internals/encryption.md
  * @module
  */
 import type { AeadKey, NonceSource } from "./aead.ts";
 
-/** The first 16 bits of the key's fingerprint. The other 80 bits of a nonce keep it unique. */
+/**
+ * Returns the mark of a key: the first 16 bits of its fingerprint. The other 80 bits of a nonce
+ * keep the nonce unique.
+ */
 export function markOf(key: AeadKey): number {
   return Number.parseInt(key.fingerprint.slice(0, 4), 16);
 }
 
-/** The mark of the nonce that starts at `at`, if its sender has written a mark. */
+/**
+ * Reads the mark from the nonce that starts at `at`. The result is meaningful only if the sender
+ * has written a mark.
+ */
 export function readMark(bytes: Uint8Array, at: number): number {
   return ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
 }
 
-/** Nonces that begin with the keyring's `pendingMark`, while the keyring has such a mark. */
+/**
+ * Wraps a nonce source, so that its nonces begin with the keyring's `pendingMark` while the keyring
+ * has one.
+ */
 export function markedNonces(
   nonces: NonceSource,
   keyring: { readonly pendingMark: number | undefined },

@@ -7,15 +7,15 @@
 export type StreamRole = "dialer" | "acceptor";
 
 /**
- * A single message of memberlist, encrypted or not; or a stream between hearsay nodes, plain or
- * encrypted.
+ * The format of a stream. `raw` is a single memberlist message, encrypted or not. `own` is an
+ * unencrypted stream between hearsay nodes, and `ownSealed` is an encrypted one.
  */
 export type StreamFormat = "raw" | "own" | "ownSealed";
 
-/** The format of one side: an answer must have the same. */
+/** The format that one side of a stream uses. The other side must answer in the same format. */
 export interface SideFormat {
   readonly format: StreamFormat;
-  /** The id of its encrypted sequence. */
+  /** The id of this side's sequence of encrypted frames. */
   readonly id: Uint8Array;
 }
 

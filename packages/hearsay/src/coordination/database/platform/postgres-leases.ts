@@ -1,5 +1,5 @@
 /**
- * Finds out whether the view `hearsay_arbiter` leads into the schema of another application.
+ * Detects whether the view `hearsay_arbiter` points to the schema of another application.
  * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
@@ -7,7 +7,10 @@ import { HearsayError } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { PostgresDatabase } from "./postgres-database.ts";
 
-/** Only `postgres(pool)` creates the index, so a schema of `postgresArbiter(pool)` is not reported. */
+/**
+ * The query requires the index `rows_by_xid`, which only `postgres(pool)` creates, so a schema that
+ * `postgresArbiter(pool)` created is not reported.
+ */
 const OTHER_SCHEMA = `SELECT n.nspname::text AS other FROM pg_rewrite w
 JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = w.oid
 JOIN pg_class t ON d.refclassid = 'pg_class'::regclass AND t.oid = d.refobjid AND t.relname = 'arbiter'
@@ -15,7 +18,7 @@ JOIN pg_namespace n ON n.oid = t.relnamespace AND n.nspname <> $1::text
 JOIN pg_class i ON i.relnamespace = n.oid AND i.relname = 'rows_by_xid'
 WHERE w.ev_class = 'hearsay_arbiter'::regclass LIMIT 1`;
 
-/** @throws ServiceFailure; the reason of the signal */
+/** @throws ServiceFailure, or the abort reason of the signal */
 export async function leasesElsewhere(
   postgres: PostgresDatabase,
   schema: string,

@@ -8,7 +8,7 @@ import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { PostgresDatabase } from "./postgres-database.ts";
 import { outsiders } from "./postgres-view-grants.ts";
 
-/** @throws ServiceFailure; the reason of the signal */
+/** @throws ServiceFailure, or the abort reason of the signal */
 export async function openViews(
   postgres: PostgresDatabase,
   options: AbortOptions,

@@ -9,7 +9,10 @@ import type { PostgresArbiterOptions } from "./connection-options.ts";
 
 /** Options of `postgres`. Use the same options on every node. */
 export interface PostgresOptions {
-  /** The schema of hearsay's tables: up to 63 ASCII letters, digits, `_` and `-`. @default "hearsay" */
+  /**
+   * The schema of hearsay's tables: up to 63 ASCII letters, digits, `_` and `-`.
+   * @default "hearsay"
+   */
   readonly schema?: string | undefined;
   /**
    * If the cluster previously used `postgresArbiter` with options, pass the same options here to
@@ -40,7 +43,10 @@ interface SchemaSettings {
   readonly role: string | undefined;
 }
 
-/** The name appears inside function bodies, where quotes and placeholders would have a meaning. */
+/**
+ * The name is restricted because it appears inside SQL function bodies, where quotes and
+ * placeholders would be interpreted.
+ */
 const SCHEMA: OptionRow<string> = option.rule(
   "a name of 1..63 ASCII letters, digits, _ and -",
   (name) => typeof name === "string" && /^[\w-]{1,63}$/u.test(name),

@@ -1,8 +1,9 @@
 /**
- * The arbiter of `postgres(pool)`. `postgresArbiter(pool)` ignores the node's cluster and uses one
- * default row for each record. A rollout must continue in that row, yet two clusters must not share
- * it. So the first cluster that writes the default row marks it, in the version, and other clusters
- * use rows of their own.
+ * The arbiter of `postgres(pool)`. `postgresArbiter(pool)` ignores the node's cluster name and
+ * stores each record in one default row. A cluster that switches to `postgres(pool)` in a rolling
+ * update must keep using that row, but two clusters must not share it. So the first cluster that
+ * writes the default row adds its mark to the row's version, and other clusters use rows of their
+ * own.
  * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
@@ -31,7 +32,8 @@ interface Found {
 }
 
 export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter {
-  // No escaped name is a lone `%`.
+  // `%` stands for the empty cluster name. It cannot collide, because no name is escaped to a lone
+  // `%`.
   const own = cluster === "" ? "%" : escapeText(cluster);
   const mark = `@${crypto.createHash("sha256").update(own).digest("hex").slice(0, 16)}`;
   const single = { ...postgresStatements(TABLE), read: READ, update: UPDATE };
@@ -65,7 +67,8 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
       let found = await find(name, options);
       if (found.record === undefined && !found.isDefaultTaken) {
         if ((await store(insert, "")) !== undefined) return next;
-        // The winner of this race may belong to another cluster.
+        // Another node inserted the row first. Read the row again, because that node may belong to
+        // another cluster.
         found = await find(name, options);
       }
       return found.record === undefined && found.isDefaultTaken ? store(insert, own) : undefined;

@@ -1,6 +1,6 @@
 /**
- * Reads the string that a function of the schema returns: records of fields. It creates no array for
- * a record, because a load reads 100,000 of them.
+ * Parses the string that a function of the schema returns, which is a sequence of records that
+ * consist of fields. The parser creates no array per record, because a load reads 100,000 records.
  * @module
  */
 
@@ -9,7 +9,7 @@ export const FIELD_END = "\t";
 export const RECORD_END = "\u001E";
 
 export class ResultReader {
-  /** The server's clock, with which the first record begins. */
+  /** The time on the server's clock, which is the first field of the first record. */
   readonly nowMs: number;
   readonly #text: string;
   #at = 0;
@@ -21,7 +21,7 @@ export class ResultReader {
     this.nowMs = Number(this.field());
   }
 
-  /** Characters behind the current record. */
+  /** The number of characters after the current record. */
   get length(): number {
     return this.#text.length - this.#recordEnd;
   }
@@ -31,7 +31,7 @@ export class ResultReader {
     return this.#at <= this.#recordEnd;
   }
 
-  /** Returns false at the end of the result. */
+  /** Advances to the next record. Returns false at the end of the result. */
   nextRecord(): boolean {
     if (this.#recordEnd === this.#text.length) return false;
     this.#at = this.#recordEnd + 1;

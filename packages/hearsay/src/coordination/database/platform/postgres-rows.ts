@@ -25,15 +25,20 @@ import { MAX_CLEANED_ROWS } from "./postgres-functions.ts";
 import { FIELD_END, RECORD_END, ResultReader } from "./postgres-result.ts";
 import { SCHEMA_VERSION } from "./postgres-schema.ts";
 
-/** Longer keys are indexed by their hash: with cluster and map, they must fit into the 2,704 bytes of an index entry. */
+/**
+ * Longer keys are indexed by their hash, because the key, the cluster name and the map name
+ * together must fit into the 2,704 bytes of an index entry.
+ */
 const INDEXED_KEY_LENGTH = 512;
 
-/** Over 30,000 years, and still a safe integer when added to the clock. */
+/** This is over 30,000 years, and is still a safe integer when added to the current time. */
 const FOREVER_MS = 1e15;
 
 const TEXT = "$::text";
 const NUMBER = "nullif($::text, '')::bigint";
-/** The prefix of a value tells an empty value from a deletion. */
+/**
+ * An encoded value has a one-character prefix, which distinguishes an empty value from a deletion.
+ */
 const VALUE = "decode(substr(nullif($::text, ''), 2), 'base64')";
 
 type BytesOf = (base64: string) => Uint8Array;
@@ -44,7 +49,7 @@ type Call = <T>(
   decode: (result: ResultReader) => T,
 ) => Promise<T>;
 
-/** @param schema quoted */
+/** @param schema the quoted name of the schema */
 export function rowsIn(
   postgres: PostgresDatabase,
   schema: string,
@@ -67,7 +72,7 @@ export function rowsIn(
   const readRow = define("reads", "read_row", TEXT, TEXT);
   const readRows = define("reads", "read_rows", TEXT);
   const loadRows = define("reads", "load_rows", TEXT, TEXT, NUMBER);
-  // A poll commits a witness row.
+  // A poll uses the "writes" lane because it commits a witness row.
   const changedRows = define("writes", "changed_rows", TEXT, NUMBER);
   const changedKeys = prepare("writes", selectKeys(invocation("changed_rows", TEXT, NUMBER)));
   const cleanUp = prepare("writes", countDeletions(schema, invocation("clean_up", NUMBER)));
@@ -118,7 +123,8 @@ export function rowsIn(
         return readRows([id, lines.join(RECORD_END)], options, decodeRows);
       },
       load(map, after, limit, options) {
-        // The space is the lowest character of an escaped key.
+        // Appending a space gives the next possible key, because the space is the lowest character
+        // that an escaped key can contain.
         const first = after === undefined ? "" : `${indexed(after)} `;
         return loadRows([id, escapeText(map), first, whole(limit)], options, decodePage);
       },
@@ -143,8 +149,9 @@ export function rowsIn(
 }
 
 /**
- * Reduces each row of a page to its map, key, stamp and size. This is not a function of the schema,
- * because a new schema version needs a manual migration wherever nodes lack the privileges.
+ * Reduces each row of a page to its map, key, stamp and size. This query is not stored as a
+ * function in the schema, because a new schema version requires a manual migration wherever nodes
+ * lack the privileges to migrate.
  */
 function selectKeys(page: string): string {
   const fields = [1, 2, 3].map((field) => `split_part(line, chr(9), ${field})`).join(", ");
@@ -153,9 +160,10 @@ FROM unnest(string_to_array(${page}, chr(30))) WITH ORDINALITY AS page (line, n)
 }
 
 /**
- * Adds the number of rows that a call deletes to its result, again without a new schema version. A
- * query for the remaining rows would lack the functions' planner settings, and could scan the table.
- * The counters, those of `pg_stat_xact_all_tables`, can include earlier transactions.
+ * Appends the number of rows that a call deletes to the call's result. Like `selectKeys`, this
+ * avoids a new schema version. A query for the remaining rows would lack the planner settings of
+ * the schema's functions, and could scan the table. The counters of `pg_stat_xact_all_tables` can
+ * include earlier transactions, so they are read before and after the call.
  */
 function countDeletions(schema: string, call: string): string {
   const deleted = ["rows", "ticks"]
@@ -181,7 +189,7 @@ function base64(value: Uint8Array | undefined): string {
   return `=${Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString("base64")}`;
 }
 
-/** No escaped key starts with `%#`. */
+/** A hash cannot collide with a short key, because no escaped key starts with `%#`. */
 function indexed(key: string): string {
   const escaped = escapeText(key);
   if (escaped.length <= INDEXED_KEY_LENGTH) return escaped;
@@ -202,7 +210,10 @@ function encodeWrite({ map, key, writer, value, ttlMs, ifStamp, stamp }: RowWrit
   ].join(FIELD_END);
 }
 
-/** A successful write returns only its stamp and expiry; a refused one returns the current row, if any. */
+/**
+ * A successful write returns only its stamp and expiry. A rejected write returns the current row,
+ * if there is one.
+ */
 function decodeOutcome({ map, key, writer, value }: RowWrite, result: ResultReader): WriteOutcome {
   result.nextRecord();
   const first = result.field();
@@ -244,7 +255,10 @@ function decodeChanges<Item>(
   return { ...decodeItems(result), cursor, hasMore, isRestored };
 }
 
-/** The values of a page share one buffer: a buffer for each would lengthen the garbage collector's pauses. */
+/**
+ * The values of a page share one buffer, because a buffer per value would lengthen the garbage
+ * collector's pauses.
+ */
 function sharedBytes(characters: number): BytesOf {
   const page = Buffer.alloc(Math.ceil((characters * 3) / 4));
   const { buffer, byteOffset } = page;
@@ -256,12 +270,15 @@ function sharedBytes(characters: number): BytesOf {
   };
 }
 
-/** The copy keeps a small value from retaining a slab of Buffer's pool. */
+/** Copies the bytes, so that a small value does not retain a whole slab of the `Buffer` pool. */
 function ownBytes(digits: string): Uint8Array {
   return new Uint8Array(Buffer.from(digits, "base64"));
 }
 
-/** V8 keeps a part of a string as a view, so each key would retain its whole page. */
+/**
+ * Copies a substring. V8 represents a substring as a view of the original string, so each key would
+ * otherwise retain its whole page.
+ */
 function detached(part: string): string {
   return ` ${part}`.slice(1);
 }

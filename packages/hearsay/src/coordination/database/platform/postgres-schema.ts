@@ -21,8 +21,8 @@ import { POSTGRES_SCHEMA_OPTIONS } from "./postgres-options.ts";
 import type { PostgresSchemaOptions } from "./postgres-options.ts";
 
 /**
- * Raise it whenever a table or a function changes. A migration replaces all functions, and creates
- * whatever is missing, which includes dropped tables.
+ * Increase this version whenever a table or a function changes. A migration replaces all functions
+ * and creates whatever is missing, including dropped tables.
  */
 export const SCHEMA_VERSION = 2;
 
@@ -55,9 +55,9 @@ GRANT SELECT, INSERT, UPDATE, DELETE
 }
 
 /**
- * The migration that a node runs, without dollar quotes, which Sequelize takes for parameters. It
- * never replaces rows that are known to have existed: an empty table would give out numbers again,
- * and would make `pg_restore` fail.
+ * The migration that a node runs. It has no dollar quotes, because Sequelize mistakes them for
+ * parameters. It never recreates a `rows` table that is known to have existed, because an empty
+ * table would issue the same numbers again and would make `pg_restore` fail.
  */
 export function migrationStatement(schema: string, hasExisted: boolean): string {
   const existed = hasExisted ? "true" : `to_regclass('${schema}.rows') IS NOT NULL`;
@@ -66,7 +66,10 @@ export function migrationStatement(schema: string, hasExisted: boolean): string 
   return `DO ${quote(migrationBlock(schema, quote, guard))}`;
 }
 
-/** `IF NOT EXISTS` needs privileges and takes locks even if the object exists, so the block looks first. */
+/**
+ * The block checks whether each object exists before creating it, because `IF NOT EXISTS` needs
+ * privileges and takes locks even if the object exists.
+ */
 function migrationBlock(schema: string, quote: Quote, guard = ""): string {
   return `
 BEGIN
@@ -90,9 +93,9 @@ END `;
 }
 
 /**
- * The views occupy the names that `postgresArbiter` and `postgresDiscovery` use, so that a node with
- * those functions cannot create a second table later. The secondary indexes are on an expression, so
- * that the planner never prefers them to the primary key.
+ * The views occupy the names that `postgresArbiter` and `postgresDiscovery` use, so that a node
+ * with those functions cannot create a second table later. The secondary indexes are on an
+ * expression, so that the planner never prefers them to the primary key.
  */
 function tables(schema: string): string {
   return `${tableBehindView(schema, "arbiter", ARBITER_COLUMNS)}${tableBehindView(schema, "nodes", NODE_COLUMNS)}

@@ -1,27 +1,37 @@
 /**
- * Keeps other roles out of the views `hearsay_arbiter` and `hearsay_nodes`. A view receives the
- * default privileges of its own schema, and uses its owner's privileges on the table.
+ * Revokes the access of other roles to the views `hearsay_arbiter` and `hearsay_nodes`. This is
+ * needed because a view receives the default privileges of its own schema, and accesses the table
+ * with the privileges of the view's owner.
  * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
 
 export type TableName = "arbiter" | "nodes";
 
-/** The advisory lock of all statements that create tables or change grants: "hearsay" in ASCII. */
+/**
+ * The key of the advisory lock that all statements take to create tables or change grants. It is
+ * "hearsay" in ASCII.
+ */
 export const MIGRATION_LOCK = "29384913928675705";
 
-/** The grant `g` comes from default privileges or from `GRANT ALL`; hearsay never asks for `TRIGGER`. */
+/**
+ * True if the grant `g` comes from default privileges or from `GRANT ALL`. `TRIGGER` indicates
+ * `GRANT ALL`, because hearsay never asks for that privilege.
+ */
 const IS_BLANKET = `(g.privilege_type = 'TRIGGER' OR EXISTS (
       SELECT FROM pg_default_acl a, aclexplode(a.defaclacl) e WHERE e.grantee = g.grantee
         AND a.defaclobjtype = 'r' AND a.defaclrole = v.relowner AND a.defaclnamespace IN (0, v.relnamespace)))`;
 
-/** A role that can log in depends on the grant `g`, so a running node may be using it. */
+/**
+ * True if a role that can log in depends on the grant `g`, so that a running node may be using the
+ * grant.
+ */
 const MAY_BE_IN_USE = `EXISTS (SELECT FROM pg_roles r WHERE r.rolcanlogin
       AND NOT pg_has_role(r.oid, v.relowner, 'USAGE') AND (g.grantee = 0 OR pg_has_role(r.oid, g.grantee, 'USAGE')))`;
 
 /**
  * A query for the views' grantees that lack `USAGE` on the schema of the table behind the view.
- * @param condition on the view `v` and the grant `g`
+ * @param condition an SQL condition on the view `v` and the grant `g`
  */
 export function outsiders(names: readonly TableName[], condition: string): string {
   return `SELECT DISTINCT v.oid::regclass::text AS view, t.relnamespace::regnamespace::text AS schema,
@@ -34,8 +44,10 @@ export function outsiders(names: readonly TableName[], condition: string): strin
 }
 
 /**
- * PL/pgSQL that revokes the outsiders' privileges, if the current role owns the views.
- * @param tables only for `new` tables is it certain that no node depends on a grant
+ * PL/pgSQL that revokes the privileges of the roles that `outsiders` finds, if the current role
+ * owns the views.
+ * @param tables whether the tables were just created; only then is it certain that no node depends
+ * on a grant
  */
 export function revokeFromOutsiders(names: readonly TableName[], tables: "new" | "used"): string {
   const isUnused =

@@ -98,7 +98,10 @@ function writing<T>(call: Promise<T>): Promise<T> {
 const failRead = (error: unknown): never => fail(error, false);
 const failWrite = (error: unknown): never => fail(error, true);
 
-/** Anything but a `ServiceFailure` is the reason of the caller's signal. */
+/**
+ * Any error other than a `ServiceFailure` is the abort reason of the caller's signal, and is
+ * rethrown unchanged.
+ */
 function fail(error: unknown, isWrite: boolean): never {
   if (!(error instanceof ServiceFailure)) throw error;
   const failure = new HearsayError("ERR_DATABASE", `PostgreSQL: ${error.message}`, error);

@@ -1,6 +1,7 @@
 /**
- * Limits the statements that hearsay has on the server through one pool, including those that it has
- * given up on. The pool's `max` cannot do that, because it does not count a discarded connection.
+ * Limits the number of statements that hearsay runs on the server through one pool, including
+ * abandoned statements. The pool's `max` option cannot do that, because it does not count discarded
+ * connections.
  * @see docs/internals/postgres.md#stalls-and-dead-connections
  * @module
  */
@@ -15,20 +16,29 @@ import { ServiceFailure } from "../../../runtime/platform/services/service-failu
 
 export type Statement = string | FunctionCall;
 
-/** Kinds of statements that can stall separately. A locked table of maps must not stop the renewal of leases. */
+/**
+ * The kinds of statements that can stall independently. For example, a lock on the table of durable
+ * maps must not block the renewal of leases.
+ */
 export type Lane = "reads" | "writes" | "leases" | "discovery" | "setUp";
 
-/** Passes a statement to the driver. Returns a function that discards its connection, if the driver allows that. */
+/**
+ * Passes a statement to the driver. Returns a function that discards its connection, if the driver
+ * allows that.
+ */
 type Send = (
   statement: Statement,
   values: string[],
   waiter: Waiter<unknown>,
 ) => (() => void) | undefined;
 
-/** The program's pool, with any driver. */
+/** The application's connection pool, independent of the driver. */
 export interface Connections {
   readonly send: Send;
-  /** How many more statements would get a connection at once, while maps hold `heldByMaps` connections. */
+  /**
+   * Returns how many more statements would get a connection without waiting, given that durable
+   * maps hold `heldByMaps` connections.
+   */
   free(heldByMaps: number): number;
 }
 
@@ -42,32 +52,35 @@ interface Call {
 }
 
 /**
- * Statements that hearsay has in PostgreSQL through one pool, including those that have timed out.
- * Further statements wait. Each of five kinds of statements may exceed the limit with its first
- * statement, so the total is at most 12.
+ * Statements that hearsay runs in PostgreSQL concurrently through one pool, including those that
+ * have timed out. Further statements wait. Each of the five kinds of statements may exceed the
+ * limit with its first statement, so the total is at most 12.
  */
 const MAX_STATEMENTS = 8;
 
 /**
- * Of the statements in PostgreSQL, those that write to durable maps. Every stall holds them, and
- * further writes are batched.
+ * Concurrent statements in PostgreSQL that write to durable maps. Further writes are batched. The
+ * limit exists because every kind of stall blocks these statements.
  */
 const MAX_WRITE_STATEMENTS = 4;
 
 /**
- * Statements of one kind that have timed out, but still run in PostgreSQL. Further statements of
- * that kind fail until one has ended.
+ * Statements of one kind that have timed out but are still running in PostgreSQL. Further
+ * statements of that kind fail until one of the running statements has finished.
  */
 const MAX_STALLED_STATEMENTS = 2;
 
 /**
- * Statements that have timed out, and that the PostgreSQL driver has not yet ended or taken from its
- * queue. Further calls fail at once. The limit is several times the 10 connections of a default pool
- * of `pg`.
+ * Statements that have timed out, and that the PostgreSQL driver has not yet completed or removed
+ * from its queue. Further calls fail immediately. The limit is several times the 10 connections of
+ * a default `pg` pool.
  */
 const MAX_ABANDONED_STATEMENTS = 64;
 
-/** The list of backends may need a new connection, or get a dead one. */
+/**
+ * The query that lists the backends may have to open a new connection, or may get a dead
+ * connection.
+ */
 const LIST_TIMEOUT_MS = 3 * RESPONSE_MS;
 
 export class StatementLimit {
@@ -86,7 +99,7 @@ export class StatementLimit {
 
   /**
    * Sends the statement as soon as the limit allows.
-   * @returns a function that gives the statement up
+   * @returns a function that abandons the statement
    */
   call(lane: Lane, statement: Statement, values: string[], waiter: Waiter<unknown>): () => void {
     const call: Call = { lane, statement, values, waiter, phase: "waiting", discard: undefined };
@@ -109,22 +122,24 @@ export class StatementLimit {
   }
 
   /**
-   * Whether one more statement of maps leaves a connection for leases. Maps may always have one
-   * connection, or they would never run on a pool of one.
+   * Whether a connection remains for leases if one more statement for durable maps starts. Maps may
+   * always use one connection, because otherwise they could never run on a pool of size 1.
    */
   #leavesConnection(): boolean {
     let [running, abandoned] = [0, 0];
     for (const { lane } of this.#running) if (isOfMaps(lane)) running++;
     for (const { lane, discard } of this.#abandoned)
       if (isOfMaps(lane) && discard === undefined) abandoned++;
-    // A statement that the server no longer runs has a dead connection, which may never be returned.
+    // A statement that the server no longer runs has a dead connection, which may never be
+    // returned.
     const lost = this.#lost.count("reads") + this.#lost.count("writes");
     const held = running + Math.min(abandoned, lost);
     return held === 0 || this.#connections.free(held) > 1;
   }
 
   #advance(): void {
-    // A driver may end a statement while it is being started.
+    // Guard against reentry: a driver may complete a statement synchronously while it is being
+    // started.
     if (this.#isAdvancing || this.#waiting.size === 0) return;
     this.#isAdvancing = true;
     for (const call of this.#waiting) {
@@ -142,7 +157,7 @@ export class StatementLimit {
     this.#hand(call, (isLost) => this.#release(call, isLost));
   }
 
-  /** Hands a call to the driver. `release` runs if the call ends before it is abandoned. */
+  /** Passes a call to the driver. `release` runs if the call completes before it is abandoned. */
   #hand(call: Call, release?: (isLost: boolean) => void): void {
     const end = (isLost: boolean): void => {
       const { phase } = call;
@@ -171,7 +186,7 @@ export class StatementLimit {
     else if (this.#abandon(call)) this.#release(call, call.discard === undefined);
   }
 
-  /** Returns whether the driver still has the call. */
+  /** Abandons a call. Returns whether the call is still pending in the driver. */
   #abandon(call: Call): boolean {
     if (call.phase === "running") call.discard?.();
     if (call.phase !== "running") return false;
@@ -187,7 +202,10 @@ export class StatementLimit {
     call.waiter.reject(new NoConnection("no connection", { cause }));
   }
 
-  /** Asks the server about the lost statements, and fails the calls that wait for them in vain. */
+  /**
+   * Asks the server whether the lost statements are still running, and rejects the waiting calls
+   * that these statements still block.
+   */
   async #review(): Promise<void> {
     this.#isReviewing = true;
     const pauseMs = Math.min(this.#listedAt + ROUND_TRIP_MS - realTime.now(), ROUND_TRIP_MS);
@@ -223,7 +241,8 @@ export class StatementLimit {
         }),
       );
     } catch (error) {
-      // A role that may not read the list must still recover from dead connections.
+      // A role that has no permission to list the backends must still recover from dead
+      // connections.
       if (isRefused(error)) return [];
       throw error;
     }

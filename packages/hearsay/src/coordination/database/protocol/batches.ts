@@ -1,9 +1,11 @@
 /**
- * Sends committed rows to the other replicas. Back-to-back writes share a message, because a packet to each replica costs more than
- * a commit.
+ * Sends committed rows to the other replicas. Back-to-back writes share a message, because a packet
+ * to each replica costs more than a commit.
  *
- *     commit ──▶ batch of its map ──▶ all replicas      at once after a pause; during a burst, within `LONGEST_DELAY_MS`
- *                       └───────────▶ one replica       ahead of any other message to it, such as a request that reads the key
+ *     commit ──▶ batch of its map ──▶ all replicas   immediately after an idle period;
+ *                       │                            during a burst, within `LONGEST_DELAY_MS`
+ *                       └───────────▶ one replica    before any other message to that replica,
+ *                                                    such as a request that reads the key
  *
  * @module
  */
@@ -14,7 +16,7 @@ import type { Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { DurableMessage } from "./wire.ts";
 
-/** Commits with shorter gaps are a burst. */
+/** Commits that are less than this time apart form a burst. */
 const PAUSE_MS = 5;
 const LONGEST_DELAY_MS = 20;
 /** Limits how long a batch can delay the message that it precedes. */
@@ -66,7 +68,10 @@ export function sendBatches(step: Step): void {
   state.batchesAt = NEVER;
 }
 
-/** Another protocol has posted a message to this peer. The control flow overtakes that message. */
+/**
+ * Sends the pending rows to a peer to which another protocol has just posted a message. The rows
+ * use the control flow, so that they overtake that message.
+ */
 export function sendBatchesTo(step: Step, peer: PeerId): void {
   for (const [map, batch] of step.state.batches) {
     const { rows, nowMs } = batch;
@@ -78,10 +83,14 @@ export function sendBatchesTo(step: Step, peer: PeerId): void {
   }
 }
 
-/** Posts to the members that have declared this name, after the rows that this node has committed. */
+/**
+ * Posts a message to the members that have declared this name, after first sending the rows that
+ * this node has committed.
+ */
 export function postToAll(step: Step, name: string, message: DurableMessage): void {
   sendBatches(step);
-  // Messages of the main flow may wait for each other.
+  // Claims use the control flow, because messages in the main flow may be delayed by other
+  // messages.
   const flow = message.type === "claim" ? CONTROL_FLOW : MAIN_FLOW;
   for (const peer of step.parts.directory.membersWith("durable", name))
     post(step, peer, message, flow);
@@ -89,7 +98,7 @@ export function postToAll(step: Step, name: string, message: DurableMessage): vo
 
 function post(step: Step, peer: PeerId, message: DurableMessage, flow: number): void {
   const { state, effects } = step;
-  // A member of 0.7 would accept the rows of another cluster name.
+  // A member that runs version 0.7 would accept rows that belong to another cluster name.
   if (hasOtherRows(step, peer)) return;
   if (state.full.has(peer)) effects.drop("peerFull");
   else effects.post(peer, message, flow);

@@ -1,5 +1,6 @@
 /**
- * Calls of the database, which the host performs: their timeouts, the pause after a failure, and the database's clock.
+ * Tracks the database calls that the host performs: their timeouts, the backoff after a failure,
+ * and the estimate of the database's clock.
  * @module
  */
 import { CONVERGENCE_MS, earlier, later, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -7,7 +8,10 @@ import type { RowStoreCall } from "./events.ts";
 import { notify } from "./state.ts";
 import type { CallPurpose, OpenCall, Step } from "./state.ts";
 
-/** Half the default timeout of a write, so that a write whose reply is lost has time to find its row. */
+/**
+ * Half the default timeout of a write, so that a write whose reply is lost has time to find its
+ * row.
+ */
 export const CALL_TIMEOUT_MS: number = CONVERGENCE_MS;
 const FIRST_PAUSE_MS = 25;
 const LONGEST_PAUSE_MS = RESPONSE_MS / 2;
@@ -25,7 +29,10 @@ export function endCall({ state }: Step, id: number): OpenCall | undefined {
   return state.calls.take(id);
 }
 
-/** The database has read its clock between the start of the call and now. */
+/**
+ * Updates the estimate of the database's clock, which the database read at some time between the
+ * start of the call and now.
+ */
 export function noteAnswer({ state, now }: Step, { sentAt }: OpenCall, nowMs: number): void {
   state.origin = Math.min(Math.max(state.origin ?? -Infinity, nowMs - now), nowMs - sentAt);
   state.outage = undefined;
@@ -38,7 +45,9 @@ export function noteFailure({ state, now }: Step, message: string): void {
   state.retryAt = earlier(state.retryAt, later(now, outage.pauseMs));
 }
 
-/** The database's clock, in ms since 1970; 0 before its first answer. */
+/**
+ * The time on the database's clock, in ms since 1970, or 0 before the database's first response.
+ */
 export function databaseMs({ state, now }: Pick<Step, "state" | "now">): number {
   return state.origin === undefined ? 0 : state.origin + now;
 }

@@ -1,6 +1,7 @@
 /**
- * Finds members whose cluster name selects other rows of the database. A node without a name joins
- * any cluster, but reads and writes the rows of the empty name.
+ * Detects members that use different database rows than this node because their cluster name
+ * differs. A node without a cluster name joins any cluster, but reads and writes the rows of the
+ * empty name.
  * @see docs/protocols/durable-maps.md#members-with-other-rows
  * @module
  */
@@ -17,7 +18,10 @@ export function otherClusterOf(parts: DurableParts, peer: PeerId): string | unde
   return theirs === parts.cluster ? undefined : theirs;
 }
 
-/** Whether the rows, cursors and clean-ups of a member are of no use to this node. */
+/**
+ * Whether a member uses another cluster name or schema, so that its rows, cursors and clean-ups do
+ * not apply to this node.
+ */
 export function hasOtherRows(step: Reader, peer: PeerId): boolean {
   return otherClusterOf(step.parts, peer) !== undefined || hasOtherSchema(step, peer);
 }

@@ -1,5 +1,5 @@
 /**
- * Durable maps as a protocol of a node. This file carries inputs to the parts of the machine.
+ * The protocol of durable maps. This file dispatches inputs to the parts of the state machine.
  * @module
  */
 import { assertNever, earlier, later, NEVER, restoreState } from "../../../core/kernel/index.ts";
@@ -50,8 +50,8 @@ import { endReservation, failOperation, onWritten } from "./writes.ts";
 type Effects = Step["effects"];
 
 /**
- * Bytes of committed rows that wait for one peer. Beyond the limit, the peer gets further rows by
- * polling (`peerFull`).
+ * Bytes of committed rows that are queued for one peer. Beyond the limit, further rows are not sent
+ * (`peerFull`), and the peer gets them by polling.
  */
 const MAX_DURABLE_BACKLOG_BYTES = 16 << 20;
 const TWO_32 = 0x1_0000_0000;
@@ -76,7 +76,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return Math.min(timers, retryAt, tickAt, cleanUpAt, this.state.workAt) as Instant;
   }
 
-  /** When the maps last caught up with the database. @internal */
+  /** The time at which the maps last caught up with the database. @internal */
   get syncedAt(): number {
     return this.state.polling.syncedAt;
   }
@@ -85,12 +85,12 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.batches.size > 0;
   }
 
-  /** Whether a statement for operations is in flight. */
+  /** Whether a database statement that performs application operations is in flight. */
   get isBusy(): boolean {
     return this.state.statements > 0;
   }
 
-  /** The estimated memory of all rows that have a value, apart from those of partial maps. */
+  /** The estimated memory use of all rows that have a value, excluding the rows of partial maps. */
   get bytes(): number {
     let bytes = 0;
     for (const { table, isPartial } of this.state.maps.values()) {
@@ -99,7 +99,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return bytes;
   }
 
-  /** Like `bytes`, with the tombstones. */
+  /** Like `bytes`, but including tombstones. */
   get totalBytes(): number {
     let bytes = 0;
     for (const { table, isPartial } of this.state.maps.values())
@@ -111,7 +111,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.maps.get(map)?.table;
   }
 
-  /** The database's clock, by which values expire. */
+  /** The time on the database's clock, which determines when values expire. */
   databaseMs(now: Instant): number {
     return databaseMs({ state: this.state, now });
   }
@@ -124,25 +124,31 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.maps.get(map)?.isReady === true;
   }
 
-  /** Whether the table has all rows that were committed before the latest command `poll`. */
+  /** Whether the table has all rows that were committed before the latest `poll` command. */
   isCaughtUp(map: string): boolean {
     const { maps, missing, polling } = this.state;
     if (polling.isBusy || polling.isBehind || polling.cursor === undefined) return false;
     return maps.get(map)?.load === undefined && !missing.has(map);
   }
 
-  /** Whether the plain store of this map must wait with its search. */
+  /**
+   * Whether the plain store of this map is still being filled from the table, and must not start
+   * its search yet.
+   */
   isSeeding(map: string): boolean {
     return this.state.maps.get(map)?.migration?.phase === "seeding";
   }
 
-  /** Whether updates of this map wait for replicas without the option, or for an import. */
+  /**
+   * Whether updates of this map are waiting because of replicas without the `durable` option, or
+   * because of an import.
+   */
   isMigrating(name: string): boolean {
     const map = this.state.maps.get(name);
     return map?.membership === "listed" && isMigrating(this.#parts, map);
   }
 
-  /** The other live members that have this map open, with or without the option. */
+  /** The other live members that have this map open, with or without the `durable` option. */
   replicas(name: string): string[] {
     const { directory, peers } = this.#parts;
     const all = [
@@ -152,7 +158,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return Array.from(new Set(all), (peer) => peers.nameOf(peer));
   }
 
-  /** The live members that have this map open without the option. */
+  /** The live members that have this map open without the `durable` option. */
   plainReplicas(name: string): string[] {
     const { directory, peers } = this.#parts;
     const stores = directory.membersWith("store", name);
@@ -161,7 +167,10 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return stores.filter((peer) => !durable.has(peer)).map((peer) => peers.nameOf(peer));
   }
 
-  /** The live members that write this map to other rows of the database, or would do so. */
+  /**
+   * The live members that write this map to different database rows than this node does, or would
+   * do so if they opened the map.
+   */
   foreignReplicas(name: string): string[] {
     const step = { parts: this.#parts };
     const { directory, peers } = step.parts;
@@ -171,7 +180,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return Array.from(new Set([...replicas, ...namedMembers(step)]), (peer) => peers.nameOf(peer));
   }
 
-  /** Whether another live member has this map open with the option. */
+  /** Whether another live member has this map open with the `durable` option. */
   isListed(name: string): boolean {
     return this.#parts.directory.membersWith("durable", name).length > 0;
   }
@@ -220,7 +229,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     if (input.type !== "changed" || !input.isOpen) return;
     for (const map of input.names) {
       const known = state.maps.get(map);
-      // The plain store must be open before a new plain replica asks for it.
+      // The plain store must be open before a new plain replica requests its contents.
       if (known !== undefined && input.kind === "store") migrate(step, known);
       if (known !== undefined || input.kind !== "durable") continue;
       if (map.startsWith("~")) reportOtherSchema(step, input.peer, map);
@@ -301,7 +310,8 @@ function onCommand(step: Step, command: DurableCommand): void {
     case "plainReady":
       if (map.migration?.phase !== "searching") break;
       map.migration.phase = "found";
-      // The other instances may have stopped just before this one.
+      // If this node is shutting down, the search is inconclusive, because the other instances may
+      // have stopped just before it.
       map.migration.isInconclusive ||= command.isNodeEnding;
       break;
     case "plainChanged":
@@ -354,7 +364,8 @@ function onMessage(step: Step, peer: PeerId, message: DurableMessage): void {
 
 function onAnswer(step: Step, id: number, answer: unknown): void {
   const { state, now } = step;
-  // After a pause of this process, the rows may be older than deletions that are forgotten.
+  // Reject a late response. If this process was paused, the rows may be older than deletions whose
+  // tombstones are already gone.
   if (now >= state.callTimeouts.get(id)) return onFailure(step, id, NO_ANSWER, true);
   const call = endCall(step, id);
   if (call === undefined) return;
@@ -394,7 +405,7 @@ function onFailure(step: Step, id: number, message: string, mayHaveRun: boolean)
   const { purpose } = call;
   if (purpose.type === "background") return notify(step, { type: "databaseFailing", message });
   noteFailure(step, message);
-  // A single failure is repeated silently.
+  // A single failure is retried silently. Only a lasting outage is reported.
   if (step.now - (step.state.outage?.since ?? step.now) >= POLL_MS) {
     notify(step, { type: "databaseFailing", message });
   }
@@ -440,7 +451,8 @@ function onTimeout(step: Step): void {
   }
   if (now >= state.batchesAt) sendBatches(step);
   if (now >= state.cleanUpAt) {
-    // No signal shows that a member has restarted with another cluster name.
+    // Check periodically, because there is no signal when a member restarts with another cluster
+    // name.
     reportOtherCluster(step, step.parts.directory.members);
     cleanUp(step);
   }
@@ -472,7 +484,11 @@ function tick(step: Step): void {
   }
 }
 
-/** Safety needs a deletion only for `MIN_KEEP_MS`, because the database keeps it. Later it saves a round trip if its key is written again. */
+/**
+ * Removes old tombstones. Safety requires a tombstone only for `MIN_KEEP_MS`, because the database
+ * also keeps the deletion. After that time, the tombstone only saves a round trip if its key is
+ * written again.
+ */
 function forgetDeletions(step: Step): void {
   const { state, parts, now } = step;
   const { maxBytes = Infinity, maxMapBytes = Infinity } = parts.limits;
@@ -513,7 +529,8 @@ function timeOut(step: Step, pending: Pending): void {
   const map = step.state.maps.get(pending.map) as DurableMap;
   const verb = operation.type === "read" ? "read" : "write";
   const what = `the ${verb} of ${JSON.stringify(key)} in map ${JSON.stringify(map.name)} timed out after ${timeoutMs} ms`;
-  // Without the database, a node can neither join nor finish a migration.
+  // During an outage, report the database as the cause, because without it a node can neither join
+  // nor finish a migration.
   if (map.blocked.delete(pending) && step.state.outage === undefined) {
     const message = `${what}, and did not run: ${describeWait(step, map)}`;
     return failOperation(step, pending, { code: "ERR_TIMEOUT", message, mayHaveRun });

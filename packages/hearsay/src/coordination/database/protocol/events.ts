@@ -5,7 +5,7 @@
 import type { ErrorCode, RowKey, RowWrite } from "../../../core/kernel/index.ts";
 import type { MapRowChange } from "../../../gossip/maps/protocol/index.ts";
 
-/** The name of the tenant. */
+/** The name under which this protocol is registered as a tenant of the node. */
 export const DURABLE = "hearsay.durable";
 
 /** The state of a key. The stamp is 0 if the key has no row. */
@@ -14,7 +14,7 @@ export interface Version {
   readonly value: Uint8Array | undefined;
 }
 
-/** What the application asks of a key. A value of `undefined` deletes the key. */
+/** An operation that the application requests on a key. A value of `undefined` deletes the key. */
 export type Operation =
   | {
       readonly type: "put";
@@ -28,9 +28,9 @@ export type Operation =
       readonly ifStamp: number;
       readonly value: Uint8Array | undefined;
       readonly ttlMs: number | undefined;
-      /** How many earlier swaps of this update have lost. */
+      /** The number of earlier compare-and-swaps of this update that have failed. */
       readonly losses: number;
-      /** How long the function of the update has taken. */
+      /** How long the update's function took to run. */
       readonly computeMs: number;
     };
 
@@ -49,23 +49,23 @@ export type RowStoreCall =
 
 export type DurableCommand =
   | { readonly type: "open"; readonly map: string; readonly isPartial?: boolean }
-  /** `durableSettled` follows with the page of rows after this key. */
+  /** Reads the page of rows after the key `after`. The result is a `durableSettled` event. */
   | {
       readonly type: "scan";
       readonly id: number;
       readonly map: string;
       readonly after: string | undefined;
     }
-  /** `durableSettled` follows when the map's writes have ended, or after `timeoutMs`. */
+  /** Emits `durableSettled` when the map's pending writes have finished, or after `timeoutMs`. */
   | {
       readonly type: "drain";
       readonly id: number;
       readonly map: string;
       readonly timeoutMs: number;
     }
-  /** Operations that are still open get no event. */
+  /** Closes the map. No event is emitted for operations that are still pending. */
   | { readonly type: "close"; readonly map: string }
-  /** `durableSettled` follows within `timeoutMs`. */
+  /** Performs an operation, and emits `durableSettled` within `timeoutMs`. */
   | {
       readonly type: "operate";
       readonly id: number;
@@ -74,13 +74,15 @@ export type DurableCommand =
       readonly operation: Operation;
       readonly timeoutMs: number;
     }
-  /** An update whose swap has not succeeded will not retry. */
+  /** Reports that an update whose compare-and-swap has failed will not be retried. */
   | { readonly type: "abandonUpdate"; readonly map: string; readonly key: string }
-  /** Polls the database, even if this node follows another node's polls. */
+  /** Polls the database, even if this node normally relies on another node's polls. */
   | { readonly type: "poll" }
-  /** Sends the operations that wait. */
+  /** Sends the queued operations to the database. */
   | { readonly type: "flush" }
-  /** `durableSettled` follows when the other replicas have the rows that this node has sent. */
+  /**
+   * Emits `durableSettled` when the other replicas have received the rows that this node has sent.
+   */
   | { readonly type: "confirm"; readonly id: number; readonly map: string }
   | { readonly type: "answered"; readonly call: number; readonly answer: unknown }
   | {
@@ -89,35 +91,50 @@ export type DurableCommand =
       readonly message: string;
       readonly mayHaveRun: boolean;
     }
-  /** What this node's disk has from before the map was durable. `foundedMs` is set if that includes the replicated state of a ring. */
+  /**
+   * Reports what this node has on disk from before the map became durable. `foundedMs` is set if
+   * that data includes the replicated state of a ring.
+   */
   | {
       readonly type: "stored";
       readonly map: string;
       readonly hasSnapshot: boolean;
-      /** Whether the node has a snapshot store of its own, as the other instances of its program then do. */
+      /**
+       * Whether the node has its own snapshot store. If so, the other instances of the same program
+       * have one too.
+       */
       readonly hasDisk: boolean;
       readonly foundedMs: number | undefined;
     }
-  /** Both follow `stored`. `contacted`: the node has tried each listed instance, and still waits for some. `joined`: it knows its cluster. */
+  /**
+   * Both commands come after `stored`. `contacted` means that the node has tried to reach each
+   * listed instance, and is still waiting for some of them. `joined` means that the node knows the
+   * members of its cluster.
+   */
   | { readonly type: "contacted" | "joined"; readonly map: string }
-  /** The answer to `ringSought`, if the plain replicas have a ring with a policy. */
+  /**
+   * The response to `ringSought`. It is sent only if the plain replicas have a ring with a policy.
+   */
   | { readonly type: "ringFound"; readonly map: string }
-  /** The answer to `votesWanted`, only from the leader of the old ring. */
+  /** The response to `votesWanted`. It is sent only on the leader of the old ring. */
   | { readonly type: "votesConfirmed"; readonly map: string }
-  /** Another node's search waits for this node's snapshot of the map. */
+  /** Reports that another node's search is waiting for this node's snapshot of the map. */
   | { readonly type: "snapshotSought"; readonly map: string }
-  /** The plain store that `plainWanted` has asked for has ended its search. */
+  /**
+   * Reports that the plain store, which was opened because of `plainWanted`, has finished its
+   * search.
+   */
   | { readonly type: "plainReady"; readonly map: string; readonly isNodeEnding: boolean }
   | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };
 
-/** Some keys of a map with their values, in the database's order. */
+/** One page of a map's keys and values, in the database's order. */
 export interface ScanResult {
   readonly entries: readonly (readonly [key: string, value: Uint8Array])[];
   /** The key after which the next page starts; `undefined` on the last page. */
   readonly next: string | undefined;
 }
 
-/** What an operation resolves with. A `swap` that has lost has the current `version`. */
+/** The result of an operation. After a failed `swap`, `version` is the current state of the key. */
 export interface DurableResult {
   readonly version?: Version;
   readonly page?: ScanResult;
@@ -135,11 +152,11 @@ export interface DurableFailure {
 
 export type DurableEvent =
   | { readonly type: "databaseCall"; readonly call: number; readonly request: RowStoreCall }
-  /** The machine no longer waits for this call. */
+  /** The state machine no longer waits for the result of this call. */
   | { readonly type: "databaseCallEnded"; readonly call: number }
   | { readonly type: "databaseFailing"; readonly message: string }
   | { readonly type: "databaseRestored" }
-  /** A member uses the schema, or the cluster name, `received`. */
+  /** A member uses a different schema or cluster name, which is given in `received`. */
   | {
       readonly type: "databaseDiffers" | "clusterDiffers";
       readonly member: string;
@@ -159,7 +176,10 @@ export type DurableEvent =
       readonly isLocal: boolean;
     }
   | { readonly type: "durableReady"; readonly map: string }
-  /** Only members of the cluster `received` have the map. The host must close it. */
+  /**
+   * The map is open only on members whose cluster name is `received`, so the host must close the
+   * map.
+   */
   | {
       readonly type: "durableRefused";
       readonly map: string;
@@ -170,15 +190,21 @@ export type DurableEvent =
     }
   /** Another node has opened a durable map that is not open here. */
   | { readonly type: "durableUnknown"; readonly map: string }
-  /** The plain store has the rows of the table, and can begin its search. */
+  /** The rows of the table have been copied to the plain store, which can begin its search. */
   | { readonly type: "plainSeeded"; readonly map: string }
-  /** The last replica without the option has failed before it could hand the map over. */
+  /** The last replica without the `durable` option failed before it could transfer the map. */
   | { readonly type: "plainLost"; readonly map: string; readonly name: string }
-  /** Plain replicas exist, and this node does not vote with them. */
+  /**
+   * Asks the host to look for a ring of the plain replicas, because such replicas exist and this
+   * node is not one of their voters.
+   */
   | { readonly type: "ringSought"; readonly map: string }
-  /** The host must take part in the map's old ring. Repeated once a second. `mayConfirm`: no plain replica can add updates. */
+  /**
+   * The host must take part in the map's old ring. This event is repeated once a second.
+   * `mayConfirm` is true if no plain replica can add updates any more.
+   */
   | { readonly type: "votesWanted"; readonly map: string; readonly mayConfirm: boolean }
-  /** The database has the updates of the old ring. */
+  /** The updates of the old ring have been imported into the database. */
   | { readonly type: "votesImported"; readonly map: string }
   /** The host must open or close the plain store of this map. */
   | { readonly type: "plainWanted"; readonly map: string; readonly isOpen: boolean };

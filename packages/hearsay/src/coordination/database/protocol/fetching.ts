@@ -1,6 +1,6 @@
 /**
- * Reads the rows that a poll has listed without their values, and that this node lacks. The maps
- * take turns, so a large import delays another map by at most two reads.
+ * Fetches the rows that a poll has listed without their values and that this node lacks. The maps
+ * are served round-robin, so a large import delays another map by at most two reads.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -12,13 +12,16 @@ import { idOf } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 
-/** Bytes of one read of the rows that a poll has found. Further rows follow in the next read. */
+/**
+ * Bytes in one read of the rows that a poll has listed. Further rows are fetched by the next read.
+ */
 const MAX_FETCH_BYTES = 1 << 20;
 
 export function noteChangedKey({ state }: Step, head: ChangedKey): void {
   const map = state.maps.get(head.map);
   if (map === undefined || !tracksKey(map, head.key)) return;
-  // During a reload, the cached row may be from a lost history.
+  // During a reload, the cached stamp is not trusted, because the row may come from history that
+  // the database has lost.
   if (map.load === undefined && map.table.stamp(head.key) >= head.stamp) return;
   const heads = state.missing.get(head.map) ?? new Map<string, ChangedKey>();
   state.missing.set(head.map, heads.set(head.key, head));
@@ -44,7 +47,7 @@ export function onFetched(
   state.isFetching = false;
   if (answer !== undefined && call.generation === state.generation) {
     const found = new Map(answer.items.map((row) => [idOf(row), row]));
-    // A row that is gone was deleted or has expired, and has been cleaned up.
+    // A row that the database no longer has was deleted or has expired, and was then cleaned up.
     const deletion = { writer: "", value: undefined, expiresAt: undefined };
     const rows = heads.map((head) => found.get(idOf(head)) ?? { ...head, ...deletion });
     mergeAnswer(step, call, rows, answer.nowMs);
@@ -56,7 +59,9 @@ export function onFetched(
 
 type Missing = Step["state"]["missing"];
 
-/** Moves the maps that it serves behind the others. */
+/**
+ * Selects the keys for the next read, and moves each map that it visits to the end of the queue.
+ */
 function nextBatch(missing: Missing): ChangedKey[] {
   const batch: ChangedKey[] = [];
   let bytes = 0;
@@ -71,7 +76,10 @@ function nextBatch(missing: Missing): ChangedKey[] {
   return batch;
 }
 
-/** A key that a poll has listed again during the read goes behind the other keys. */
+/**
+ * Removes a fetched key from the queue. If a poll has listed the key again during the read, the key
+ * moves to the end of the queue instead.
+ */
 function noteFetched(missing: Missing, { map, key, stamp }: ChangedKey): void {
   const heads = missing.get(map);
   const latest = heads?.get(key);

@@ -1,6 +1,6 @@
 /**
- * Committed rows enter the tables here, from the database or from their writer. Gossip is only for speed: polling finds every row
- * that it misses.
+ * Merges committed rows into the tables, whether they come from the database or from the node that
+ * wrote them. Gossip only reduces latency: polling finds every row that gossip misses.
  * @module
  */
 import { later, MINUTE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
@@ -14,11 +14,14 @@ import { notify, workAt } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
 import type { RowHead, Rows, SentRow } from "./wire.ts";
 
-/** The shortest time for which deletions are kept, whatever `maps.forgetAfterMs` is. */
+/** The minimum time for which tombstones are kept, regardless of `maps.forgetAfterMs`. */
 export const MIN_KEEP_MS: number = MINUTE_MS;
-/** Older gossip is dropped: its writer was paused, and the deletion of its key may be forgotten. */
+/**
+ * Gossip that is older than this is dropped. Its writer was paused, and the tombstone of a later
+ * deletion of its key may already be gone.
+ */
 const GOSSIP_AGE_MS = MIN_KEEP_MS / 4;
-/** How long `copies: "all"` waits for a replica, as for other maps. */
+/** How long `copies: "all"` waits for a replica. Maps that are not durable use the same timeout. */
 const CONFIRM_MS = 3 * ROUND_TRIP_MS;
 
 interface Changes {
@@ -27,7 +30,7 @@ interface Changes {
   readonly isLocal: boolean;
 }
 
-/** Merges the rows of an answer of the database, which may belong to any maps. */
+/** Merges the rows of a database response. The rows may belong to different maps. */
 export function mergeAnswer(
   step: Step,
   call: OpenCall,
@@ -57,7 +60,7 @@ export function mergeAnswer(
 export function onRows(step: Step, { map: name, nowMs, rows }: Rows): void {
   const { state } = step;
   const map = state.maps.get(name);
-  // Without a cursor, the load is still to come.
+  // Without a cursor, the map's load has not started yet, and that load will return these rows.
   if (map === undefined || state.polling.cursor === undefined) return;
   if (nowMs < Math.max(state.restoredMs, databaseMs(step) - GOSSIP_AGE_MS)) {
     return step.effects.drop("staleRows");
@@ -70,7 +73,10 @@ export function onRows(step: Step, { map: name, nowMs, rows }: Rows): void {
   if (changes.length > 0) reportChanges(step, { map, changes, isLocal: false });
 }
 
-/** A restore that loses these rows would invalidate the cursor, so they need no verification. */
+/**
+ * Marks rows as seen by a poll. Such rows need no verification, because a restore that loses them
+ * would also invalidate the cursor.
+ */
 export function notePolled({ state }: Step, heads: readonly RowHead[]): void {
   for (const { map: name, key, stamp } of heads) {
     const map = state.maps.get(name);
@@ -84,7 +90,7 @@ export function reportRemoved(step: Step, map: DurableMap, keys: readonly string
   if (changes.length > 0) reportChanges(step, { map, changes, isLocal: false });
 }
 
-/** Waits until the other replicas have read all that this node has sent them. */
+/** Waits until the other replicas have received everything that this node has sent them. */
 export function confirm(step: Step, id: number, map: DurableMap): void {
   const { parts, state, now, effects } = step;
   sendBatches(step);
@@ -122,7 +128,10 @@ export function endConfirmation(step: Step, id: number): void {
   });
 }
 
-/** Returns the change, if watchers must be told. `isUnpolled`: the row has not come from a poll or a load. */
+/**
+ * Merges one row, and returns the change if watchers must be notified. `isUnpolled` is true if the
+ * row did not come from a poll or a load.
+ */
 function merge(
   step: Step,
   map: DurableMap,
@@ -134,7 +143,8 @@ function merge(
   if (!tracksKey(map, key)) return undefined;
   const { table, unpolled, recent } = map;
   const nowMs = databaseMs(step);
-  // A row that is new to a partial table may have been polled long ago.
+  // Partial maps are skipped, because a row that is new to a partial table may have been polled
+  // long ago.
   if (isUnpolled && recent === undefined && stamp > table.stamp(key)) unpolled.set(key, step.now);
   if (!table.merge(row, step.state.generation, isFresh, nowMs)) return undefined;
   if (value === undefined || (expiresAt ?? Infinity) <= nowMs) return { key, values: [] };
@@ -142,7 +152,7 @@ function merge(
   return { key, values: [value] };
 }
 
-/** Tells the watchers, and a migration. */
+/** Reports changes to the watchers, and to the map's migration if one is in progress. */
 function reportChanges(step: Step, { map, changes, isLocal }: Changes): void {
   notify(step, { type: "durableChanged", map: map.name, changes, isLocal });
   if (map.migration?.phase !== "comparing") return;

@@ -1,8 +1,10 @@
 /**
- * Loads whole maps, page by page: when a map is opened, after a restore, and after a long absence.
+ * Loads whole maps, page by page: when a map is opened, after the database is restored, and after
+ * the node has been out of contact for a long time.
  *
- * A load begins after the node has a cursor, so polling finds each row that commits behind a page. During a reload the old rows
- * stay readable; those that the database no longer has are removed at its end.
+ * A load begins only after the node has a cursor, so polling finds each row that commits after its
+ * page was read. During a reload, the old rows stay readable. Rows that the database no longer has
+ * are removed when the reload ends.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -15,8 +17,9 @@ import { newLoad } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
 
 /**
- * A page should block the event loop for only a few milliseconds. The first rows of a process take ten times as long as later
- * rows, because V8 has not compiled the code yet. So the pages grow with the rows that the node has loaded.
+ * A page should block the event loop for only a few milliseconds. The first rows that a process
+ * loads take ten times as long as later rows, because V8 has not compiled the code yet. The page
+ * size therefore grows with the number of rows that the node has loaded.
  */
 function pageRows({ state }: Step): number {
   return Math.min(300, 40 + Math.floor(state.loadedRows / 16));

@@ -1,5 +1,6 @@
 /**
- * What the database records about the migration of each map, as keys of hidden maps that no program can open.
+ * Reads and writes marks, which record the progress of each map's migration in the database. A mark
+ * is a key in a hidden map that applications cannot open.
  * @see docs/protocols/durable-maps.md#migration
  * @module
  */
@@ -7,12 +8,15 @@ import { NEVER } from "../../../core/kernel/index.ts";
 import { callDatabase } from "./calls.ts";
 import type { DurableMap, Mark, Step } from "./state.ts";
 
-/** Whether a call for this mark may start: none is in flight, and the database is not pausing after a failure. */
+/**
+ * Whether a call for this mark may start, which requires that no such call is in flight and that
+ * the node is not backing off after a database failure.
+ */
 export function isMarkIdle({ state }: Step, map: DurableMap, mark: Mark): boolean {
   return state.retryAt === NEVER && !map.markCalls.has(mark);
 }
 
-/** `onMark` follows. */
+/** Reads a mark. The result is passed to `onMark`. */
 export function readMark(step: Step, map: DurableMap, mark: Mark): void {
   const { name, opening } = map;
   map.markCalls.add(mark);
@@ -20,7 +24,7 @@ export function readMark(step: Step, map: DurableMap, mark: Mark): void {
   callDatabase(step, request, { type: "readMark", mark, map: name, opening });
 }
 
-/** Sets or deletes a mark. `onMark` follows. */
+/** Sets or deletes a mark. The result is passed to `onMark`. */
 export function writeMark(step: Step, map: DurableMap, mark: Mark, isSet: boolean): void {
   const { name, opening } = map;
   map.markCalls.add(mark);

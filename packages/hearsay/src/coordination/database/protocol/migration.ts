@@ -1,12 +1,13 @@
 /**
- * A map becomes durable by a rolling deployment. While _plain_ replicas (those without the option) remain, or a snapshot from before,
- * each durable replica also opens the plain store of the map, and keeps it equal to its table.
+ * Migrates a map to the database during a rolling deployment. While _plain_ replicas (those without
+ * the `durable` option) or a snapshot from before the migration remain, each durable replica also
+ * opens the plain store of the map, and keeps that store equal to its table.
  *
  *     plain replicas ◀── replication ──▶ plain store ── newer row: import ──▶ database ──▶ table
  *                                             ▲──────── newer row: export ─────────────────┘
  *
- * Updates wait until no member has the plain store open: then no leader decides updates outside the database, and each row of the
- * plain replicas has been imported.
+ * Updates wait until no member has the plain store open. At that point, no leader decides updates
+ * outside the database, and every row of the plain replicas has been imported.
  * @see docs/protocols/durable-maps.md#migration
  * @module
  */
@@ -26,11 +27,17 @@ import type { CachedRow } from "./table.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import { enqueue, queueOf } from "./writes.ts";
 
-/** A plain replica that was declared dead, without evidence that it has exited, may be partitioned and still decide updates. */
+/**
+ * How long a plain replica still counts after it was declared dead. Unless there is evidence that
+ * it has exited, the replica may only be partitioned, and may still decide updates.
+ */
 export const FAILED_REPLICA_MS: number = OUTAGE_MS / 2;
-/** Imports of one map in progress. Further keys wait in the plain store. */
+/** Concurrent imports of keys of one map. Further keys wait in the plain store. */
 const MAX_IMPORTS = 4 * MAX_STATEMENT_ROWS;
-/** The id of a command whose outcome no tenant awaits. The host's ids are positive. */
+/**
+ * The id for commands whose outcome no tenant waits for. It cannot collide with the host's ids,
+ * which are positive.
+ */
 const UNAWAITED = -3;
 const MICROSECONDS = 1000;
 
@@ -40,7 +47,7 @@ export function isMigrating({ directory }: Step["parts"], map: DurableMap): bool
   return directory.membersWith("store", map.name).length > 0;
 }
 
-/** Why updates wait, and what to do. */
+/** Returns a message that explains why updates are waiting, and what the user can do. */
 export function describeWait({ parts: { directory, peers } }: Step, map: DurableMap): string {
   if (map.membership !== "listed") {
     return "this node has not joined its cluster yet, or cannot read its snapshot store, which may have earlier updates of the map";
@@ -57,7 +64,10 @@ export function describeWait({ parts: { directory, peers } }: Step, map: Durable
   return `the import of the map's earlier contents has not finished on ${names}`;
 }
 
-/** Does what is possible now for the migration of a map, its waiting updates, and its readiness. */
+/**
+ * Advances the migration of a map as far as currently possible, releases its blocked updates when
+ * it may, and reports when the map is ready.
+ */
 export function migrate(step: Step, map: DurableMap): void {
   const { parts } = step;
   const { name } = map;
@@ -70,7 +80,8 @@ export function migrate(step: Step, map: DurableMap): void {
   if (map.membership === "joined" && !lacksMark && parts.directory.isSettled("durable", name)) {
     if (!mayOpen(step, map)) return recordProgress(step, map);
     map.membership = "listed";
-    // The search of the plain store makes the other members lend their snapshots. A rollback writes new ones.
+    // Opening the plain store starts a search, which makes the other members serve their snapshots.
+    // A rollback writes new snapshots, so both marks must be set to skip the search.
     map.needsImport ||=
       dependsOnMarks && !(map.disks === "searched" && map.isMarkedMigrated === true);
     map.needsImport ||= parts.directory.membersWith("store", name).length > 0;
@@ -79,7 +90,8 @@ export function migrate(step: Step, map: DurableMap): void {
   const before = map.plain;
   map.plain = plainReplicas(step, map);
   if (map.votes !== undefined && map.plain.size < before.size) map.votes.isDue = true;
-  // An open link shows at once that a plain replica was killed.
+  // Keep a link open to each plain replica, because a link shows immediately when the replica is
+  // killed.
   for (const peer of map.plain.keys()) if (!before.has(peer)) step.effects.expect(peer, true);
   for (const peer of before.keys()) {
     if (!map.plain.has(peer) && parts.peers.has(peer)) step.effects.expect(peer, false);
@@ -100,10 +112,13 @@ export function migrate(step: Step, map: DurableMap): void {
   notify(step, { type: "durableReady", map: name });
 }
 
-/** A plain replica acknowledges updates before it replicates them, so the latest ones can be lost with the last such replica. */
+/**
+ * Reports the failure of the last plain replica. A plain replica acknowledges updates before it
+ * replicates them, so the latest updates can be lost with it.
+ */
 export function onPeerFailed(step: Step, map: DurableMap, peer: PeerId): void {
   const name = map.plain.get(peer);
-  // Voters of the old ring have its updates.
+  // If the map has an old ring, nothing is lost, because the ring's voters have the updates.
   if (name === undefined || map.votes !== undefined) return;
   const live = step.parts.directory.membersWith("store", map.name);
   if (!live.some((other) => other !== peer && map.plain.has(other))) {
@@ -111,7 +126,10 @@ export function onPeerFailed(step: Step, map: DurableMap, peer: PeerId): void {
   }
 }
 
-/** Keeps the mark `~migrated` current. With that mark, a new instance need not wait for listed instances that do not answer. */
+/**
+ * Keeps the mark `~migrated` up to date. If that mark is set, a new instance need not wait for
+ * listed instances that do not respond.
+ */
 function recordProgress(step: Step, map: DurableMap): void {
   if (map.membership === "unknown" || !isMarkIdle(step, map, "~migrated")) return;
   if (map.isMarkedMigrated === undefined) return readMark(step, map, "~migrated");
@@ -121,14 +139,15 @@ function recordProgress(step: Step, map: DurableMap): void {
 }
 
 /**
- * Sets the mark `~searched` when the other members have finished their imports too. Members that
- * finish together each see another member still importing, so none of them is the last.
+ * Sets the mark `~searched` once the other members have finished their imports too. This cannot be
+ * left to the last member to finish, because members that finish at the same time each see another
+ * member still importing.
  */
 function followImporters(step: Step, map: DurableMap, importers: readonly PeerId[]): void {
   const { directory } = step.parts;
   const durable = new Set(directory.membersWith("durable", map.name));
   const remaining = directory.membersWith("store", map.name);
-  // A member that has stopped or closed the map may not have finished.
+  // A member that has stopped or has closed the map may not have finished its import.
   if (importers.some((peer) => !durable.has(peer))) map.importers = undefined;
   else if (remaining.length > 0 || !isMarkIdle(step, map, "~searched"))
     map.importers = [...remaining];
@@ -138,7 +157,10 @@ function followImporters(step: Step, map: DurableMap, importers: readonly PeerId
   }
 }
 
-/** `rows` has the row of the mark, if that exists. It is `undefined` if the call has failed. */
+/**
+ * Handles the result of a call for a mark. `rows` contains the mark's row if it exists, and is
+ * `undefined` if the call has failed.
+ */
 export function onMark(
   step: Step,
   map: DurableMap,
@@ -196,8 +218,10 @@ function begin(step: Step, map: DurableMap): void {
 }
 
 /**
- * A plain replica that starts in a durable cluster, as in a rollback, searches for a complete copy. The plain store therefore gets
- * the table before it answers. Unless the map is partial, this needs no database, which may be the reason for the rollback.
+ * Copies the table into the plain store. A plain replica that starts in a durable cluster, as in a
+ * rollback, searches for a complete copy, so the plain store must be filled before it responds.
+ * Unless the map is partial, this works without the database, whose failure may be the reason for
+ * the rollback.
  */
 function seed(step: Step, map: DurableMap, migration: Migration): void {
   const store = step.parts.plain?.store(map.name) as MapStore | undefined;
@@ -230,7 +254,8 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
   }
   if (!isOver) return;
   if (map.disks !== "none") {
-    // Other members may stop before their disks are imported. The next instance must then search again.
+    // Other members may stop before their snapshots are imported. The mark then stays unset, so
+    // that the next instance searches again.
     const others = step.parts.directory.membersWith("store", name);
     writeMark(step, map, "~searched", others.length === 0 && !migration.isInconclusive);
     if (others.length > 0 && !migration.isInconclusive) map.importers = [...others];
@@ -268,7 +293,10 @@ function exportRows({ parts, now, effects }: Step, map: DurableMap, rows: Commit
   effects.command(parts.plain.name, command);
 }
 
-/** Imports the plain row of a key if it is newer than the durable row. Returns the row to export if it is older. */
+/**
+ * Imports the plain row of a key if it is newer than the durable row. If the plain row is older,
+ * returns the row to export instead.
+ */
 function compare(
   step: Step,
   map: DurableMap,
@@ -285,15 +313,17 @@ function compare(
     const expiresAt = row?.expiresAt ?? plain?.expires;
     const isExpiring = expiresAt !== undefined && !(row?.value && plain?.value);
     if (areEqual(row?.value, plain?.value) && (stamp === known || !plain?.value)) return undefined;
-    // The two clocks expire the same write at different moments.
+    // The database's clock and the node's clock expire the same write at different moments.
     if (stamp === known && isExpiring) return undefined;
-    // Plain stamps are finer than microseconds, so a later write can get the stamp of an earlier one.
+    // Plain stamps have a finer resolution than microseconds, so a later write can be converted to
+    // the same database stamp as an earlier write.
     if (stamp === known && stampCount(after - 1) >= MICROSECONDS) stamp++;
     else return exportOf(key, row, after);
   }
   if (row === undefined && stamp < (nowMs - step.parts.keepMs) * MICROSECONDS) {
     if (plain?.value === undefined) return undefined;
-    // An earlier import has seen this row, so the key was deleted, and the deletion has been cleaned up.
+    // An earlier import already covered this row, so the key must have been deleted since, and its
+    // tombstone has been cleaned up.
     if (stamp < migration.importedStamp) return exportOf(key, undefined, after);
   }
   const leftMs = plain?.expires === undefined ? undefined : Math.ceil(plain.expires - nowMs);
@@ -305,14 +335,14 @@ function compare(
   return undefined;
 }
 
-/** The plain row for a durable row, with a stamp of at least `after`. */
+/** Converts a durable row to a plain row whose stamp is at least `after`. */
 function exportOf(key: string, row: CachedRow | undefined, after: number): CommittedRow {
   const { stamp = 0, value, expiresAt } = row ?? {};
   const order = Math.max(after, stampOf(Math.floor(stamp / MICROSECONDS), stamp % MICROSECONDS));
   return { key, order, value, expires: value && expiresAt && Math.ceil(expiresAt) };
 }
 
-/** The database's stamp for the stamp of a plain row. */
+/** Converts the stamp of a plain row to a database stamp. */
 function stampOfOrder(order: number): number {
   return stampMs(order) * MICROSECONDS + Math.min(stampCount(order), MICROSECONDS - 1);
 }

@@ -1,9 +1,13 @@
 /**
- * With a policy, the latest updates of a map may exist only in its voters' replicated states. A single state can lack an acknowledged update,
- * and can have one that never committed. So a durable replica votes in the old ring, if that runs or is in its vote file:
+ * Imports the updates of a map's old ring. If the map had a policy, its latest updates may exist
+ * only in the replicated states of its voters. A single voter's state can lack an acknowledged
+ * update, and can contain an update that never committed. A durable replica therefore votes in the
+ * old ring, if that ring is running or is stored in the replica's vote file:
  *
- *     the leader      no plain replica remains ──▶ a quorum confirms a read ──▶ import ──▶ set the mark `~votes`
- *     all replicas    read the mark once a second ──▶ it is newer than the ring ──▶ leave the ring, and delete the file
+ *     the leader      no plain replica remains ──▶ a quorum confirms a read ──▶ import
+ *                     ──▶ set the mark `~votes`
+ *     all replicas    read the mark once a second ──▶ the mark is newer than the ring
+ *                     ──▶ leave the ring, and delete the vote file
  *
  * The plain store stays open until then, so updates wait on all members.
  * @module
@@ -13,7 +17,10 @@ import { isMarkIdle, readMark, writeMark } from "./marks.ts";
 import { notify } from "./state.ts";
 import type { DurableMap, OldVotes, Step } from "./state.ts";
 
-/** How long `ready()` waits for the old ring. Its quorum may include instances that start only after this one is ready. */
+/**
+ * How long `ready()` waits for the old ring. The wait is limited because the ring's quorum may need
+ * instances that start only after this instance is ready.
+ */
 export const VOTES_READY_MS = 10_000;
 
 export function onRingFound(step: Step, map: DurableMap): void {
@@ -22,7 +29,7 @@ export function onRingFound(step: Step, map: DurableMap): void {
   map.votes = { foundedMs: databaseMs(step), readyAt: step.now, isDue: true, isConfirmed: false };
 }
 
-/** `isImported`: the database has all rows of the plain store. */
+/** `isImported` is true if the database has all rows of the plain store. */
 export function followVotes(
   step: Step,
   map: DurableMap,
@@ -40,7 +47,10 @@ export function followVotes(
   }
 }
 
-/** `markedMs` is when the updates of an old ring were last imported, or 0. An older mark is from before a rollback. */
+/**
+ * `markedMs` is the time at which the updates of an old ring were last imported, or 0. A mark that
+ * is older than the ring was set before a rollback, and does not count.
+ */
 export function onVotesMark(step: Step, map: DurableMap, markedMs: number): void {
   if (map.votes === undefined) return;
   if (markedMs > map.votes.foundedMs) {

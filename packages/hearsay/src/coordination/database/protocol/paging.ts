@@ -1,6 +1,6 @@
 /**
- * The size of the pages of polls and loads. A `RowStore` limits pages only in rows, and a page that
- * is too large for the timeout of a call would be repeated forever.
+ * Adapts the page size of polls and loads. A `RowStore` limits a page only by its number of rows,
+ * and a page that is too large to read within the call timeout would be retried forever.
  * @module
  */
 import type { ChangedKey, DatabaseRow } from "../../../core/kernel/index.ts";
@@ -9,7 +9,10 @@ import { MAX_STATEMENT_ROWS } from "./wire.ts";
 /** Bytes of one write, read or page of a durable map. Further rows follow in the next statement. */
 export const MAX_STATEMENT_BYTES: number = 4 << 20;
 
-/** The row limit of the next page. `page` is `undefined` if the call has failed, perhaps because of its size. */
+/**
+ * The row limit of the next page. `page` is `undefined` if the call has failed, perhaps because of
+ * its size.
+ */
 export function nextPageRows(
   limit: number,
   page: readonly (DatabaseRow | ChangedKey)[] | undefined,

@@ -1,6 +1,7 @@
 /**
- * A _partial_ map is read from the database for each use, so a node does not load it. Its table has only the rows that this node
- * has just read or written, which saves the next update of their keys a read. During a migration, the table is complete.
+ * A _partial_ map is read from the database on each use, so a node does not load it. Its table
+ * holds only the rows that this node has recently read or written, so that the next update of those
+ * keys needs no read. During a migration, the table is complete.
  * @module
  */
 import { SECOND_MS } from "../../../core/kernel/index.ts";
@@ -10,13 +11,19 @@ import { newLoad, notify } from "./state.ts";
 import type { DurableMap, Step } from "./state.ts";
 import { DurableTable } from "./table.ts";
 
-/** Longer than most HTTP requests, which read their session at the start and save it at the end. */
+/**
+ * This is longer than most HTTP requests, which read their session at the start and save it at the
+ * end.
+ */
 const RECENT_MS = 10 * SECOND_MS;
-/** Bytes of recently used sessions that a durable session store keeps. Beyond the limit, the least recently used rows are dropped. */
+/**
+ * Bytes of recently used sessions that a durable session store keeps. Beyond the limit, the least
+ * recently used rows are dropped.
+ */
 const MAX_RECENT_BYTES = 4 << 20;
 const SCANNED_ROWS = 250;
 
-/** Whether the table follows the changes of this key. */
+/** Whether the table keeps track of changes to this key. */
 export function tracksKey({ recent }: DurableMap, key: string): boolean {
   return recent === undefined || recent.has(key);
 }
@@ -27,7 +34,10 @@ export function noteUsedKey({ state, now }: Step, { map, key }: RowKey): void {
   recent?.set(key, now);
 }
 
-/** Runs at least once a second. */
+/**
+ * Evicts rows that are no longer recent or that exceed the size limit. This runs at least once a
+ * second.
+ */
 export function dropUnusedRows({ now }: Step, { recent, table }: DurableMap): void {
   if (recent === undefined) return;
   for (const [key, usedAt] of recent) {
@@ -37,7 +47,10 @@ export function dropUnusedRows({ now }: Step, { recent, table }: DurableMap): vo
   }
 }
 
-/** Empties the table of a partial map, and chooses which rows it gets from now on. */
+/**
+ * Empties the table of a partial map, and sets whether the table receives all rows or only recently
+ * used rows.
+ */
 export function resetTable({ state }: Step, map: DurableMap, rows: "all" | "recent"): void {
   map.table = new DurableTable();
   map.recent = rows === "recent" ? new Map() : undefined;

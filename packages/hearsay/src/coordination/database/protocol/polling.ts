@@ -2,11 +2,14 @@
  * Finds the rows that gossip has missed, with one query a second for the whole cluster.
  *
  *     poller ── changes ──▶ database
- *        └───── polled: cursor, keys and stamps ──▶ follower      has all these rows: takes the cursor
- *                                                                 lacks one, or has missed a message: polls once itself
+ *        └───── polled: cursor, keys and stamps ──▶ follower
  *
- * The poller is the member with the lowest name among those that have a durable map open. A follower that does not hear from it
- * polls by itself, so correctness never depends on who the poller is.
+ * A follower that has all the listed rows adopts the cursor. A follower that lacks a row, or has
+ * missed a message, polls once itself.
+ *
+ * The poller is the member with the lowest name among those that have a durable map open. A
+ * follower that receives nothing from the poller polls by itself, so correctness never depends on
+ * which member is the poller.
  * @module
  */
 import { later, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -30,18 +33,27 @@ import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { Polled, RowHead } from "./wire.ts";
 
-/** Has whole rows only if the `RowStore` lacks `changedKeys`. */
+/** The result of a poll. It contains whole rows only if the `RowStore` lacks `changedKeys`. */
 export type PollAnswer = DatabaseChanges<ChangedKey | DatabaseRow>;
 
 export const POLL_MS: number = RESPONSE_MS;
-/** A follower polls by itself after this silence. It checks every `POLL_MS`, so its rows are at most 3 s old. */
+/**
+ * A follower polls by itself if it has received nothing from the poller for this long. It checks
+ * every `POLL_MS`, so its rows are at most 3 s old.
+ */
 const SILENCE_MS = 2 * POLL_MS;
 export const CLEAN_UP_MS: number = 10 * POLL_MS;
 
-// Names in the directory that no map can have.
-/** Declared by the nodes that can clean up. Ticks need that even if no map is durable. */
+// The following names are declared in the directory. No map can have such a name.
+/**
+ * Declared by the nodes that can clean up the database. Ticks need clean-ups even if no map is
+ * durable.
+ */
 const CLEANS = "~database";
-/** The same with `maps: false`. Such a node does not know how long to keep deletions, so it cleans up only if no other node does. */
+/**
+ * Declared instead of `CLEANS` by nodes with `maps: false`. Such a node does not know how long to
+ * keep tombstones, so it cleans up only if no other node does.
+ */
 const CLEANS_TICKS = "~ticks";
 /** Declared by each node that has a durable map open. */
 export const HAS_MAPS = "~maps";
@@ -68,7 +80,10 @@ export function cleanUp(step: Step): void {
   callDatabase(step, { method: "cleanUp", keepMs: step.parts.keepMs }, { type: "background" });
 }
 
-/** Continues after a pause as long as the call took, so that a backlog occupies one connection for half of the time. */
+/**
+ * If there is a backlog, schedules the next clean-up after a pause as long as the last call took,
+ * so that clean-ups occupy one connection for only half of the time.
+ */
 export function onCleanedUp({ state, now }: Step, call: OpenCall, hasBacklog: boolean): void {
   if (hasBacklog) state.cleanUpAt = later(now, Math.max(1, now - call.sentAt));
 }
@@ -96,14 +111,14 @@ export function onChanges(
   polling.pageRows = nextPageRows(polling.pageRows, answer?.items);
   if (state.maps.size === 0) return;
   if (answer === undefined) return void (polling.isBehind = true);
-  // The node has dropped its cursor meanwhile.
+  // The node dropped its cursor while the poll was in flight.
   if (from !== polling.cursor) return poll(step);
   const { cursor, nowMs, items, hasMore, isRestored } = answer;
   if (isRestored) {
     announce(step, from, answer);
     return onRestore(step, nowMs);
   }
-  // Deletions behind the cursor may have been cleaned up.
+  // The cursor is so old that the tombstones of later deletions may have been cleaned up.
   if (from !== undefined && nowMs - polling.syncedMs > parts.keepMs / 2) return startOver(step);
   polling.cursor = cursor;
   if (!hasMore) {
@@ -144,13 +159,14 @@ export function onPolled(step: Step, peer: PeerId, message: Polled): void {
   polling.cursor = message.cursor;
   polling.syncedMs = message.syncedMs;
   polling.syncedAt = now;
-  // The message only shows a time that has passed. The estimate sinks by 1 ms each time, in case this node's clock runs fast.
+  // The time in the message is only a lower bound for the database's clock. The estimate is lowered
+  // by 1 ms per message, in case this node's clock runs fast.
   state.origin = Math.max(nowMs - now, (state.origin ?? -Infinity) - 1);
 }
 
 /**
- * A failover can lose commits that no poll has seen, and then the cursor stays valid. So a row that polls should have shown by now
- * is read again.
+ * Rereads the rows that a poll should have returned by now. This is needed because a failover can
+ * lose commits that no poll has seen, in which case the cursor stays valid.
  */
 export function verifyUnpolled(step: Step): void {
   const { maps, polling } = step.state;
@@ -180,7 +196,8 @@ export function onVerified(
   const isLost = (head: RowHead): boolean => {
     const stamp = stamps.get(idOf(head));
     if (stamp !== undefined) return stamp < head.stamp;
-    // An imported deletion can be old enough to be cleaned up at once.
+    // A missing tombstone is not a loss, because an imported deletion can be old enough to be
+    // cleaned up immediately.
     return step.state.maps.get(head.map)?.table.row(head.key)?.value !== undefined;
   };
   if (heads.some(isLost)) onRestore(step, nowMs);
@@ -211,7 +228,10 @@ function announce(step: Step, from: string | undefined, answer: PollAnswer): voi
   postToAll(step, HAS_MAPS, { type: "polled", ...message });
 }
 
-/** The member with the lowest name that has declared this name; `undefined` if that is this node. */
+/**
+ * Returns the member with the lowest name among those that have declared `declared`, or `undefined`
+ * if this node has the lowest name.
+ */
 function firstWith(step: Step, declared: string): PeerId | undefined {
   const { name, directory, peers } = step.parts;
   let first: PeerId | undefined;

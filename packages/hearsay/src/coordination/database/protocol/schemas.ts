@@ -1,13 +1,15 @@
 /**
- * Finds members that keep their rows in another schema. All schemas of a database share the table
- * of discovery, so such nodes form one cluster. They must not take each other's rows or cursors.
+ * Detects members that keep their rows in another schema. All schemas of a database share the
+ * discovery table, so such nodes form one cluster. They must not accept each other's rows or
+ * cursors.
  * @module
  */
 import type { PeerId } from "../../../core/kernel/index.ts";
 import { declare, notify } from "./state.ts";
 import type { Step } from "./state.ts";
 
-// Names in the directory that no map can have. A node whose database names no schema declares neither.
+// These names are declared in the directory, and no map can have such a name. A node whose database
+// has no schema name declares neither.
 const HAS_SCHEMA = "~schema";
 const IN_SCHEMA = "~schema ";
 
@@ -26,7 +28,7 @@ export function hasOtherSchema({ parts }: Pick<Step, "parts">, peer: PeerId): bo
   return all.length > same.length && all.includes(peer) && !same.includes(peer);
 }
 
-/** A member has declared this name. */
+/** Reports a member if the name that it has declared shows that it uses another schema. */
 export function reportOtherSchema(step: Step, peer: PeerId, name: string): void {
   const { schema: expected, peers } = step.parts;
   if (expected === undefined || !name.startsWith(IN_SCHEMA)) return;

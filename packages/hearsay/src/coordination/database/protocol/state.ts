@@ -1,5 +1,6 @@
 /**
- * What a node keeps for its durable maps, as plain data, and the step in which one input changes it.
+ * The state that a node keeps for its durable maps, as plain data, and `Step`, the context in which
+ * one input changes that state.
  * @module
  */
 import { Deadlines, Fifo, NEVER, TransientMap } from "../../../core/kernel/index.ts";
@@ -17,57 +18,69 @@ import { DurableTable } from "./table.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { DurableMessage, Polled, RowHead, SentRow } from "./wire.ts";
 
-/** An operation of the application that is not settled yet. */
+/** An application operation that has not settled yet. */
 export interface Pending extends RowKey {
   readonly id: number;
   readonly operation: Operation;
   readonly timeoutMs: number;
-  /** Whether a statement with its write may have committed. */
+  /** Whether a statement that contained this operation's write may have committed. */
   mayHaveRun: boolean;
 }
 
-/** One write of a key. It is repeated unchanged until its outcome is known. */
+/** One write of a key. It is retried unchanged until its outcome is known. */
 export interface Attempt {
   readonly write: RowWrite;
-  /** The operations that the write performs together; none for an import. */
+  /** The operations that are merged into this write. The list is empty for an import. */
   readonly operations: readonly Pending[];
-  /** The result of each addition. */
+  /** The result of each `add` operation. */
   readonly sums: readonly number[];
-  /** Whether an earlier statement with this write has lost its reply. */
+  /** Whether the reply to an earlier statement that contained this write was lost. */
   isUncertain: boolean;
 }
 
-/** The operations of one key, in order. One statement at a time has the key. */
+/** The queued operations of one key, in order. A key is in at most one statement at a time. */
 export interface KeyQueue extends RowKey {
   operations: Pending[];
-  /** A write of a plain replica. It goes before the operations. */
+  /** A write to import from a plain replica. It is sent before the queued operations. */
   imported: RowWrite | undefined;
   attempt: Attempt | undefined;
   /** The reads in flight. */
   reads: readonly Pending[];
-  /** Whether it is in `due`. */
+  /** Whether this queue is in `DurableState.due`. */
   isDue: boolean;
   isBusy: boolean;
   needsRead: boolean;
-  /** What the database has just shown. The next write uses it instead of the table. */
+  /**
+   * The version that the database has just returned. The next write uses this version instead of
+   * the cached row.
+   */
   known: Version | undefined;
-  /** Compare-and-swaps that were lost in a row. */
+  /** The number of consecutive failed compare-and-swaps. */
   losses: number;
 }
 
 export interface DurableMap {
   readonly name: string;
-  /** Distinguishes it from an earlier opening of the name. */
+  /** Distinguishes this map from a map of the same name that was opened earlier. */
   readonly opening: number;
-  /** See partial.ts. */
+  /** Whether the map caches only recently used rows. See partial.ts. */
   readonly isPartial: boolean;
   table: DurableTable;
-  /** When this node last used each key of the table, the oldest first. `undefined` if the table gets all rows. */
+  /**
+   * The time at which this node last used each key of the table, oldest first. It is `undefined` if
+   * the table receives all rows.
+   */
   recent: Map<string, Instant> | undefined;
   readonly queues: TransientMap<string, KeyQueue>;
-  /** Keys that are reserved for the retry of a local update, and until when. */
+  /**
+   * The keys that are reserved for the retry of a local update, with the time at which each
+   * reservation ends.
+   */
   readonly reserved: Map<string, Instant>;
-  /** When rows arrived by gossip or by a write of this node, until a poll shows them. */
+  /**
+   * The arrival times of rows that came from gossip or from a local write, and that no poll has
+   * returned yet.
+   */
   readonly unpolled: Map<string, Instant>;
   /** The load in progress. */
   load: { after: string | undefined; isBusy: boolean; pageRows: number } | undefined;
@@ -76,39 +89,57 @@ export interface DurableMap {
   readonly blocked: Set<Pending>;
   /** The deadlines of `drain` commands, by id. */
   readonly drains: Map<number, Instant>;
-  /** How far the host has come with `joined`, and whether the directory has listed the replicas since. */
+  /**
+   * How far the node has progressed in joining its cluster, as reported by the host. `listed` means
+   * that the directory has since listed the map's replicas.
+   */
   membership: "unknown" | "contacted" | "joined" | "listed" | "refused";
-  /** Whether `blocked` also takes sets and deletions; see opening.ts. */
+  /** Whether sets and deletions also wait in `blocked`. See opening.ts. */
   holdsPuts: boolean;
-  /** Whether the database has the mark `~migrated`; `undefined` until that is read. */
+  /** Whether the database has the mark `~migrated`, or `undefined` until the mark has been read. */
   isMarkedMigrated: boolean | undefined;
   /** The marks with a call in flight. */
   readonly markCalls: Set<Mark>;
   votes: OldVotes | undefined;
-  /** Whether a snapshot, or the plain store of another member, may have rows that the database lacks. */
+  /**
+   * Whether a snapshot, or the plain store of another member, may have rows that the database
+   * lacks.
+   */
   needsImport: boolean;
-  /** What the mark `~searched` says of the members' snapshots. `none` if this node, and so its program, keeps no snapshots. */
+  /**
+   * Whether the members' snapshots have been searched, according to the mark `~searched`. It is
+   * `none` if this node, and therefore its program, keeps no snapshots.
+   */
   disks: "none" | "unknown" | "unsearched" | "searched";
-  /** After a conclusive search: the members that must finish their imports before `~searched` is set. */
+  /**
+   * The members that must finish their imports before `~searched` is set. The list exists only
+   * after a conclusive search.
+   */
   importers: readonly PeerId[] | undefined;
-  /** The replicas without the option, with those that have failed recently and may only be partitioned. */
+  /**
+   * The replicas without the `durable` option, including those that have failed recently and may
+   * only be partitioned.
+   */
   plain: Map<PeerId, string>;
   migration: Migration | undefined;
 }
 
 /**
- * - `~imported`: its stamp says when the map was last imported.
- * - `~votes`: its stamp says when the updates of the map's old ring were imported.
- * - `~migrated`: it exists while no plain replica is known, and no import is in progress.
- * - `~searched`: it exists if the latest search of the plain store has found no plain replica, and no member has lent a snapshot.
+ * The marks that record the progress of a migration in the database:
+ *
+ * - `~imported`: its stamp is the time at which the map was last imported.
+ * - `~votes`: its stamp is the time at which the updates of the map's old ring were imported.
+ * - `~migrated`: exists while no plain replica is known, and no import is in progress.
+ * - `~searched`: exists if the latest search of the plain store found no plain replica, and no
+ *   member served a snapshot.
  */
 export type Mark = "~imported" | "~votes" | "~migrated" | "~searched";
 
-/** Lasts while the map's old ring may have updates that the database lacks. */
+/** The state that a map has while its old ring may hold updates that the database lacks. */
 export interface OldVotes {
   /** When the old ring was bootstrapped, or when this node found it running; in ms since 1970. */
   readonly foundedMs: number;
-  /** From then on, `ready()` no longer waits for the ring. */
+  /** The time after which `ready()` no longer waits for the ring. */
   readonly readyAt: Instant;
   /** Whether the mark must be read again. */
   isDue: boolean;
@@ -116,28 +147,40 @@ export interface OldVotes {
   isConfirmed: boolean;
 }
 
-/** Lasts while the plain store of a map is open. */
+/** The state that a map has while its plain store is open. */
 export interface Migration {
   phase: "seeding" | "searching" | "found" | "comparing";
-  /** Whether this node has had `votes` during this migration. */
+  /** Whether the map's `votes` has been set at any time during this migration. */
   hasVoted: boolean;
-  /** Whether disks may have more than was imported: a plain replica or a lender was seen, or the search has ended during the shutdown. */
+  /**
+   * Whether the members' disks may hold data that was not imported. This is the case if a plain
+   * replica or a member that serves a snapshot was seen, or if the search ended during shutdown.
+   */
   isInconclusive: boolean;
-  /** While seeding: the keys of the table that the plain store does not have yet; `undefined` while a partial map loads. */
+  /**
+   * The keys of the table that still have to be copied to the plain store during seeding. It is
+   * `undefined` while a partial map is loading.
+   */
   seeds: string[] | undefined;
-  /** The stamp of the end of the latest import by any node; 0 if there was none. */
+  /** The stamp at which the latest import by any node finished, or 0 if there was no import. */
   importedStamp: number;
   /** Keys that may differ between the plain store and the table. */
   readonly changed: Set<string>;
-  /** Keys that other durable replicas have written. Their writers export them first. */
+  /**
+   * Keys that other durable replicas have written. Their comparison is delayed so that the writers
+   * can export them first.
+   */
   readonly delayed: Set<string>;
-  /** Keys of the first copy that the database may lack; `undefined` once it has all. */
+  /**
+   * The keys of the plain store's initial contents that the database may lack, or `undefined` once
+   * the database has all of them.
+   */
   first: Set<string> | undefined;
   /** Keys with an import in progress. */
   readonly importing: Set<string>;
 }
 
-/** What a call of the database is for. */
+/** The purpose of a database call. */
 export type CallPurpose =
   | { readonly type: "write" | "read"; readonly queues: readonly KeyQueue[] }
   | {
@@ -165,19 +208,22 @@ export interface OpenCall {
 }
 
 export interface Polling {
-  /** This node has all rows that were committed before the cursor, apart from `missing` rows and maps that are loading. */
+  /**
+   * This node has all rows that were committed before the cursor, apart from `missing` rows and
+   * maps that are loading.
+   */
   cursor: string | undefined;
   /** The row limit of the next poll. */
   pageRows: number;
-  /** The database's clock at the last complete poll, by this node or by the poller. */
+  /** The time of the last complete poll by this node or by the poller, on the database's clock. */
   syncedMs: number;
-  /** The same moment by this node's clock. */
+  /** The time of the last complete poll, on this node's clock. */
   syncedAt: Instant;
   isBusy: boolean;
   /** Whether the poller has found rows that this node may lack. */
   isBehind: boolean;
   followed: Pick<Polled, "run" | "number"> | undefined;
-  /** The last message of this node as the poller. */
+  /** The last message that this node sent as the poller. */
   announced: Pick<Polled, "cursor" | "number">;
 }
 
@@ -192,16 +238,22 @@ export interface Confirmation {
 export interface RowBatch {
   readonly rows: SentRow[];
   bytes: number;
-  /** The database's clock at the oldest commit. */
+  /** The time of the oldest commit in the batch, on the database's clock. */
   nowMs: number;
-  /** How many of the rows a replica has been sent ahead of the others. */
+  /**
+   * The number of rows that have already been sent to each replica that got part of the batch
+   * early.
+   */
   sent: Map<PeerId, number> | undefined;
 }
 
 export interface DurableState {
-  /** Unique for this process; the prefix of its writers. */
+  /**
+   * An id that is unique to this process. It is the prefix of the `writer` id of each of its
+   * writes.
+   */
   run: string;
-  /** Numbers writes, calls and openings. */
+  /** The counter from which writes, calls and opened maps get their numbers. */
   count: number;
   readonly maps: Map<string, DurableMap>;
   readonly pending: TransientMap<number, Pending>;
@@ -209,62 +261,82 @@ export interface DurableState {
   readonly timeouts: Deadlines<number>;
   /** Keys that can go into the next statement. */
   readonly due: Fifo<KeyQueue>;
-  /** Keys that this node leaves to a starving replica, by map and key. */
+  /**
+   * The keys that this node refrains from writing so that a starving replica can succeed, indexed
+   * by map and key.
+   */
   readonly yielded: Map<string, RowKey & { readonly peer: PeerId; readonly until: Instant }>;
   readonly confirmations: Map<number, Confirmation>;
-  /** By map. */
+  /** The pending batch of each map, by map name. */
   readonly batches: Map<string, RowBatch>;
   batchesAt: Instant;
-  /** The first and the latest of this node's back-to-back commits. */
+  /** The times of the first and the latest of this node's back-to-back commits. */
   readonly burst: { firstAt: number; lastAt: number };
   readonly calls: TransientMap<number, OpenCall>;
   readonly callTimeouts: Deadlines<number>;
-  /** Calls in flight for operations. */
+  /** The number of database calls in flight that perform operations. */
   statements: number;
-  /** The latest failure, until a call succeeds. */
+  /** The latest failure. It is cleared when a call succeeds. */
   outage: { readonly since: Instant; message: string; pauseMs: number } | undefined;
-  /** After a failure, no statement or load starts until then. */
+  /** After a failure, no statement or load starts before this time. */
   retryAt: Instant;
-  /** The database's clock when this node's clock was 0. */
+  /** The estimated time on the database's clock at the moment when this node's clock was 0. */
   origin: number | undefined;
-  /** Rows of all loads so far. */
+  /** The total number of rows loaded so far. */
   loadedRows: number;
-  /** Counts the reloads of all maps. */
+  /** The number of times that all maps have been reloaded. */
   generation: number;
-  /** Rows that were read before this time of the database may be from a lost history. */
+  /**
+   * Rows that were read before this time, on the database's clock, may come from history that a
+   * restore has lost.
+   */
   restoredMs: number;
   readonly polling: Polling;
-  /** Rows that polls have listed and this node lacks, by map and key. The first map is served next. */
+  /**
+   * Rows that polls have listed and this node lacks, by map and key. The first map is served next.
+   */
   readonly missing: Map<string, Map<string, ChangedKey>>;
   isFetching: boolean;
   tickAt: Instant;
   cleanUpAt: Instant;
   /** When the next expiry, comparison, yield or drain is due. */
   workAt: Instant;
-  /** Peers whose sessions have no room for more gossip. */
+  /** Peers whose sessions have no capacity for more gossip. */
   readonly full: Set<PeerId>;
-  /** When members were declared dead. */
+  /** The time at which each failed member was declared dead. */
   readonly failed: Map<PeerId, Instant>;
   /** Members whose processes have certainly exited. */
   readonly exited: Set<PeerId>;
 }
 
-/** The options of the machine, and the protocols beside it. Their state is only read. */
+/**
+ * The options of the state machine, and the other protocols that it depends on. It only reads their
+ * state.
+ */
 export interface DurableParts {
   readonly name: string;
   readonly peers: Peers;
   readonly directory: DirectoryView;
-  /** `undefined` on a node without maps, which only cleans up. */
+  /**
+   * The protocol of the plain stores. It is `undefined` on a node without maps, which only performs
+   * clean-ups.
+   */
   readonly plain: Pick<AntiEntropy, "name" | "store" | "wallMs"> | undefined;
-  /** How long deletions are kept. */
+  /** How long tombstones are kept. */
   readonly keepMs: number;
-  /** The memory for the values of all maps, and of one map. Deletions may take a quarter as much. */
+  /**
+   * The memory limits for the values of all maps, and of one map. Tombstones may use a quarter as
+   * much.
+   */
   readonly limits: Pick<ByteLimits, "maxBytes" | "maxMapBytes">;
   /** See `DatabaseServices.schema`. */
   readonly schema: string | undefined;
   /** This node's cluster name; empty if it has none. */
   readonly cluster: string;
-  /** The same for another member; `undefined` if that member is unknown or has no database. */
+  /**
+   * Returns the cluster name of another member, or `undefined` if that member is unknown or has no
+   * database.
+   */
   readonly clusterOf: (member: string) => string | undefined;
 }
 
@@ -358,7 +430,7 @@ export function declare({ effects }: Step, name: string, isOpen: boolean): void 
   effects.signalDirectory({ type: "declare", kind: "durable", name, isOpen });
 }
 
-/** Asks for a pass over all maps, at the latest at this time. */
+/** Schedules a pass over all maps for no later than the given time. */
 export function workAt({ state }: Step, at: number): void {
   if (at < state.workAt) state.workAt = at as Instant;
 }

@@ -1,5 +1,6 @@
 /**
- * The rows of one durable map at one node: last-writer-wins registers, ordered by the database's stamps.
+ * The rows of one durable map at one node: last-writer-wins registers, ordered by the database's
+ * stamps.
  * @module
  */
 import { stateClass } from "../../../core/kernel/index.ts";
@@ -8,12 +9,15 @@ import type { SentRow } from "./wire.ts";
 
 export interface CachedRow {
   readonly stamp: number;
-  /** `undefined` after a deletion, and once the value has expired. */
+  /** The value, or `undefined` if the key was deleted or its value has expired. */
   readonly value: Uint8Array | undefined;
   readonly expiresAt: number | undefined;
 }
 
-/** Estimates of V8's memory for a stamp, and for a key's place among the deletions or the expiries. */
+/**
+ * Estimates of the memory that V8 uses for a stamp, for an entry in `deletions`, and for an entry
+ * in `expiries`.
+ */
 const [STAMP_BYTES, DELETION_BYTES, EXPIRY_BYTES] = [8, 96, 32];
 
 export class DurableTable {
@@ -21,20 +25,23 @@ export class DurableTable {
     stateClass("DurableTable", this);
   }
 
-  /** The estimated memory of all rows. */
+  /** The estimated memory use of all rows. */
   bytes = 0;
-  /** The part of `bytes` that rows without a value take. */
+  /** The part of `bytes` that is used by rows without a value. */
   deletedBytes = 0;
-  /** The tag of a key is the reload during or after which its row arrived. */
+  /** Each key is tagged with the generation (the reload count) in which its row arrived. */
   private readonly rows = new KeyTable();
   private readonly stamps = new NumberColumn();
   private readonly expiryTimes = new NumberColumn();
-  /** When each row without a value lost it or arrived, by the database's clock, the oldest first. */
+  /**
+   * The time at which each row became a tombstone or arrived as one, on the database's clock,
+   * oldest first.
+   */
   private readonly deletions = new Map<string, number>();
-  /** By the database's clock. */
+  /** The expiry times of the values, on the database's clock. */
   private readonly expiries = new SlotDeadlines();
 
-  /** Number of keys with a value. */
+  /** The number of keys that have a value. */
   get size(): number {
     return this.rows.size - this.deletions.size;
   }
@@ -55,7 +62,7 @@ export class DurableTable {
     return { stamp, value: this.rows.valueAt(slot), expiresAt: this.expiryTimes.get(slot) };
   }
 
-  /** 0 if the key has no row. */
+  /** Returns the stamp of a key, or 0 if the key has no row. */
   stamp(key: string): number {
     return this.stamps.get(this.rows.find(key)) ?? 0;
   }
@@ -65,13 +72,13 @@ export class DurableTable {
     return slot !== 0 && this.rows.hasValueAt(slot);
   }
 
-  /** 0 if the key has no value. */
+  /** Returns the length of a key's value, or 0 if the key has no value. */
   valueBytes(key: string): number {
     const slot = this.rows.find(key);
     return slot === 0 ? 0 : (this.rows.lengthAt(slot) ?? 0);
   }
 
-  /** The value of a key, as a list of at most one. */
+  /** Returns the value of a key, as a list with at most one element. */
   values(key: string): readonly Uint8Array[] {
     const value = this.rows.read(key);
     return value === undefined ? [] : [value];
@@ -89,13 +96,15 @@ export class DurableTable {
   }
 
   /**
-   * Returns whether watchers must be told.
-   * @param isFresh the row was read in this generation, so it replaces a row of an earlier one whatever their stamps
+   * Merges a row, and returns whether watchers must be notified.
+   * @param isFresh whether the row was read in this generation, in which case it replaces a row of
+   * an earlier generation regardless of their stamps
    */
   merge(row: SentRow, generation: number, isFresh: boolean, nowMs: number): boolean {
     const { key, stamp, expiresAt } = row;
     const { rows } = this;
-    // Outsiders who choose keys do not know the stamp of the first row.
+    // Seed the hash with the stamp of the first row, which an attacker who chooses keys does not
+    // know.
     if (rows.size === 0) rows.seed = stamp | 0;
     const known = rows.find(key);
     const knownStamp = this.stamps.get(known) as number;
@@ -133,7 +142,9 @@ export class DurableTable {
     return keys;
   }
 
-  /** Forgets up to `limit` deletions from before this time. Returns whether more are due. */
+  /**
+   * Removes up to `limit` tombstones that are older than `beforeMs`. Returns whether more are due.
+   */
   forget(beforeMs: number, limit: number): boolean {
     let count = 0;
     for (const [key, atMs] of this.deletions) {
@@ -144,7 +155,7 @@ export class DurableTable {
     return false;
   }
 
-  /** Removes the row of a key, and leaves no deletion. */
+  /** Removes the row of a key without leaving a tombstone. */
   drop(key: string): void {
     const slot = this.rows.find(key);
     if (slot === 0) return;
@@ -152,7 +163,10 @@ export class DurableTable {
     this.rows.delete(key);
   }
 
-  /** Removes the rows of earlier generations, which a reload has not found. Returns the keys that had a value. */
+  /**
+   * Removes the rows of earlier generations, which a reload has not found. Returns the keys that
+   * had a value.
+   */
   sweep(generation: number): string[] {
     const keys: string[] = [];
     for (const slot of this.rows.slots()) {
@@ -184,7 +198,7 @@ export class DurableTable {
   }
 }
 
-/** `length` is that of the value, if there is one. */
+/** `length` is the length of the value, or `undefined` for a tombstone. */
 function weightOf(key: string, length: number | undefined, expires: boolean): number {
   const row = STAMP_BYTES + packedWeight(key, length ?? 0);
   if (length === undefined) return row + DELETION_BYTES + key.length;

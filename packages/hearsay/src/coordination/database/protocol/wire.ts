@@ -1,6 +1,6 @@
 /**
- * Messages of durable maps in sessions, each `08 6d kind [fields]`. They go only to members that
- * have declared a durable map in the directory.
+ * The session messages of durable maps, each encoded as `08 6d kind [fields]`. They are sent only
+ * to members that have declared a durable map in the directory.
  *
  *     rows ────▶ the replicas       rows that the sender has committed
  *     polled ──▶ the followers      the keys and stamps that the poller has found
@@ -23,20 +23,23 @@ export type RowHead = RowKey & Pick<DatabaseRow, "stamp">;
 export interface Rows {
   readonly type: "rows";
   readonly map: string;
-  /** The database's clock when these were the current rows. */
+  /** The time on the database's clock at which these rows were current. */
   readonly nowMs: number;
   readonly rows: readonly SentRow[];
 }
 
 export interface Polled {
   readonly type: "polled";
-  /** Names the poller's process. */
+  /** Identifies the poller's process. */
   readonly run: string;
-  /** Grows by one if this poll continues the previous message. */
+  /**
+   * A sequence number, which increases by exactly one if this poll continues from the cursor of the
+   * previous message.
+   */
   readonly number: number;
   readonly cursor: string;
   readonly nowMs: number;
-  /** The database's clock at the poller's last complete poll. */
+  /** The time of the poller's last complete poll, on the database's clock. */
   readonly syncedMs: number;
   readonly heads: readonly RowHead[];
   readonly isRestored: boolean;

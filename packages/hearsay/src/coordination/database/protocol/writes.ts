@@ -1,15 +1,17 @@
 /**
- * The operations of the application. Each key has a queue, and the heads of all queues share a statement.
+ * Performs the application's operations. Each key has a queue, and the heads of all queues share
+ * one statement.
  *
- *     queue ──▶ attempt ──▶ written                      merge, gossip, resolve
- *                  ▲  ├───▶ the key has another stamp    this write's row: as written; else compute the write again
- *                  └──┴───▶ no reply                     repeat the same write, which cannot apply twice
+ *     queue ──▶ attempt ──▶ written                     merge, gossip, resolve
+ *                  ▲  ├───▶ the key has another stamp   success if the row is from this write;
+ *                  │  │                                 otherwise compute the write again
+ *                  └──┴───▶ no reply                    retry the write, which cannot apply twice
  *
- * Even `set` and `delete` are compare-and-swaps, from the stamp in the table. A statement that commits after its timeout then cannot
- * undo a later write.
+ * Even `set` and `delete` are compare-and-swaps against the stamp in the table, so that a statement
+ * that commits after its timeout cannot undo a later write.
  *
- * The function of an update runs outside the queue. After a lost swap, the key is therefore reserved: the node's other writes wait,
- * and the retry goes first.
+ * The function of an update runs outside the queue. After a failed compare-and-swap, the key is
+ * therefore reserved: the node's other writes wait, and the retry goes first.
  * @module
  */
 import { encodeUtf8 } from "../../../core/codec/index.ts";
@@ -36,13 +38,25 @@ import type {
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { KeyTurnClaim } from "./wire.ts";
 
-/** Statements of one node for operations on durable maps at a time. Further operations wait, and share the next statement. */
+/**
+ * Concurrent statements of one node for operations on durable maps. Further operations wait, and
+ * share the next statement.
+ */
 const MAX_STATEMENTS = 4;
-/** How long a key of a durable map is reserved for the retries of one update, in ms. Then the node's other writes continue. */
+/**
+ * How long a key of a durable map is reserved for the retries of one update, in ms. After that
+ * time, the node's other writes continue.
+ */
 const MAX_RESERVATION_MS = 4 * RESPONSE_MS;
-/** After so many lost compare-and-swaps, a `set` writes unconditionally, and an update asks the other replicas to yield. */
+/**
+ * After this many failed compare-and-swaps, a `set` writes unconditionally, and an update asks the
+ * other replicas to yield.
+ */
 const STARVING_LOSSES = 2;
-/** A replica yields for so many of the starving replica's statements, unless its write arrives earlier. */
+/**
+ * A replica yields for the duration of this many statements of the starving replica, unless that
+ * replica's write arrives earlier.
+ */
 const YIELD_STATEMENTS = 8;
 
 export function enqueue(step: Step, map: DurableMap, pending: Pending): void {
@@ -57,7 +71,7 @@ export function endReservation(step: Step, map: DurableMap, key: string): void {
   if (map.reserved.delete(key) && map.queues.get(key) !== undefined) queueOf(step, map, key);
 }
 
-/** Also marks the key as due. */
+/** Returns the queue of a key, creating it if necessary, and marks the key as due. */
 export function queueOf({ state }: Step, map: DurableMap, key: string): KeyQueue {
   let queue = map.queues.get(key);
   if (queue === undefined) {
@@ -165,7 +179,7 @@ export function onRead(
   release(step, queues);
 }
 
-/** `mayHaveRun`: the statement had writes, and they may have committed. */
+/** `mayHaveRun` is true if the statement contained writes that may have committed. */
 export function onStatementFailed(
   step: Step,
   queues: readonly KeyQueue[],
@@ -185,7 +199,10 @@ export function onStatementFailed(
   release(step, queues);
 }
 
-/** Another replica keeps losing this key. The replica that has lost most often goes first. */
+/**
+ * Yields a key to another replica whose compare-and-swaps keep failing. The replica with the most
+ * failures goes first.
+ */
 export function onClaim(step: Step, peer: PeerId, claim: KeyTurnClaim): void {
   const { state, parts, now } = step;
   const { map, key, losses, holdMs } = claim;
@@ -196,7 +213,7 @@ export function onClaim(step: Step, peer: PeerId, claim: KeyTurnClaim): void {
   workAt(step, until);
 }
 
-/** Ends the yield of a key, if it is to this peer. */
+/** Stops yielding a key, if the key was yielded to this peer. */
 export function endYield(step: Step, key: RowKey, peer: PeerId): void {
   const { yielded, maps } = step.state;
   if (yielded.get(idOf(key))?.peer !== peer) return;
@@ -205,7 +222,10 @@ export function endYield(step: Step, key: RowKey, peer: PeerId): void {
   if (map?.queues.get(key.key) !== undefined) queueOf(step, map, key.key);
 }
 
-/** Decides the next statement of a key. Removes its queue if nothing is left. */
+/**
+ * Decides whether a key needs a write or a read next. Removes the key's queue if no operation is
+ * left.
+ */
 function prepare(step: Step, queue: KeyQueue): "write" | "read" | undefined {
   const { state } = step;
   const map = state.maps.get(queue.map);
@@ -246,7 +266,10 @@ function prepare(step: Step, queue: KeyQueue): "write" | "read" | undefined {
   return queue.needsRead ? "read" : prepare(step, queue);
 }
 
-/** One write for consecutive operations of one type. `isCurrent`: the base has just come from the database. */
+/**
+ * Combines consecutive operations of one type into one write. `isCurrent` is true if `base` has
+ * just been read from the database.
+ */
 function attemptOf(
   step: Step,
   queue: KeyQueue,
@@ -287,7 +310,10 @@ function attemptOf(
   return { write, operations, sums, isUncertain: false };
 }
 
-/** The rows are readable here, and queued for the other replicas, before their writes resolve. */
+/**
+ * Makes the rows readable on this node, and queues them for the other replicas. This must happen
+ * before their writes resolve.
+ */
 function publish(
   step: Step,
   call: OpenCall,
@@ -307,7 +333,7 @@ function publish(
   mergeAnswer(step, call, found, nowMs);
 }
 
-/** The database has shown the row of a key after its attempt. */
+/** Determines the outcome of a key's attempt from the row that the database has returned. */
 function onRow(
   step: Step,
   call: OpenCall,
@@ -359,12 +385,16 @@ function onLoss(
     settleOperation(step, first, { version });
   }
   if (first.operation.type === "put" || losses < STARVING_LOSSES) return;
-  // A write in flight on another replica can defeat the next attempt, so the function may run twice.
+  // A write in flight on another replica can defeat the next attempt, so the function may run
+  // twice.
   const ms = Math.ceil(YIELD_STATEMENTS * (step.now - sentAt + 1) * (losses - 1) + 2 * computeMs);
   postToAll(step, map, { type: "claim", map, key, losses, holdMs: Math.min(ms, RESPONSE_MS) });
 }
 
-/** Further losses do not extend a reservation, so an update that keeps losing to other replicas cannot starve local writes. */
+/**
+ * Further losses do not extend a reservation, so an update that keeps losing to other replicas
+ * cannot starve local writes.
+ */
 function reserve(step: Step, { id, map, key }: Pending, computeMs: number): void {
   const reserved = step.state.maps.get(map)?.reserved;
   if (reserved?.has(key) !== false || step.state.pending.get(id) === undefined) return;

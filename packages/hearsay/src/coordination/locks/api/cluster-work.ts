@@ -7,7 +7,10 @@ import type { JobFailure } from "./job-failures.ts";
 import type { MemberJob, MemberLock, MemberWork } from "./member-work.ts";
 import type { JobView } from "./single-job.ts";
 
-/** The result of `node.work`. Members answer at slightly different times, so it is no atomic snapshot. */
+/**
+ * The result of `node.work`. It is not an atomic snapshot, because members answer at slightly
+ * different times.
+ */
 export interface ClusterWork {
   /** The jobs, sorted by name. */
   readonly jobs: readonly ClusterJob[];
@@ -15,17 +18,20 @@ export interface ClusterWork {
   readonly locks: readonly ClusterLock[];
   /** The open rings, sorted by name. */
   readonly rings: readonly ClusterRing[];
-  /** The members whose work is missing, each with the reason in English. */
+  /** The members whose work is missing from the result, each with a human-readable reason. */
   readonly unanswered: readonly { readonly member: string; readonly reason: string }[];
-  /** The members whose work is listed only in part, because there is too much. */
+  /** The members whose work is listed only in part, because it exceeds a size limit. */
   readonly truncated: readonly string[];
 }
 
-/** A job of any member. */
+/** A job that is open on at least one member. */
 export interface ClusterJob extends JobView {
   /** The name of the job's ring. */
   readonly ring: string;
-  /** For how many milliseconds the runner has had the job, if the runner has answered. */
+  /**
+   * How many milliseconds the job has been assigned to its runner. It is set only if the runner has
+   * answered.
+   */
   readonly heldMs: number | undefined;
   /** The other members that take part in the job. */
   readonly waiting: readonly string[];
@@ -43,7 +49,10 @@ export interface ClusterLock {
   readonly holder: string | undefined;
   /** For how many milliseconds the lock has been held, if the holder has answered. */
   readonly heldMs: number | undefined;
-  /** The members that wait, with the number of their calls and their longest wait; longest first. */
+  /**
+   * The members that are waiting for the lock, each with the number of its waiting calls and its
+   * longest wait. The member with the longest wait comes first.
+   */
   readonly waiting: readonly {
     readonly member: string;
     readonly calls: number;
@@ -53,14 +62,17 @@ export interface ClusterLock {
 
 /** A ring that any member has open. */
 export interface ClusterRing extends RingView {
-  /** Whose view this is: this node's if it has the ring open, and otherwise preferably the leader's. */
+  /**
+   * The member whose view of the ring this is: this node if it has the ring open, and otherwise
+   * preferably the ring's leader.
+   */
   readonly seenBy: string;
   /** The members on which the ring is unavailable. */
   readonly haltedAt: readonly string[];
 }
 
 /**
- * Rows in each list (jobs, locks, rings) of `node.work`. Further rows are left out, and their
+ * Rows in each list (jobs, locks, rings) of `node.work`. Further rows are omitted, and their
  * members are listed in `truncated`.
  */
 const MAX_WORK_ROWS = 2048;
@@ -133,7 +145,10 @@ function mergeLock(member: string, lock: MemberLock, known?: ClusterLock): Clust
   return { name, ring, holder, heldMs, waiting: waiting.toSorted((a, b) => b.forMs - a.forMs) };
 }
 
-/** A holder knows better than an observer. Two members report a grant that has moved between their answers. */
+/**
+ * A holder's own report takes precedence over an observer's. If a grant moves between the answers
+ * of two members, both report holding it, and the shorter hold is the newer one.
+ */
 function isNewerHolder(row: MemberJob | MemberLock, known: ClusterJob | ClusterLock): boolean {
   return (row.heldMs ?? Infinity) < (known.heldMs ?? Infinity);
 }

@@ -1,5 +1,6 @@
 /**
- * One call of the function of a job: it ends by itself, is overdue after its signal has aborted, or is given up by a node that ends.
+ * One call of a job's function. The call ends when the function returns or throws, when it is
+ * overdue after its signal has aborted, or when a node that is shutting down abandons it.
  * @module
  */
 import type { ClaimEnd } from "../../agreement/protocol/index.ts";
@@ -16,7 +17,7 @@ export class JobCall {
   readonly #failures: JobFailures;
   #end: (hasThrown: boolean) => void = noop;
 
-  /** @param name such as `job report` */
+  /** @param name the name for messages, such as `job report` */
   constructor(name: string, stopWithinMs: number, rings: Rings, failures: JobFailures) {
     this.#name = name;
     this.#stopWithinMs = stopWithinMs;
@@ -24,7 +25,7 @@ export class JobCall {
     this.#failures = failures;
   }
 
-  /** Resolves with whether the function has thrown. */
+  /** Calls the function. Resolves with true if the function threw. */
   run(fn: SingleFunction, run: SingleRun): Promise<boolean> {
     const { signal } = run;
     const { clock } = this.#rings;
@@ -34,7 +35,7 @@ export class JobCall {
         wait.setDeadline({ clock, at, onTimeout: () => this.#onOverdue() });
       };
       this.#end = wait.resolve;
-      // Listen before the call, because the function may close the node at once.
+      // Add the listener before the call, because the function may close the node synchronously.
       signal.addEventListener("abort", onAbort);
       void this.#rings.host.calls.detached(() => this.#call(fn, run));
       return () => signal.removeEventListener("abort", onAbort);
@@ -69,7 +70,7 @@ export function overdueError(name: string, stopWithinMs: number): HearsayError {
   return new HearsayError("ERR_TIMEOUT", message);
 }
 
-/** The reason of the signal of a job or lock whose grant has ended. */
+/** Returns the abort reason for the signal of a job or lock whose grant has ended. */
 export function reasonOf(name: string, why: ClaimEnd): HearsayError {
   if (why === "ineligible") {
     return new HearsayError(

@@ -62,7 +62,10 @@ export class JobFailures {
     this.#recoversAt = Infinity;
   }
 
-  /** The function has returned, or the job has left this node. The last error is kept. */
+  /**
+   * Resets the count of consecutive failures, because the function has returned or the job has left
+   * this node. The last error is kept.
+   */
   endSeries(): void {
     this.#recoversAt = -Infinity;
   }

@@ -14,7 +14,10 @@ import type { SingleRun } from "./single-options.ts";
 import { callOwn } from "../../../runtime/calls/caller-frames.ts";
 
 const SIGNAL_OF: unique symbol = Symbol("signalOf");
-/** All runs share one getter: V8 allocates a new getter in the old generation, where it keeps the whole call alive. */
+/**
+ * All calls share one getter, because V8 allocates each new getter in the old generation, where it
+ * would keep the whole call alive.
+ */
 const SIGNAL: PropertyDescriptor = {
   configurable: true,
   enumerable: true,
@@ -24,17 +27,20 @@ const SIGNAL: PropertyDescriptor = {
 };
 
 export class LockCall {
-  /** Why the call was aborted; `undefined` if it was not. */
+  /** The reason why the call was aborted, or `undefined` if it was not. */
   reason: Error | undefined;
   /** Rejects the current wait: first the wait for the lock, then the wait for the function. */
   reject: (error: unknown) => void = noop;
-  /** When the call began to wait, or to hold the lock. */
+  /** The time at which the call began to wait for the lock or, once it is granted, to hold it. */
   since: Instant;
   readonly name: string;
   readonly group: Group;
   readonly #rings: Rings;
   #phase: "waiting" | "holding" | "ended" = "waiting";
-  /** Created on demand, because an `AbortSignal` costs as much as the rest of the call. */
+  /**
+   * The controller is created on demand, because an `AbortSignal` costs as much as the rest of the
+   * call.
+   */
   #controller: AbortController | undefined;
   #cancelOverdue: () => void = noop;
   #work: Work | undefined;
@@ -51,7 +57,7 @@ export class LockCall {
     return this.#phase === "holding";
   }
 
-  /** What a closing node waits for; `undefined` if the function was not called. */
+  /** The work that a closing node waits for, or `undefined` unless the function is running. */
   get work(): Work | undefined {
     if (this.#phase !== "holding") return undefined;
     return (this.#work ??= {
@@ -69,7 +75,10 @@ export class LockCall {
     this.#controller?.abort(reason);
   }
 
-  /** Settles as the function does, unless the function ignores its signal for too long. */
+  /**
+   * Calls the function, and settles with its result, unless the function ignores its aborted signal
+   * for too long.
+   */
   hold<Result>(fn: (run: SingleRun) => Result | Promise<Result>, token: number): Promise<Result> {
     const run = { token } as SingleRun;
     Object.defineProperty(run, SIGNAL_OF, { configurable: true, value: () => this.#signal });
@@ -78,7 +87,7 @@ export class LockCall {
     this.since = this.#rings.clock.now();
     return new Promise((resolve, reject) => {
       this.reject = reject;
-      // `resolve` with a promise would disable `reject`.
+      // Passing the promise to `resolve` would make later calls of `reject` ineffective.
       Promise.resolve(callOwn(fn, run)).then(resolve, reject);
     });
   }
@@ -103,7 +112,7 @@ export class LockCall {
     });
   }
 
-  /** The lock is released while the function is still running. */
+  /** Rejects the call, which releases the lock while the function is still running. */
   #abandon(): void {
     const cause = this.reason;
     if (cause instanceof HearsayError && cause.code === "ERR_LEASE_LOST") return this.reject(cause);

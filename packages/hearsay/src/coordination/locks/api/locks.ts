@@ -1,5 +1,5 @@
 /**
- * `node.lock`: runs a function while this node has the grant of a name.
+ * Implements `node.lock`, which runs a function while this node holds the grant for a name.
  * @see docs/run-it-once.md
  * @module
  */
@@ -95,7 +95,7 @@ export class Locks implements Subsystem {
     const group = this.#groupFor(options);
     const { clock } = this.#rings;
     const isTry = options.timeoutMs === 0;
-    // A try waits only until the ring can tell whether the lock is free.
+    // A call with `timeoutMs: 0` waits only until the ring can tell whether the lock is free.
     const { timeoutMs = Infinity } = isTry ? { timeoutMs: this.#rings.haltMs } : options;
     const call = new LockCall(name, group, this.#rings);
     const onTimeout = (): never => {
@@ -122,7 +122,7 @@ export class Locks implements Subsystem {
       );
       if (call.reason !== undefined) throw call.reason;
       const result = await call.hold(fn, token);
-      // The lease may have ended while the function kept the event loop busy.
+      // The lease may have expired while the function blocked the event loop.
       const why = group.isBlocked ? "olderMember" : "leaseEnded";
       const reason: unknown = group.hasLease ? call.reason : reasonOf(`lock ${name}`, why);
       if (reason instanceof HearsayError && reason.code === "ERR_LEASE_LOST") throw reason;
@@ -196,7 +196,7 @@ export class Locks implements Subsystem {
     return false;
   }
 
-  /** Ends the waits, and aborts the functions that hold a lock. */
+  /** Rejects the calls that are waiting for a lock, and aborts the functions that hold one. */
   endAll(): Work[] {
     this.#isOver = true;
     const calls = [...this.#calls];
@@ -220,7 +220,7 @@ export class Locks implements Subsystem {
         'Give the node a database, such as postgres(pool) from "hearsay/postgres", and leave out the policy. Without a database, use "majority" with at least three instances';
       throw optionError("policy", expected, policy ?? known?.policy, remedy);
     }
-    // Comparing the options with those of the ring costs more than a claim.
+    // Skip the comparison with the ring's options if possible, because it costs more than a claim.
     const isAsBefore = tags === undefined && chosen === known?.policy;
     if (open !== undefined && isAsBefore && this.#lent.has(open)) return open.group;
     // Options that the call leaves out come from the open ring.

@@ -9,7 +9,7 @@ import type { JobView } from "./single-job.ts";
 
 export interface MemberJob extends JobView {
   readonly ring: string;
-  /** Set if the job is assigned to this member. */
+  /** How long the job has been assigned to this member, or `undefined` if it is not. */
   readonly heldMs: number | undefined;
 }
 
@@ -17,10 +17,10 @@ export interface MemberLock {
   readonly name: string;
   readonly ring: string;
   holder: string | undefined;
-  /** Set if this member holds the lock. */
+  /** How long this member has held the lock, or `undefined` if it does not hold it. */
   heldMs: number | undefined;
   waitingCalls: number;
-  /** The wait of the oldest waiting call. */
+  /** How long the oldest waiting call has waited. */
   waitingMs: number;
 }
 
@@ -33,11 +33,14 @@ export interface MemberWork {
 
 /**
  * Characters of JSON in each list (jobs, locks, rings) that a member sends for `node.work`. Further
- * rows are left out, and the member is listed in `truncated`.
+ * rows are omitted, and the member is listed in `truncated`.
  */
 const MAX_WORK_LIST_CHARS = 65_536;
 
-/** Keeps the rows that an operator needs most: problems first, then what the member holds. */
+/**
+ * Truncates the lists, keeping the rows that an operator needs most: problems first, then the jobs
+ * and locks that the member holds.
+ */
 export function boundedWork(work: MemberWork): MemberWork {
   let { isTruncated } = work;
   function first<Row>(rows: readonly Row[], urgencyOf: (row: Row) => number): Row[] {

@@ -1,8 +1,12 @@
 /**
- * A job that runs on one member, as this node sees it. The machine of agreement decides where; this only calls the function.
+ * This node's part in a job that runs on one member. The agreement protocol decides where the job
+ * runs; this class only calls the function.
  *
- *     claim ──granted──▶ the function runs ──returns──▶ done here ──▶ the signal aborts ──▶ release, and claim again
- *                           └──throws──▶ a pause ──▶ the grant passes to a new claim, with a new token
+ *     claim ──granted──▶ the function runs ──returns──▶ finished on this node
+ *                           │                             └──the signal aborts──▶ release,
+ *                           │                                                     and claim again
+ *                           └──throws──▶ backoff ──▶ the grant passes to a new claim,
+ *                                                    with a new token
  *
  * @see docs/run-it-once.md
  * @module
@@ -45,7 +49,7 @@ export interface JobView {
 export interface SingleJobPorts {
   readonly rings: Rings;
   readonly group: Group;
-  /** The job is over on this node. */
+  /** Called when the job has stopped permanently on this node. */
   ended(): void;
 }
 
@@ -62,7 +66,7 @@ interface Attempt {
  */
 const FIRST_RETRY_MS = SECOND_MS;
 const RETRY_CAP_MS = MINUTE_MS;
-/** A job without a runner is reported after this time. Longer than a failover takes. */
+/** A job without a runner is reported after this time, which is longer than a failover takes. */
 const IDLE_MS = 30 * SECOND_MS;
 
 const NO_TAGS = {
@@ -91,7 +95,7 @@ export class SingleJob {
   /** Resolves when the group has changed, or the job is stopped. */
   readonly #changed = new Waiters();
   #attempt: Attempt | undefined;
-  /** When this node got the job. Retries do not change it. */
+  /** The time at which the job was assigned to this node. Retries do not change it. */
   #heldSince: number | undefined;
   #isOver = false;
   #call: JobCall | undefined;
@@ -153,12 +157,12 @@ export class SingleJob {
     };
   }
 
-  /** @internal For `node.work`. @deprecated Internal. */
+  /** @internal The job's row for `node.work`. @deprecated Internal. */
   get report(): JobView & { readonly ring: string; readonly heldMs: number | undefined } {
     const { group, rings } = this.#ports;
     const view = { ...this.view, ring: group.name };
     if (this.#heldSince === undefined) return { ...view, heldMs: undefined };
-    // The job also stays here while a retry waits for its new token.
+    // The job remains assigned to this node even while a retry waits for its new token.
     const heldMs = Math.round(rings.clock.now() - this.#heldSince);
     return { ...view, runner: rings.self, halt: undefined, heldMs };
   }
@@ -168,18 +172,24 @@ export class SingleJob {
     return this.#failures.last?.isFailing === true;
   }
 
-  /** @internal Whether it is reported to have no runner. @deprecated Internal. */
+  /** @internal Whether the job has been reported to have no runner. @deprecated Internal. */
   get isHalted(): boolean {
     return this.#idle.isReported;
   }
 
-  /** @internal Its halt, unless that is the halt of its ring. @deprecated Internal. */
+  /**
+   * @internal Why the job has no runner, unless the cause is that its whole ring is unavailable.
+   * @deprecated Internal.
+   */
   get ownHalt(): OwnHalt | undefined {
     const halt = this.isHalted && !this.#ports.group.isHalted ? this.view.halt : undefined;
     return halt && { kind: "job", name: this.name, ...halt };
   }
 
-  /** @internal Ends the job, for a node that ends. @deprecated Internal. */
+  /**
+   * @internal Stops the job, and returns the work that a closing node waits for.
+   * @deprecated Internal.
+   */
   endAsWork(): Work {
     this.#isOver = true;
     this.#attempt?.controller.abort(
@@ -193,13 +203,20 @@ export class SingleJob {
     };
   }
 
-  /** @internal @deprecated Does nothing: the job follows its ring by itself. */
+  /**
+   * @internal
+   * @deprecated Does nothing, because the job tracks changes of its ring automatically.
+   */
   refresh(_left: readonly string[] = []): void {}
 
-  /** @internal @deprecated Does nothing: the coordinator finds a second run. */
+  /** @internal @deprecated Does nothing, because the leader detects a job that runs twice. */
   async meet(_member: string): Promise<void> {}
 
-  /** @internal @deprecated Always answers that this node does not have the job: only nodes of 0.2 asked. */
+  /**
+   * @internal
+   * @deprecated Always answers that this node does not have the job. Only nodes of version 0.2 sent
+   * this request.
+   */
   async answer(
     _request: { readonly type: "claim" | "watch" | "runs"; readonly job: string },
     _signal: AbortSignalLike,
@@ -213,7 +230,8 @@ export class SingleJob {
       this.#idle.set(!this.#isOver && this.runner === undefined);
       this.#changed.resolve();
     });
-    // The application gets the job before its function can run.
+    // Yield first, so that the application receives the job object before the job's function can
+    // run.
     await Promise.resolve();
     group.wake();
     if (!this.#isOver && this.runner === undefined) await this.#awaitHeadStart();
@@ -235,7 +253,10 @@ export class SingleJob {
     }
   }
 
-  /** Waits for the grant and runs the function, again if it throws, until the job must not run here any more. */
+  /**
+   * Waits for the grant and runs the function, retrying whenever it throws, until the job must stop
+   * on this node.
+   */
   async #serve(): Promise<void> {
     const { group, rings } = this.#ports;
     const { clock } = rings;
@@ -272,7 +293,7 @@ export class SingleJob {
     attempt?.handle.release();
   }
 
-  /** Resolves with the token; without one if the signal aborts before. */
+  /** Resolves with the fencing token, or with `undefined` if the signal aborts first. */
   #claim(controller: AbortController): Promise<number | undefined> {
     const { signal } = controller;
     const granted = waitFor<number>(

@@ -1,5 +1,5 @@
 /**
- * The options of a job that runs on one member, and what its function gets.
+ * The options of a job that runs on one member, and the argument of its function.
  * @module
  */
 import { HOUR_MS, option, callOptionTable, SECOND_MS } from "../../../core/kernel/index.ts";
@@ -57,8 +57,8 @@ export type SingleFunction = (run: SingleRun) => unknown;
 export type ResolvedSingleOptions = Resolved<SingleOptions, "stopWithinMs" | "rebalance">;
 
 /**
- * How long a job or the holder of a lock may continue after its signal was aborted: time to finish
- * a usual query, at the cost of a slower failover.
+ * How long a job or the holder of a lock may continue after its signal was aborted. This allows a
+ * typical query to finish, at the cost of a slower failover.
  */
 export const STOP_WITHIN_MS: number = 10 * SECOND_MS;
 

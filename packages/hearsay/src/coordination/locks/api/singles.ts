@@ -28,15 +28,15 @@ export interface JobStats {
 }
 
 /**
- * Jobs (`node.single`) of one node. More are refused with `ERR_QUEUE_FULL`. A node sends all its
- * claims to each new leader.
+ * Jobs (`node.single`) of one node. Further jobs are rejected with `ERR_QUEUE_FULL`. The limit
+ * exists because a node sends all its claims to each new leader.
  */
 const MAX_SINGLES = 1024;
 
 export class Singles implements Subsystem {
   readonly #rings: Rings;
   readonly #jobs = new LazyMap<string, SingleJob>();
-  /** Whether this node takes part in no job any more: it leaves, or was stopped. */
+  /** Whether this node has stopped taking part in jobs, because it is leaving or was stopped. */
   #isOver = false;
 
   constructor(rings: Rings) {
@@ -59,7 +59,7 @@ export class Singles implements Subsystem {
     }
     const resolved = SINGLE_OPTIONS.resolve(options);
     const rings = this.#rings;
-    // Other members ask for the halts of jobs by requests.
+    // Other members use requests to ask which jobs are unavailable on this node.
     if (rings.requests() === undefined) {
       const message = "single() needs requests: remove the option `requests: false`";
       throw new HearsayError("ERR_STATE", message);
@@ -109,7 +109,10 @@ export class Singles implements Subsystem {
     return false;
   }
 
-  /** Aborts the jobs of this node. Others start each when its function has ended here. */
+  /**
+   * Aborts the jobs of this node. Another member starts each job once the job's function has
+   * returned on this node.
+   */
   endAll(): Work[] {
     this.#isOver = true;
     return [...this.#jobs.values()].map((job) => job.endAsWork());

@@ -1,6 +1,6 @@
 /**
- * `node.work`: asks every member for its jobs, locks and rings, and answers such requests.
- * Nothing is sent or kept until a caller asks.
+ * Implements `node.work`, which asks every member for its jobs, locks and rings, and answers such
+ * requests from other members. Nothing is sent or stored until `node.work` is called.
  * @module
  */
 import { describeThrown, NO_CHANNELS, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -18,10 +18,13 @@ import type { MemberWork } from "./member-work.ts";
 import type { Singles } from "./singles.ts";
 
 const ANSWER_MS = 2 * RESPONSE_MS;
-/** No further member is asked after this time, so that the result precedes a command's timeout of 15 s. */
+/**
+ * No further member is asked after this time, so that the result arrives before a command's timeout
+ * of 15 s.
+ */
 const SURVEY_MS = 8 * RESPONSE_MS;
 
-/** The value of a request. */
+/** The payload of a request, which selects all work or only the failing jobs. */
 type Scope = "all" | "failing";
 
 export class WorkSurvey implements Subsystem {
@@ -43,7 +46,10 @@ export class WorkSurvey implements Subsystem {
       .finally(() => (this.#running = undefined)));
   }
 
-  /** Empty for a member that does not answer, because the doctor has other findings for that. */
+  /**
+   * Returns a member's failing jobs. The list is empty if the member does not answer, because the
+   * doctor reports that in other findings.
+   */
   async failingJobsOf(member: string): Promise<ReportedJob[]> {
     const work =
       member === this.#rings.self ? this.#own("failing") : await this.#ask(member, "failing");
@@ -82,7 +88,8 @@ export class WorkSurvey implements Subsystem {
       .members()
       .filter(({ name, state }) => name !== self && (state === "alive" || state === "suspect"));
     const addMember = async ({ name, meta }: (typeof others)[number]): Promise<void> => {
-      // Steps that end at once would otherwise share one event-loop iteration.
+      // Yield in a large cluster, because steps that finish immediately would otherwise all run in
+      // one event-loop iteration.
       await pause();
       // Serf and memberlist have no jobs, locks or rings.
       if (channelsIn(meta) === NO_CHANNELS) return;
@@ -92,7 +99,8 @@ export class WorkSurvey implements Subsystem {
       else table.add(name, work);
     };
     await paced(others, clock, addMember, workersFor(others.length, SURVEY_MS / ANSWER_MS));
-    // If this node has stopped meanwhile, the members are not to blame.
+    // Throw if this node has stopped in the meantime, so that the missing answers are not blamed on
+    // the members.
     host.need();
     return table.result;
   }

@@ -1,5 +1,6 @@
 /**
- * Calls back when a halt lasts, and then each minute, so that reminders have its current reason.
+ * Reports a halt (a ring or job being unavailable) once it has lasted for some time, and then every
+ * minute, so that each reminder gives the current reason.
  * @module
  */
 import { later, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
@@ -29,17 +30,20 @@ export class HaltWatch {
     this.#report = report;
   }
 
-  /** 0 if there is no halt. */
+  /** How long the current halt has lasted, or 0 if there is no halt. */
   get forMs(): number {
     return this.#since === undefined ? 0 : Math.round(this.#clock.now() - this.#since);
   }
 
-  /** Whether the present halt has lasted long enough. */
+  /** Whether the current halt has lasted long enough to be reported. */
   get isReported(): boolean {
     return this.#isReported;
   }
 
-  /** Lets the present halt be reported together with others that have the same cause. */
+  /**
+   * Describes the current halt, so that it can be reported together with other halts that have the
+   * same cause.
+   */
   lasting(kind: Lasting["kind"], name: string, halt: HaltCause): Lasting {
     const since = this.#since;
     return { kind, name, cause: causeOfHalt(halt), persists: () => this.#since === since };
@@ -62,7 +66,10 @@ export class HaltWatch {
   }
 }
 
-/** Leaves out the words, which name the leader of each ring. */
+/**
+ * Returns a key by which halts with the same cause are grouped. It omits the message, because that
+ * names the leader of each ring.
+ */
 export function causeOfHalt({ why, cure, missing }: HaltCause): string {
   return JSON.stringify([why, cure, missing.toSorted()]);
 }

@@ -1,9 +1,10 @@
 /**
- * The halts that a node has reported as troubles, and those of other members.
+ * Collects the halts (unavailable rings and jobs) that this node and other members have reported in
+ * `trouble` events.
  *
- * An agent opens no ring, so it must ask. A node registers its handler at its first halt, so a
- * missing handler means no halt. Halted nodes send nothing by themselves: a partition can halt a
- * thousand at once.
+ * An agent opens no rings itself, so it must ask the other members. A node registers its request
+ * handler at its first halt, so a missing handler means that the node has no halt. Halted nodes
+ * send nothing unless asked, because a partition can halt a thousand nodes at once.
  * @module
  */
 import type { ReportedHalt } from "../../../cluster/diagnosis/api/index.ts";
@@ -17,15 +18,20 @@ type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => 
 const HALT_REQUESTS = "hearsay.halts";
 const ANSWER_MS = 2 * RESPONSE_MS;
 /**
- * Members that one call of `node.halts` asks, in rotation, so that its cost does not grow with the
- * cluster. The call also asks up to this many members that reported a halt the last time.
+ * Members that one call of `node.halts` asks. Successive calls rotate through the members, so that
+ * the cost of a call does not grow with the cluster. The call also asks up to this many members
+ * that reported a halt in the previous call.
  */
 const MAX_ASKED_FOR_HALTS = 16;
 /**
- * Halts of one member, and missing members of one halt, that `node.halts` lists. More are left out.
+ * Halts of one member, and missing members of one halt, that `node.halts` lists. Further entries
+ * are omitted.
  */
 const MAX_LISTED_HALTS = 64;
-/** Characters of a text in an answer. Far above any message that a node writes. */
+/**
+ * The maximum length of a string in an answer. It is far above the length of any message that a
+ * node writes.
+ */
 const TEXT_LIMIT = 8192;
 
 export class Halts implements Subsystem {
@@ -40,7 +46,7 @@ export class Halts implements Subsystem {
     this.#own = own;
   }
 
-  /** This node has a halt: from now on it answers. */
+  /** Registers the request handler. This is called when the node has a halt. */
   answer(): void {
     if (this.#isAnswering) return;
     this.#isAnswering = true;
@@ -49,8 +55,9 @@ export class Halts implements Subsystem {
   }
 
   /**
-   * @param count how many members it asks in turn, beside those that had a halt
-   * @param each paces the requests @default all at once
+   * @param count how many members to ask in rotation, in addition to those that had a halt
+   * @param each paces the requests
+   * @default all at once
    */
   async gather(
     count: number = MAX_ASKED_FOR_HALTS,

@@ -1,10 +1,10 @@
 /**
- * Reports members that own keys of a ring, but cannot work on them.
+ * Reports idle owners: members that own keys of a ring, but cannot work on them.
  *
  * Without a policy, every member with the ring's tags owns keys, whether it has opened the ring or
- * not. A node that calls `isMine` therefore asks the members that follow it by name, once the
- * membership is stable. Every sequence of idle members follows some member that is not idle, so
- * a few requests of each node cover a cluster of any size.
+ * not. A node that calls `isMine` therefore asks the next members in name order, once the
+ * membership is stable. Every sequence of idle members comes after some member that is not idle, so
+ * a few requests per node cover a cluster of any size.
  * @see docs/internals/rings.md#idle-owners
  * @module
  */
@@ -16,21 +16,31 @@ import type { MemberEvent } from "../../../gossip/swim/index.ts";
 import { detached } from "../../../runtime/host/clock.ts";
 import type { AskingContext, RingUse, UsedRing } from "./ring-context.ts";
 
-/** Older nodes answer this request too, with their work, so that no request counts as failed. */
+/**
+ * The check reuses the request of `node.work` because older nodes answer it too (with their work),
+ * so no request is counted as failed.
+ */
 export const WORK_REQUESTS = "hearsay.work";
 
-/** The name of the ring that requests and the agent follow if no ring is open. */
+/** The name of the ring that requests and the agent use if no ring is open. */
 export const DEFAULT_RING = "of all members";
 
 /** How long the membership must be stable, and then how long an owner must stay idle. */
 const STABLE_MS = 30_000;
-/** Members whose starts are further apart may run different versions of the program. */
+/** Members whose start times differ by more than this may run different versions of the program. */
 const SAME_START_MS = 10_000;
-/** The default `progressDeadlineSeconds` of Kubernetes, after which a deployment has stalled. */
+/**
+ * The default `progressDeadlineSeconds` of Kubernetes, after which a deployment counts as stalled.
+ */
 const DEPLOYMENT_STEP_MS = 600_000;
-/** Members that a node asks whether they work on their keys of a ring. Other nodes ask the rest. */
+/**
+ * Members that a node asks whether they work on the keys that they own in a ring. The remaining
+ * members are asked by other nodes.
+ */
 const MAX_ASKED_OWNERS = 3;
-/** Rings in one such request. The node asks about further rings 30 s later. */
+/**
+ * Rings in one request of the check for idle owners. The node asks about further rings 30 s later.
+ */
 const MAX_ASKED_RINGS = 128;
 const NAMED_RINGS = 3;
 
@@ -38,20 +48,26 @@ interface Context extends AskingContext {
   find(name: string): UsedRing | undefined;
 }
 
-/** A ring whose `isMine` the program calls. */
+/** A ring on which the program calls `isMine`. */
 interface Watch {
   readonly ring: UsedRing;
-  /** By member. */
+  /** The latest finding for each member, by member name. */
   readonly findings: Map<string, Finding>;
 }
 
 interface Finding {
   readonly idleSince: number;
-  /** When to ask again; `Infinity` for a member that is not idle, or that cannot tell. */
+  /**
+   * The time at which to ask the member again. It is `Infinity` if the member is not idle, or gave
+   * no usable answer.
+   */
   readonly dueAt: number;
 }
 
-/** The lists have the names of the request that the member has as a ring, and as a handler. */
+/**
+ * A member's answer. Of the ring names in the request, `opened` lists those that the member has
+ * open as a ring, and `handled` those for which it has a request handler.
+ */
 interface Answer {
   readonly opened: readonly string[];
   readonly handled: readonly string[];
@@ -76,7 +92,7 @@ export class IdleOwners {
     this.#checkAt(this.#startedAt + STABLE_MS);
   }
 
-  /** A ring is used in this way for the first time. */
+  /** Records the first use of a ring in the given way. */
   noteUse(ring: UsedRing, use: keyof RingUse): void {
     ring.use[use] = true;
     if (ring.name === DEFAULT_RING) this.#hasRingClients ||= use === "asksIsMine";
@@ -99,7 +115,10 @@ export class IdleOwners {
     this.#checkAt(this.#changedAt + STABLE_MS);
   }
 
-  /** `undefined` if the request is not from this class. */
+  /**
+   * Answers another member's check for idle owners. Returns `undefined` for any other kind of
+   * request.
+   */
   answer(request: unknown): Answer | undefined {
     if (!Array.isArray(request)) return undefined;
     const { clock, requests } = this.#rings;
@@ -133,7 +152,8 @@ export class IdleOwners {
     if (now < this.#changedAt + STABLE_MS) return this.#checkAt(this.#changedAt + STABLE_MS);
     const questions = new Map<string, Watch[]>();
     for (const watch of this.#watches.values()) {
-      // A program that also calls `owner` may forward keys to members that need no ring.
+      // A program that also calls `owner` may forward keys to members that do not need to open the
+      // ring.
       if (watch.ring.use.namesOwners && !watch.ring.use.servesKeys) continue;
       for (const member of this.#successorsIn(watch.ring)) {
         const finding = watch.findings.get(member);
@@ -148,7 +168,10 @@ export class IdleOwners {
     await Promise.all(Array.from(questions, ([member, watches]) => this.#ask(member, watches)));
   }
 
-  /** Leaves out members that cannot answer requests, such as Serf. */
+  /**
+   * Returns the ring's next members in name order, skipping members that cannot answer requests,
+   * such as Serf agents.
+   */
   #successorsIn({ members }: UsedRing): string[] {
     const { self, host } = this.#rings;
     const { membership } = host.need();

@@ -1,11 +1,11 @@
 /**
- * Makes a node that has just joined known to all members of a small cluster, because until then two members own its keys.
+ * Announces a node that has just joined to all members of a small cluster, because its keys have
+ * two owners until every member knows it. After joining, the node exchanges its member list with
+ * each member, and for a while also with each further member that it learns of.
  *
- *     joined ──▶ exchanges its list of members with each ──▶ and for a while with each that it learns of
- *
- * Gossip sends each update a few times, to members chosen at random. In a small cluster, it
- * misses a member once in a few hundred joins. That member learns of the node at the next
- * push/pull, up to 30 s later. In larger clusters an update is sent more often.
+ * Gossip sends each update a few times, to members chosen at random. In a small cluster, it misses
+ * a member once in a few hundred joins. That member learns of the node only at the next push/pull,
+ * up to 30 s later. In larger clusters, an update is sent more often.
  * @module
  */
 import { CONVERGENCE_MS, later, LazySet } from "../../../core/kernel/index.ts";
@@ -15,8 +15,9 @@ import { noop } from "../../../runtime/noop.ts";
 import type { AskingContext } from "./ring-context.ts";
 
 /**
- * A node that joins more members than this relies on gossip alone. From ten members on,
- * memberlist's formula doubles the retransmissions.
+ * Members with which a joining node exchanges its member list directly. A node that joins a cluster
+ * with more members relies on gossip alone, because from ten members on, memberlist's formula
+ * doubles the retransmissions.
  */
 const MAX_JOIN_EXCHANGES = 9;
 
@@ -30,18 +31,18 @@ export class JoinExchanges {
     this.#rings = rings;
   }
 
-  /** The node has joined others. */
+  /** Called when the node has joined a cluster. */
   joined(): void {
     this.#contacted.clear();
     this.#isNewUntil = later(this.#rings.clock.now(), CONVERGENCE_MS);
     this.memberAdded();
   }
 
-  /** The node has learned of another member. */
+  /** Called when the node has learned of another member. */
   memberAdded(): void {
     if (this.#isWaiting || this.#rings.clock.now() > this.#isNewUntil) return;
     this.#isWaiting = true;
-    // One push/pull adds many members in the same turn of the event loop.
+    // Defer the exchange, because one push/pull adds many members in the same event-loop iteration.
     void Promise.resolve().then(() => {
       this.#isWaiting = false;
       this.#exchange();
@@ -51,7 +52,8 @@ export class JoinExchanges {
   #exchange(): void {
     const { self, host } = this.#rings;
     const membership = host.running?.membership;
-    // Counted first: this runs for each new member, and `members()` copies and sorts all members.
+    // Check the count first, because this runs for each new member, and `members()` copies and
+    // sorts all members.
     if (membership === undefined || membership.aliveCount - 1 > MAX_JOIN_EXCHANGES) return;
     const others = membership
       .members()
@@ -61,7 +63,8 @@ export class JoinExchanges {
     for (const { name } of uncontacted) this.#contacted.add(name);
     const addresses = uncontacted.map(({ address }) => address);
     if (addresses.length === 0) return;
-    // A member that cannot be reached learns of this node by gossip, or is suspected soon.
+    // Failures are ignored, because an unreachable member either learns of this node by gossip or
+    // is soon suspected.
     host.request("membership", (id) => ({ type: "join", id, addresses })).catch(noop);
   }
 }

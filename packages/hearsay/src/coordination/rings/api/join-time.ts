@@ -1,8 +1,9 @@
 /**
- * When this node joined its cluster, or rejoined it after others had declared it dead.
+ * Tracks when this node joined its cluster, or rejoined it after other members had declared it
+ * dead.
  *
- *     joined ──▶ here ──paused for long──▶ away ──has read what has happened──▶ here again
- *                  └── refutes its death ─────────────────────────────────────────▲
+ *     joined ──▶ present ──long pause──▶ away ──processes pending packets──▶ rejoined
+ *                   └── refutes its death ──────────────────────────────────────▲
  *
  * @module
  */
@@ -23,8 +24,9 @@ export class JoinTime {
   }
 
   /**
-   * Whether the process was paused for so long that others may own its keys, and has not read their
-   * packets yet. Timers of the application can run before that.
+   * Whether the process was paused for so long that other members may own its keys, and has not
+   * processed their packets yet. The application's timers can run before those packets are
+   * processed.
    */
   get isAway(): boolean {
     const { host, clock } = this.#rings;
@@ -32,7 +34,7 @@ export class JoinTime {
     return machine !== undefined && clock.now() > later(machine.deadline, this.#minDeathMs);
   }
 
-  /** When it joined or rejoined. */
+  /** The time at which the node last joined or rejoined its cluster. */
   get cameAt(): Instant {
     const wokenAt =
       this.#rings.host.running?.driver.troubles.wokenAt(this.#minDeathMs) ?? this.#joinedAt;

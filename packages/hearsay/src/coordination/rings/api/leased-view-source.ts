@@ -1,10 +1,11 @@
 /**
- * The view of a ring with a policy: the agreed members, while the lease of this node lasts. The
- * clock is read at each call.
+ * Provides the view of a ring with a policy. The view consists of the agreed members, and is valid
+ * while this node's lease lasts, so each call reads the clock.
  *
- * The node acts for a key only if it owns it in the committed view and in the one that it has
- * accepted since. While weights change, it uses its own lower weight and the others' higher ones.
- * So no two nodes own the same key.
+ * The node acts for a key only if it owns the key both in the committed view and in the view that
+ * it has accepted since. While weights are changing, the node uses the lower of its own two
+ * weights, and the higher weight of each other member. This ensures that no two nodes own the same
+ * key.
  * @module
  */
 import type { Halt, ViewMember } from "../../agreement/protocol/index.ts";
@@ -72,7 +73,10 @@ export class LeasedViewSource {
   }
 }
 
-/** The view in which this run owns only keys that no other run can own. */
+/**
+ * Returns a view in which this node owns only keys that no other process can own, not even an
+ * earlier process with the same name.
+ */
 function safeViewOf(
   members: readonly ViewMember[],
   self: string,

@@ -1,5 +1,5 @@
 /**
- * What all rings of a node share. `Rings` implements it.
+ * The services that all rings of a node share. `Rings` implements this interface.
  * @module
  */
 import type { MemberView } from "../../../gossip/swim/index.ts";
@@ -39,7 +39,7 @@ export interface RingUse {
   isReported: boolean;
 }
 
-/** What the search for idle owners needs of a `Ring`. */
+/** The part of a `Ring` that the check for idle owners needs. */
 export interface UsedRing {
   readonly name: string;
   readonly options: { readonly rule: unknown };
@@ -47,11 +47,11 @@ export interface UsedRing {
   readonly use: RingUse;
 }
 
-/** For the parts of rings that send requests to other members. */
+/** The context for components that send requests to other members. */
 export interface AskingContext extends RingContext {
-  /** `undefined` with the option `requests: false`. */
+  /** Returns the node's requests, or `undefined` with the option `requests: false`. */
   readonly requests: () => NodeRequests | undefined;
 }
 
-/** A halt, without the member that has it. */
+/** A halt of this node, which therefore needs no member name. */
 export type OwnHalt = Omit<ReportedHalt, "member">;

@@ -1,5 +1,5 @@
 /**
- * What a node reports of a ring, for programs, metrics and the doctor.
+ * The status of a ring, as a node reports it to programs, metrics and the doctor.
  * @module
  */
 import type { Group } from "../../agreement/api/group.ts";
@@ -17,7 +17,7 @@ export interface RingHalt {
   readonly cure: string;
   /** The members whose return, or removal with `forceLeave`, would restore service. */
   readonly missing: readonly string[];
-  /** How long the halt has lasted, in milliseconds. */
+  /** How long the ring or job has been unavailable, in milliseconds. */
   readonly forMs: number;
 }
 

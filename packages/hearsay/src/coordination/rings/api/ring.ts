@@ -1,8 +1,8 @@
 /**
- * A ring: which live member owns which key. Made by `node.ring`.
+ * A ring determines which live member owns which key. It is created by `node.ring`.
  *
- *     the members that the node sees, or with a policy the agreed view ──▶ the owners ──▶ owner, owners, isMine
- *                                                                             └── differs from the last one ──▶ watchers
+ *     the members that the node sees, ──▶ the owners ──▶ owner, owners, isMine
+ *     or with a policy the agreed view        └── if they have changed ──▶ watchers
  *
  * @see docs/run-it-once.md#one-owner-for-each-key
  * @module
@@ -53,7 +53,7 @@ export interface KeyMove {
 export interface RingChange {
   readonly type: "moved";
   readonly ring: string;
-  /** The members that can own keys as of this change. */
+  /** The members that became able to own keys with this change. */
   readonly joined: readonly string[];
   /** The members that can no longer own keys. */
   readonly left: readonly string[];
@@ -76,13 +76,21 @@ const PAUSED: Refused<NoOwnerReason> = {
 /** Owners that one call of `ring.owners` returns. */
 const MAX_OWNERS = 65_536;
 
-/** Assigns each key to one live member. Returned by `node.ring`; see docs/run-it-once.md#one-owner-for-each-key. */
+/**
+ * Assigns each key to one live member. Returned by `node.ring`; see
+ * docs/run-it-once.md#one-owner-for-each-key.
+ */
 export class Ring {
   /** The name of the ring. */
   readonly name: string;
   /** @internal @deprecated Internal. */
   readonly options: ResolvedRingOptions;
-  /** Allows locks under the policy `all`, where each side of a partition has its own. For the adapter of node-cron. @internal @deprecated Internal. */
+  /**
+   * Whether locks are allowed under the policy `all`, where each side of a partition can grant the
+   * same lock. The node-cron adapter sets this.
+   * @internal
+   * @deprecated Internal.
+   */
   allowsLocks = false;
   /** @internal @deprecated Internal. */
   readonly use: RingUse = {
@@ -101,13 +109,13 @@ export class Ring {
   /** Without a policy, the owners come from the members that the node sees. */
   #seen: CurrentOwners = { view: NO_VIEW, earlier: [] };
   #isSeenStale = true;
-  /** The owners of which watchers were notified last. */
+  /** The owners at the time when watchers were last notified. */
   #notified: CurrentOwners | undefined;
   #isWarned = false;
   #isEnded = false;
   #isClosed = false;
 
-  /** `group` is `undefined` for the ring that requests follow when none is open. */
+  /** `group` is `undefined` for the default ring, which requests use when no ring is open. */
   constructor(name: string, options: ResolvedRingOptions, rings: RingContext, group?: Group) {
     this.name = name;
     this.options = options;
@@ -171,7 +179,7 @@ export class Ring {
     return this.#isMine(key);
   }
 
-  /** @internal `isMine` for a request that has arrived. @deprecated Internal. */
+  /** @internal The variant of `isMine` for incoming requests. @deprecated Internal. */
   servesKey(key: string): boolean {
     if (!this.use.servesKeys) this.#rings.idleOwners.noteUse(this, "servesKeys");
     return this.#isMine(key);
@@ -188,16 +196,16 @@ export class Ring {
   /**
    * Resolves with `true` for at most one of all calls with this key in the cluster, and with
    * `false` for the other calls. Use it for scheduled tasks, with a key such as
-   * `"report:2026-12-24T03:00"`. The key expires after three times `ttlMs`, 15 minutes by
-   * default, and can then give `true` again; raise `ttlMs` if calls can be further apart. The call
-   * waits while the policy does not let this node work.
+   * `"report:2026-12-24T03:00"`. The key expires after three times `ttlMs`, 15 minutes by default,
+   * and can then give `true` again; raise `ttlMs` if calls can be further apart. The call waits
+   * while the policy does not let this node work.
    *
    * If the ring cannot tell whether the tick has run, the result is `false` and the node emits
-   * `trouble` with `ERR_TICK_SKIPPED`. While a member runs a version before 0.5, every call resolves
-   * with `false`. With the node option `database` and no `policy`, a tick is a row in the database
-   * and needs no leader.
+   * `trouble` with `ERR_TICK_SKIPPED`. While a member runs a version before 0.5, every call
+   * resolves with `false`. With the node option `database` and no `policy`, a tick is a row in the
+   * database and needs no leader.
    * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many calls wait, or the ring has no
-   * room for another key; the signal's reason if the signal aborts
+   * capacity for another key; the signal's reason if the signal aborts
    */
   once(key: string, options: OnceOptions = {}): Promise<boolean> {
     return this.#rings.host.calls.run(async () => {
@@ -255,7 +263,10 @@ export class Ring {
     return inspection("Ring", { name: this.name, state, policy: this.options.rule });
   }
 
-  /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */
+  /**
+   * @internal
+   * @deprecated Always 0, because with a policy a key moves when its owner's lease has expired.
+   */
   get settleMs(): number {
     return 0;
   }
@@ -266,17 +277,21 @@ export class Ring {
     return rank === -1 ? most : rank;
   }
 
-  /** @internal What its members agree on. @deprecated Internal. */
+  /** @internal The agreement group of the ring's members. @deprecated Internal. */
   get group(): Group {
     return this.#group as Group;
   }
 
-  /** @internal For how many ms this node may act at least. The agent passes it on to its clients. @deprecated Internal. */
+  /**
+   * @internal The minimum time in ms for which this node may still act. The agent passes this value
+   * to its clients.
+   * @deprecated Internal.
+   */
   get leaseMs(): number {
     return this.group.leaseMs;
   }
 
-  /** @internal Why this node names no owner for any key. @deprecated Internal. */
+  /** @internal The reason why this node cannot assign an owner to any key. @deprecated Internal. */
   get refusal(): Refused<NoOwnerReason> | undefined {
     return this.#current().view.refusal;
   }
@@ -286,19 +301,25 @@ export class Ring {
     return ringViewOf(this.group, this.#watch.forMs);
   }
 
-  /** @internal Its halt, once that is reported as a `trouble` event. @deprecated Internal. */
+  /**
+   * @internal The ring's halt, once it has been reported in a `trouble` event.
+   * @deprecated Internal.
+   */
   get lastingHalt(): OwnHalt | undefined {
     const halt = this.#watch.isReported ? this.#halt : undefined;
     return halt && { kind: "ring", name: this.name, ...halt, forMs: this.#watch.forMs };
   }
 
-  /** @internal Members may have changed: invalidates the cached owners. @deprecated Internal. */
+  /**
+   * @internal Invalidates the cached owners, because the members may have changed.
+   * @deprecated Internal.
+   */
   expire(): void {
     this.#isSeenStale = true;
     this.#leased?.expire();
   }
 
-  /** @internal Informs the watchers of what has changed. @deprecated Internal. */
+  /** @internal Notifies the watchers if the owners have changed. @deprecated Internal. */
   refresh(): void {
     if (this.#isEnded || this.#rings.host.running === undefined) return;
     const { rule } = this.options;
@@ -324,7 +345,7 @@ export class Ring {
   #ownerOf(key: string): string | Refused<NoOwnerReason> {
     checkKey(key);
     const owned = this.#current();
-    // A lease ends by itself during a pause.
+    // A ring with a policy needs no check for a pause, because its lease expires during the pause.
     const isAway = this.#leased === undefined && this.#rings.joinTime.isAway;
     return isAway ? PAUSED : ownerIn(owned, this.#rings.self, key);
   }
@@ -342,7 +363,8 @@ export class Ring {
       const draining = rings.groups.draining.withoutKeys(members);
       const { degraded } = rings.groups;
       const view = isReady ? makeView(members, this.options, draining, degraded) : NO_VIEW;
-      // Most changes of members move no key, and then no watcher is called.
+      // Keep the old object if possible: most membership changes move no key, and then no watcher
+      // is called.
       if (!sameView(view, this.#seen.view)) this.#seen = { view, earlier: [] };
       this.#isSeenStale = false;
     }
@@ -362,7 +384,7 @@ export class Ring {
     this.#rings.reportHalt(message, halt.why, this.#watch.lasting("rings", this.name, halt));
   }
 
-  /** Warns if a partition could leave a quorum on both sides: a split brain. */
+  /** Warns if a partition could leave a quorum on both sides (split brain). */
   #checkQuorum(quorum: number): void {
     const { name, options } = this;
     const { length } = this.#rings
@@ -378,7 +400,7 @@ export class Ring {
     this.#rings.host.trouble(new HearsayError("ERR_OPTION", message, details));
   }
 
-  /** `undefined` if no key has moved. */
+  /** Describes the change between two sets of owners. Returns `undefined` if no key has moved. */
   #changeOf(before: CurrentOwners, now: CurrentOwners): RingChange | undefined {
     const weights = new Map(
       before.view.owners.candidates.map(({ name, weight }) => [name, weight]),

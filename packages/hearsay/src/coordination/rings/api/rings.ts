@@ -1,9 +1,10 @@
 /**
  * The rings of a node.
  *
- *     join fail leave update ──▶ Rings ── at the end of the turn ──▶ each ring ──▶ its watchers
+ *     join fail leave update ──▶ Rings ── in a microtask ──▶ each ring ──▶ its watchers
  *
- * A state exchange can bring a thousand members at once. Reads see each at once, and watchers get one change for all.
+ * A state exchange can add a thousand members at once. Reads reflect each new member immediately,
+ * while watchers receive a single change for all of them.
  * @module
  */
 import { timingOf } from "../../agreement/protocol/index.ts";
@@ -42,22 +43,25 @@ export interface RingsParts {
   readonly rng: Rng;
   readonly membership: MembershipConfig;
   readonly buffer: EventBuffer;
-  /** `undefined` with the option `requests: false`. */
+  /** Returns the node's requests, or `undefined` with the option `requests: false`. */
   readonly requests: () => NodeRequests | undefined;
-  /** A halt is about to be reported. */
+  /** Called just before a halt is reported. */
   readonly halted: () => void;
 }
 
 interface OpenRing {
   readonly ring: Ring;
-  /** Whether only jobs or locks have opened it. It then closes with its last user. */
+  /**
+   * Whether the ring was opened only by jobs or locks. Such a ring closes when its last user
+   * releases it.
+   */
   isImplicit: boolean;
   users: number;
 }
 
 /**
- * Open rings. More are refused with `ERR_QUEUE_FULL`. A program needs only a few, so the limit
- * catches a leak.
+ * Open rings of one node. Further rings are rejected with `ERR_QUEUE_FULL`. A program needs only a
+ * few rings, so the limit catches a leak.
  */
 const MAX_RINGS = 1024;
 
@@ -71,7 +75,7 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 ]);
 
 export class Rings implements Subsystem {
-  /** Groups that are listed with the rings: those of maps. */
+  /** The agreement groups of maps, which are listed together with the rings. */
   readonly others: Set<{ readonly view: RingView | undefined }> = new LazySet();
   readonly self: string;
   readonly host: CoordinationHost;
@@ -84,17 +88,22 @@ export class Rings implements Subsystem {
   readonly idleOwners: IdleOwners = new IdleOwners(this);
   /** A halt is reported after this time, which is longer than an election takes. */
   readonly haltMs: number;
-  /** `undefined` without a database. */
+  /**
+   * The policy that uses the database as the arbiter, or `undefined` if the node has no database.
+   */
   readonly #databasePolicy: RingPolicy | undefined;
   readonly #halted: () => void;
   readonly #openWatchers = new LazyMap<string, () => void>();
   readonly #joinExchanges = new JoinExchanges(this);
   readonly #open = new LazyMap<string, OpenRing>();
-  /** The ring of all members, for requests of names for which no ring is open. */
+  /** The ring of all members, which routes requests whose name has no open ring. */
   #defaultRing: Ring | undefined;
   #members: readonly MemberView[] | undefined;
   #isRefreshDue = false;
-  /** Why no further ring can name owners: the node was stopped. */
+  /**
+   * The error with which the node was stopped. Rings that are opened afterwards end with this
+   * error.
+   */
   #ended: Error | undefined;
 
   constructor({ self, groups, database, rng, membership, buffer, requests, halted }: RingsParts) {
@@ -124,8 +133,9 @@ export class Rings implements Subsystem {
   }
 
   /**
-   * Opens a ring for a job or a lock, until `takeBack`.
-   * @param isForLocks whether the ring may take standby voters
+   * Acquires a reference to a ring for a job or a lock, opening the ring if necessary. Release the
+   * reference with `takeBack`.
+   * @param isForLocks whether the ring may use standby voters
    * @throws HearsayError as `open` does
    */
   lend(name: string, options: RingOptions, isForLocks = false): Ring {
@@ -136,13 +146,19 @@ export class Rings implements Subsystem {
     return open.ring;
   }
 
-  /** Closes a ring, unless the program has opened it too, or another job or lock still uses it. */
+  /**
+   * Releases a reference to a ring. This closes the ring, unless the program has opened it too, or
+   * another job or lock still uses it.
+   */
   takeBack(ring: Ring): void {
     const open = this.#open.get(ring.name);
     if (open?.ring === ring && --open.users === 0 && open.isImplicit) ring.close();
   }
 
-  /** The policy of a ring that is opened without one. Maps in memory do not depend on the database. */
+  /**
+   * The policy of a ring that is opened without a policy. The ring of map updates does not default
+   * to the database, because in-memory maps must not depend on it.
+   */
   defaultPolicy(name: string): RingPolicy {
     return name === UPDATE_REQUESTS ? "all" : (this.#databasePolicy ?? "all");
   }
@@ -157,14 +173,17 @@ export class Rings implements Subsystem {
     this.#openWatchers.set(name, watcher);
   }
 
-  /** The ring that requests of this name follow: the one that is open, else one of all members. */
+  /**
+   * The ring that routes requests with this name: the open ring of that name, or otherwise the ring
+   * of all members.
+   */
   followed(name: string): Ring {
     const open = this.#open.get(name);
     if (open !== undefined) return open.ring;
     return (this.#defaultRing ??= new Ring(DEFAULT_RING, resolveRingOptions({}), this));
   }
 
-  /** A ring was closed. */
+  /** Removes a ring that has been closed. */
   forget({ name }: Pick<Ring, "name">): void {
     this.#open.delete(name);
     this.idleOwners.forget(name);
@@ -172,8 +191,8 @@ export class Rings implements Subsystem {
   }
 
   /**
-   * The members that the node sees, without itself once it leaves.
-   * @throws HearsayError `ERR_STATE` while the node does not run
+   * The members that the node sees. The list excludes this node once it is leaving.
+   * @throws HearsayError `ERR_STATE` if the node is not running
    */
   visibleMembers(): readonly MemberView[] {
     if (this.#members !== undefined) return this.#members;
@@ -182,7 +201,10 @@ export class Rings implements Subsystem {
     return this.#members;
   }
 
-  /** Reports the halt of a ring or a job. From now on, the node answers `node.halts` of others. */
+  /**
+   * Reports the halt of a ring or a job. After the first report, the node answers the `node.halts`
+   * requests of other members.
+   */
   reportHalt(message: string, why: string, lasting: Lasting): void {
     this.#halted();
     this.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }), lasting);
@@ -216,7 +238,9 @@ export class Rings implements Subsystem {
     return false;
   }
 
-  /** The node is ready, or has found others after all. */
+  /**
+   * Called when the node becomes ready, and again if a node that started alone finds other members.
+   */
   ready(): void {
     if (this.groups.readiness.by === "joined") {
       this.joinTime.markJoined();
@@ -225,7 +249,7 @@ export class Rings implements Subsystem {
     this.#changed();
   }
 
-  /** The node gives up its keys at once, before others learn that it leaves. */
+  /** Gives up this node's keys immediately, before other members learn that it is leaving. */
   leave(): void {
     this.groups.isLeaving = true;
     this.#changed();

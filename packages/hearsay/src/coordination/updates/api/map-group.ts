@@ -1,9 +1,11 @@
 /**
- * The replicas of one map, as a group of agreement. Its coordinator owns all keys of the map.
+ * The agreement group formed by the replicas of one map. The group's leader owns all keys of the
+ * map.
  *
- * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any replica. With a policy,
- * it begins only where that ring may act, so a partition causes no split brain. A map with a policy of its own does not wait for that ring: its
- * group begins when the map is opened.
+ * The group has the policy and the tags of the ring "hearsay.maps", and starts with the first
+ * update on any replica. With a policy, it starts only on nodes where that ring may act, so a
+ * partition causes no split brain. A map with its own policy does not wait for that ring: its group
+ * starts when the map is opened.
  * @module
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
@@ -20,11 +22,11 @@ import { shownName } from "../../../gossip/maps/api/map-reports.ts";
 
 export class MapGroup {
   readonly group: Group;
-  /** The policy, as requests name it. */
+  /** The name of the policy, in the form that update requests carry. */
   readonly rule: string;
   readonly #rings: Rings;
   readonly #name: string;
-  /** Whether its options are those of the ring "hearsay.maps". */
+  /** Whether the group takes its options from the ring "hearsay.maps". */
   readonly #followsRing: boolean;
   readonly #watch: HaltWatch;
   #asked = 0;
@@ -40,7 +42,7 @@ export class MapGroup {
     if (this.hasPolicy && !this.group.isClosed) rings.others.add(this);
   }
 
-  /** `undefined` before the first update. */
+  /** The status of the group, or `undefined` before the first update. */
   get view(): RingView | undefined {
     const { group } = this;
     if (group.state?.isDormant !== false) return undefined;
@@ -52,6 +54,7 @@ export class MapGroup {
   }
 
   /**
+   * Returns the member to which an update should be sent.
    * @param waitMs how long the call may wait
    * @throws HearsayError `ERR_NO_OWNER`, with the reason
    */
@@ -64,14 +67,18 @@ export class MapGroup {
     const { state, coordinator } = group;
     if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
     if (state?.replicated !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
-    // A node that may not found the group asks others, until a replica does.
+    // A node that may not bootstrap the group asks the other members in turn, until a replica
+    // bootstraps it.
     const others = group.isEligible ? [] : rings.followed(UPDATE_REQUESTS).members;
     const other = others[this.#asked++ % others.length];
     if (other !== undefined) return other;
     throw this.#noOwner({ why: "notAgreed", words: group.halt.words });
   }
 
-  /** Begins to agree with the other replicas. Returns why updates are forbidden here. */
+  /**
+   * Starts agreement with the other replicas. If updates are not allowed on this node, returns the
+   * reason instead.
+   */
   wake(): Refused<NoOwnerReason> | undefined {
     if (this.group.isBlocked) return this.group.halt;
     const isGuarded = this.#followsRing && this.hasPolicy && !this.group.isClosed;
@@ -86,7 +93,11 @@ export class MapGroup {
     if (group.isClosed) this.#rings.others.delete(this);
   }
 
-  /** A map with its own policy cannot distinguish a partition from an election. So a call waits, unless the halt is older than its timeout. */
+  /**
+   * Returns the error for a call on a halted group. A map with its own policy cannot distinguish a
+   * partition from an election, so the error lets the call keep waiting, unless the halt has
+   * already lasted longer than the call's timeout.
+   */
   #halted(waitMs: number): HearsayError {
     const { why, words, cure, missing } = this.group.halt;
     if (missing.length === 0) return this.#noOwner({ why: "notAgreed", words });
@@ -100,7 +111,7 @@ export class MapGroup {
   }
 
   #report(forMs: number): void {
-    // That ring reports a halt of its own.
+    // If the ring "hearsay.maps" is halted too, it reports the halt itself.
     const ring = this.#rings.find(UPDATE_REQUESTS);
     if (this.#followsRing && ring?.group.isHalted !== false) return;
     const { halt } = this.group;

@@ -1,9 +1,11 @@
 /**
  * Read-modify-write (`update`, `add`, `latest`) for all maps of a node.
  *
- *     OwnUpdates ── request ──▶ MapUpdates of the leader ── command ──▶ the machine (coordination/updates/protocol/)
+ *     OwnUpdates ── request ──▶ MapUpdates of the leader ── command ──▶ the state machine
  *
- * A map gets its group with its first update here, when another replica asks for the group, or when the program sets a policy.
+ * The state machine is in coordination/updates/protocol/. A map's agreement group is created at the
+ * first update on this node, when another replica asks for the group, or when the program sets a
+ * policy.
  * @module
  */
 import { HearsayError, LazyMap, optionError } from "../../../core/kernel/index.ts";
@@ -24,16 +26,16 @@ import { OwnUpdates } from "./own-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 
-/** One map that is open, or whose replica drains. */
+/** A map that is open, or whose replica is still draining. */
 interface Entry {
   readonly store: string;
-  /** The policy of this map, in place of that of the ring "hearsay.maps". */
+  /** The map's own policy, which overrides the policy of the ring "hearsay.maps". */
   policy: ResolvedRingOptions | undefined;
   own?: OwnUpdates;
   replicas?: MapGroup;
   /** Whether the program has closed the map. */
   isReleased?: boolean;
-  /** The wait of `whenCurrent`. */
+  /** The pending call of `whenCurrent`, if there is one. */
   wait?: Readonly<Record<"callback" | "cancel" | "unwatch", (error?: Error) => void>>;
 }
 
@@ -66,7 +68,10 @@ export class MapUpdates {
     });
   }
 
-  /** This node has loaded the snapshot of a map that is not open, for another node. */
+  /**
+   * Tells agreement that this node has loaded the snapshot of a map that is not open here, in order
+   * to serve it to another node.
+   */
   lent(store: string): void {
     this.#node.rings.groups.command({ type: "lent", ring: GROUP_PREFIX + store });
   }
@@ -86,7 +91,8 @@ export class MapUpdates {
   }
 
   /**
-   * For a map that is open: `holdAll` opens maps without their policy.
+   * Sets the policy of a map that is already open. This is needed because `holdAll` opens maps
+   * without their policy.
    * @throws HearsayError `ERR_OPTION`
    */
   setPolicy(store: string, policy: ResolvedRingOptions): void {
@@ -101,8 +107,10 @@ export class MapUpdates {
   }
 
   /**
-   * A map has ended its search. After a restart, its latest updates may be only in the voters' files, and count once a quorum has
-   * confirmed them. Calls back when the store has them, or when the wait has been reported as too long.
+   * Waits until a map that has finished its search also has its latest updates. After a restart,
+   * those updates may exist only in the voters' files, and are valid only once a quorum has
+   * confirmed them. Calls back when the store has the updates, or after reporting that the wait has
+   * timed out.
    */
   whenCurrent(store: string, callback: (error?: Error) => void): void {
     const { host, haltMs } = this.#node.rings;
@@ -117,7 +125,8 @@ export class MapUpdates {
       const { why, words, cure } = group.halt;
       const name = JSON.stringify(shownName(store));
       const message = `map ${name} is ready, but may lack its latest updates until a quorum confirms them: ${words}. ${cure}`;
-      // Not merged with other maps, because the report must precede this map's `ready()`.
+      // This report is not batched with those of other maps, because it must be emitted before this
+      // map's `ready()` resolves.
       host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
       this.#endWait(entry)?.();
     });
@@ -130,14 +139,16 @@ export class MapUpdates {
     ready();
   }
 
-  /** The node has stopped. */
+  /** Called when the node has stopped. */
   stop(): void {
     this.#node.stranded.close();
   }
 
   /**
-   * The program has closed the map, but can open the draining replica again. A ring without disks loses its epoch with its last
-   * member, so the node stays a member until `drained`. So does a closing node, whose successor may not have joined yet.
+   * Called when the program has closed the map. The program can still reopen the draining replica.
+   * A ring without disks loses its epoch when its last member leaves, so the node stays a member
+   * until `drained` is called. A closing node also stays a member, because its successor may not
+   * have joined yet.
    */
   released(store: string): void {
     const entry = this.#entries.get(store);
@@ -148,19 +159,19 @@ export class MapUpdates {
     else this.closed(store);
   }
 
-  /** The store of a released map is about to close, or passes to a migration. */
+  /** Called when the store of a released map is about to close, or is taken over by a migration. */
   drained(store: string): void {
     if (this.#entries.get(store)?.isReleased === true) this.closed(store);
   }
 
-  /** While its store is still there. */
+  /** Removes a map and closes its group. This must be called while the map's store still exists. */
   closed(store: string): void {
     const entry = this.#entries.get(store);
     this.#entries.delete(store);
     entry?.replicas?.group.close();
   }
 
-  /** For a map that is open. */
+  /** Returns the object through which this node updates a map. The map must be open. */
   of(store: string): OwnUpdates {
     const entry = this.#entries.get(store) as Entry;
     entry.own ??= new OwnUpdates(
@@ -172,13 +183,16 @@ export class MapUpdates {
     return entry.own;
   }
 
-  /** For a durable map whose other replicas may still have only this policy. */
+  /**
+   * Returns the object that performs the updates of a durable map whose other replicas may still be
+   * plain replicas with this policy.
+   */
   forwarding(store: string, { rule }: ResolvedRingOptions, durable: KeyUpdates): KeyUpdates {
     const leader = (): string | undefined => this.#entries.get(store)?.replicas?.group.coordinator;
     return new MigratingUpdates(store, String(rule), this.#node, durable, leader);
   }
 
-  /** For a map that is open. */
+  /** Whether a map has a policy. The map must be open. */
   hasPolicy(store: string): boolean {
     return this.#optionsOf(this.#entries.get(store) as Entry).rule !== "all";
   }
@@ -188,7 +202,7 @@ export class MapUpdates {
     return group?.mayAct === true && group.coordinator === this.#node.rings.self;
   }
 
-  /** Takes the events of updates; false for any other event. */
+  /** Handles the events of the updates protocol. Returns false for any other event. */
   deliver(given: NodeEvent): boolean {
     const event = given as UpdatesEvent;
     switch (event.type) {
@@ -200,7 +214,8 @@ export class MapUpdates {
           call?.reject(new HandlerRefusal(refusal.code, refusal.message, refusal.hasRun));
         else if (error) call?.reject(Object.assign(new Error(error.message), error));
         else call?.resolve(answer);
-        // The caller gets `ERR_HANDLER`, and may be on another node.
+        // Report the refusal on this node, because the caller only gets `ERR_HANDLER` and may be on
+        // another node.
         if (error?.code === "ERR_QUEUE_FULL")
           this.#node.rings.host.calls.refused(new HearsayError(error.code, error.message));
         return true;
@@ -238,7 +253,7 @@ export class MapUpdates {
     }
   }
 
-  /** Returns the callback of `whenCurrent`, if one waits. */
+  /** Ends the pending call of `whenCurrent`, if there is one, and returns its callback. */
   #endWait(entry: Entry | undefined): ((error?: Error) => void) | undefined {
     const wait = entry?.wait;
     delete entry?.wait;
@@ -282,7 +297,7 @@ export class MapUpdates {
 
   #readOptions(): void {
     const { tags, policy } = this.#node.rings.find(UPDATE_REQUESTS)?.options ?? {};
-    // One replica owns all keys, so weights mean nothing.
+    // Weights are dropped, because one replica owns all keys.
     const options = resolveRingOptions(
       tags === undefined ? {} : { tags: Object.fromEntries(tags), policy: policy ?? "all" },
     );
@@ -303,7 +318,10 @@ export class MapUpdates {
     if (callback !== undefined) this.whenCurrent(entry.store, callback);
   }
 
-  /** With a policy, the disk may have votes and updates of an earlier process. */
+  /**
+   * A map with a policy joins its group immediately, because the disk may hold votes and updates of
+   * an earlier process.
+   */
   #joinIfUsed(entry: Entry): void {
     const isUsed = this.#node.rings.groups.announcedRule(GROUP_PREFIX + entry.store) === "all";
     if (isUsed || this.#optionsOf(entry).rule !== "all") this.#join(entry);

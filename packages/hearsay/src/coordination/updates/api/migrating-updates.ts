@@ -1,6 +1,8 @@
 /**
- * The updates of a durable map with `forwardUpdates`. While replicas without the option `durable` remain, the leader of the old ring
- * still decides all updates, so a rolling deployment needs no pause. Afterwards the database decides, once it has imported their rows.
+ * Routes the updates of a durable map with `forwardUpdates`. While replicas without the `durable`
+ * option remain, the leader of the old ring still decides all updates, so a rolling deployment
+ * needs no pause. Afterwards the database decides updates, once the rows of those replicas have
+ * been imported.
  * @module
  */
 import { later } from "../../../core/kernel/index.ts";
@@ -11,7 +13,10 @@ import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 import type { ChangeValues } from "../../../gossip/maps/api/value-change.ts";
 import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-options.ts";
 
-/** Ends a request between two attempts, when no attempt can have changed the map. */
+/**
+ * This error aborts a request between two attempts, at a point where no attempt can have changed
+ * the map.
+ */
 const NO_PLAIN_REPLICA = new Error("no replica without the option durable remains");
 
 export class MigratingUpdates implements KeyUpdates {
@@ -23,8 +28,8 @@ export class MigratingUpdates implements KeyUpdates {
   #asked = 0;
 
   /**
-   * @param rule the policy of the plain replicas, as requests name it
-   * @param known the leader, if this node votes in the old ring and knows one
+   * @param rule the policy of the plain replicas, in the form that update requests carry
+   * @param known returns the leader, if this node votes in the old ring and knows its leader
    */
   constructor(
     store: string,
@@ -70,7 +75,10 @@ export class MigratingUpdates implements KeyUpdates {
     return this.#node.rings.host.running?.durable?.plainReplicas(this.#store) ?? [];
   }
 
-  /** A replica that is not the leader refuses the request, and the next attempt asks another replica. */
+  /**
+   * Returns the leader of the old ring, or a guess. A replica that is not the leader rejects the
+   * request, and the next attempt asks another replica.
+   */
   #leader(): string {
     const replicas = this.#plainReplicas();
     if (replicas.length === 0) throw NO_PLAIN_REPLICA;

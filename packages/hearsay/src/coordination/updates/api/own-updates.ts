@@ -1,9 +1,12 @@
 /**
- * The updates that this node makes to one map. Each is a compare-and-swap at the owner.
+ * The updates that this node makes to one map. Each update is a compare-and-swap on the leader,
+ * which owns the map's keys.
  *
- *     caller   4 ◀──── "it is 4, and your turn" ── owner
- *              4 ──fn──▶ 5 ── "4 becomes 5" ─────▶ owner: done, or "no: it is 6", and the function runs again
+ *     caller   4 ◀──── "the value is 4, and it is your turn" ── leader
+ *              4 ──fn──▶ 5 ── "replace 4 with 5" ─────────────▶ leader
  *
+ * The leader either confirms the swap, or replies with the current value, and the function runs
+ * again.
  * @module
  */
 import { encodeBase64 } from "../../../core/codec/index.ts";
@@ -37,20 +40,23 @@ export interface UpdatingNode {
   readonly stranded: StrandedCalls;
 }
 
-/** `undefined` while the map has no store. */
+/** Returns the local values of a key, or `undefined` while the map has no store. */
 type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
 
 /**
- * UTF-16 code units in the key of an update's request. A longer key is truncated, which is harmless
- * because the request's value has the whole key.
+ * UTF-16 code units in the routing key of an update request. A longer key is truncated, which is
+ * harmless because the request's payload contains the whole key.
  */
 const MAX_UNITS = 80;
-/** Ends a request that names a policy which the map has replaced since. */
+/** This error aborts a request whose policy is no longer the policy of the map. */
 const OTHER_POLICY = new Error("the policy of the map has changed");
 
 const VALUES = /* @__PURE__ */ new Slab();
 
-/** An encoding that may keep its bytes gets a copy of them, so they need no buffer of their own. */
+/**
+ * The decoded bytes can share a slab, because an encoding that may retain its input is given a
+ * copy.
+ */
 function bytesToDecode(base64: string): Uint8Array {
   return updatedBytes(base64, VALUES);
 }
@@ -61,8 +67,9 @@ export class OwnUpdates implements KeyUpdates {
   readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
   readonly #localValues: LocalValues;
   /**
-   * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
-   * the owner's values, unless it has failed.
+   * The latest update of each key that is in flight on this node. The next update of the key waits
+   * for it instead of racing against it. The promise resolves with the leader's values, or with
+   * `undefined` if the update has failed.
    */
   readonly #last = new LazyMap<string, Promise<readonly string[] | undefined>>();
 
@@ -78,14 +85,14 @@ export class OwnUpdates implements KeyUpdates {
     this.#replicas = replicas;
   }
 
-  /** Has the owner add to the number of a key. Resolves with the new one. */
+  /** Asks the leader to add to the number stored under a key. Resolves with the new number. */
   add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number> {
     const { timeoutMs, signal, ttlMs } = options;
     const addition = { store: this.#store, key, amount, ttlMs };
     return this.#ask(addition, { timeoutMs, signal }) as Promise<number>;
   }
 
-  /** The values that the owner has. */
+  /** Reads the values of a key from the leader. */
   async read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]> {
     const { timeoutMs, signal } = options;
     const read = { store: this.#store, key, before: [], turn: "none" } as const;
@@ -93,11 +100,14 @@ export class OwnUpdates implements KeyUpdates {
     return (result as SwapResult).values.map(bytesToDecode);
   }
 
-  /** Settles when the owner has taken what `change` makes of its value. */
+  /**
+   * Resolves when the leader has accepted the result of applying `change` to the leader's value.
+   */
   async update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void> {
     const earlier = this.#last.get(key);
     const own = this.#try(key, change, options, earlier);
-    // One that gives up does not let the next overtake the earlier ones.
+    // Also wait for the earlier updates, so that the next update cannot overtake them if this one
+    // gives up early.
     const last = (earlier?.then(() => own) ?? own).catch(() => undefined);
     this.#last.set(key, last);
     const forget = (): void => {
@@ -147,7 +157,8 @@ export class OwnUpdates implements KeyUpdates {
           (pending) => inTime(pending, "the function has not returned"),
         );
         if ("error" in outcome) {
-          // No swap checks a failure, and it may be due to a stale value.
+          // The function may have thrown because of a stale local value, and no swap follows to
+          // detect that. So an optimistic update retries with the leader's value.
           if (optimistic !== true || hasTurn) throw outcome.error;
           before = await take();
           hasTurn = true;
@@ -162,13 +173,16 @@ export class OwnUpdates implements KeyUpdates {
         before = result.values;
       }
     } catch (error) {
-      // If this is lost, the turn ends by its time.
+      // Give up the turn. If this request is lost, the turn times out.
       if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: RESPONSE_MS }).catch(noop);
       throw error;
     }
   }
 
-  /** @param mayStrand whether the call gives up on a replaced leader; it is repeated if it has `retry` */
+  /**
+   * @param mayStrand whether the call stops waiting for a leader that has been replaced; the call
+   * is then retried if it has the option `retry`
+   */
   async #ask(
     asked: AskedUpdate,
     options: RequestOptions & { timeoutMs: number },

@@ -1,6 +1,6 @@
 /**
- * A replicated map whose updates a leader orders. The map's policy defines the quorum, and can
- * change while the map is open. Without a policy, each side of a partition has its own leader.
+ * A replicated map whose updates are ordered by a leader. The map's policy defines the quorum, and
+ * can change while the map is open. Without a policy, each side of a partition has its own leader.
  * @module
  */
 import type { KindNames } from "../../../gossip/maps/protocol/index.ts";
@@ -17,7 +17,9 @@ import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 
 export class QuorumBackend extends GossipBackend {
   readonly #updates: MapUpdates;
-  /** A node that has stopped does not open its backends. */
+  /**
+   * This stays false on a node that has stopped, because such a node does not open its backends.
+   */
   #isOpen = false;
 
   constructor(

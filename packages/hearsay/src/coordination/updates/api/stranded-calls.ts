@@ -1,6 +1,7 @@
 /**
- * Ends the wait for a leader that was replaced and does not answer. The failure detector can need longer than a call's timeout to
- * declare a paused leader dead, while the next leader is elected within two seconds.
+ * Fails stranded calls: requests that wait for a leader that has been replaced and does not answer.
+ * The failure detector can take longer than a call's timeout to declare a paused leader dead,
+ * whereas the next leader is elected within two seconds.
  * @module
  */
 import { later, LazySet, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -11,7 +12,10 @@ interface AwaitedCall {
   readonly leaderOf: () => string;
   readonly reject: (error: unknown) => void;
   to: string | undefined;
-  /** Whether the last check found another leader. A leader that has handed over still answers in time. */
+  /**
+   * Whether the previous check found a different leader. A call fails only at the second such
+   * check, because a leader that has transferred leadership still answers in time.
+   */
   isReplaced: boolean;
   error: StrandedError | undefined;
 }
@@ -37,7 +41,10 @@ export class StrandedCalls {
     this.#rings = rings;
   }
 
-  /** Sends a request, and rejects with a `StrandedError` if it is stranded. No further attempt of it is sent then. */
+  /**
+   * Sends a request, and rejects with a `StrandedError` if the request is stranded. The request is
+   * not retried after that.
+   */
   watch(leaderOf: () => string, send: (route: () => string) => Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const call: AwaitedCall = {
@@ -62,7 +69,10 @@ export class StrandedCalls {
     });
   }
 
-  /** The node has stopped. Until then the timer outlasts its calls, so that they need no timers of their own. */
+  /**
+   * Cancels the timer when the node has stopped. Until then, the shared timer keeps running after
+   * its calls have settled, so that calls need no timers of their own.
+   */
   close(): void {
     this.#isClosed = true;
     this.#cancelCheck?.();
@@ -96,7 +106,7 @@ function hasOtherLeader({ leaderOf, to }: AwaitedCall): boolean {
   try {
     return leaderOf() !== to;
   } catch {
-    // No leader is known yet, so the old one may still answer.
+    // No new leader is known yet, so the old leader may still answer.
     return false;
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Each replica copies the committed records of a map's ring into its store, and reports the checkpoints that the store has.
+ * Each replica copies the committed records of a map's ring into its store, and reports which
+ * checkpoint the store has reached.
  *
  *     committed records ──the map is ready──▶ store ──with a disk, its snapshot──▶ kept
  *     records that have left the replicated state ──▶ a comparison with the leader ──┘
@@ -15,12 +16,15 @@ import type { UpdatesEvent } from "./events.ts";
 import { mutate, STORING, UNAWAITED } from "./map-state.ts";
 import type { MapStep } from "./map-state.ts";
 
-/** Pauses between two checks of a comparison or a snapshot. They double, from a local round trip to more than one round. */
+/**
+ * The bounds of the delay between two checks whether a comparison or a snapshot has finished. The
+ * delay doubles, from a local round trip to more than one anti-entropy round.
+ */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1600;
 /**
- * A snapshot is written early if that takes at least one record out of the voters' files for so
- * many of its keys. A large map is not rewritten for a few updates.
+ * A snapshot is written early only if that removes at least one record from the voters' files per
+ * this many keys of the map. This keeps a large map from being rewritten for a few updates.
  */
 const KEYS_PER_RECORD = 8;
 
@@ -30,18 +34,22 @@ export function takeRecords({ map }: MapStep, committed: CommittedRecords): void
   map.checkpoints = checkpoints;
   if (!isWhole) return;
   map.lacking = checkpoints.base;
-  // The map may have been opened again, with a new store.
+  // Reset what is known about the store, because the map may have been reopened with a new store.
   map.noted = undefined;
   map.markedEpoch = undefined;
   map.savedChanges = 0;
 }
 
-/** The rows merge like those of any other replica. The prefix keeps a record of the new replicated state from replacing them before that. */
+/**
+ * Queues the records of an abandoned replicated state, whose rows are merged like those of any
+ * other replica. The `~` prefix keeps a record of the new replicated state from replacing them in
+ * the queue before they are merged.
+ */
 export function takeAbandoned({ map }: MapStep, records: readonly ReplicatedRecord[]): void {
   for (const { key, value } of records) if (value !== undefined) map.waiting.set(`~${key}`, value);
 }
 
-/** Does all that the store allows now. */
+/** Stores the waiting records and advances the checkpoint, as far as the store currently allows. */
 export function storeRecords(step: MapStep): void {
   const { map, store } = step;
   const { checkpoints } = map;
@@ -59,7 +67,10 @@ export function storeRecords(step: MapStep): void {
   keep(step, store, next === "" ? base : next);
 }
 
-/** The store has answered. It refuses records while it has no room for them. */
+/**
+ * Handles the store's response to a mutation. The store rejects records while it has no capacity
+ * for them.
+ */
 export function endStoring(step: MapStep, isDone: boolean): void {
   const { map, store } = step;
   const { storing, waiting } = map;
@@ -73,7 +84,10 @@ export function endStoring(step: MapStep, isDone: boolean): void {
   storeRecords(step);
 }
 
-/** Whether the ring has a history, such as one from before a restart, of which the store may lack updates. */
+/**
+ * Whether the store may lack updates from the ring's history, such as updates from before a
+ * restart.
+ */
 export function isBehind({ map, ring }: MapStep): boolean {
   if (map.checkpoints !== undefined) return map.lacking !== undefined || map.waiting.size > 0;
   return (ring.replicated ?? ring.awaited ?? ring.role.leader) !== undefined;
@@ -117,7 +131,7 @@ function report({ parts, ring, effects }: MapStep, checkpoint: string | undefine
   effects.command(parts.agreement.name, { type: "keep", ring: ring.name, checkpoint });
 }
 
-/** Returns false if a retry is planned already. */
+/** Schedules a retry. Returns false if a retry is already scheduled. */
 function retryLater({ map, now }: MapStep): boolean {
   if (map.retryAt !== NEVER) return false;
   map.pauseMs = Math.min(Math.max(2 * map.pauseMs, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);

@@ -1,5 +1,6 @@
 /**
- * Compare-and-swap and atomic addition: the requests to the leader of a map, and the leader's decision. Values travel in base64.
+ * Compare-and-swap and atomic addition: the requests to the leader of a map, and the leader's
+ * decision. Values are sent as base64.
  * @module
  */
 import { decodeBase64In, encodeBase64, encodeUtf8 } from "../../../core/codec/index.ts";
@@ -14,20 +15,25 @@ interface OfKey {
   readonly rule?: string | undefined;
 }
 
-/** @internal Replaces the values of a key, if they are still those of `before`. */
+/** @internal A request to replace the values of a key, provided that they still equal `before`. */
 export interface CompareAndSwap extends OfKey {
   readonly before: readonly string[];
-  /** `undefined` deletes the key. */
+  /** The new value, or `undefined` to delete the key. */
   readonly after?: string | undefined;
-  /** It only asks for the values, with the turn or without, or gives the turn back. */
+  /**
+   * If set, the request writes nothing. `take` reads the values and acquires the turn on the key,
+   * `none` only reads the values, and `pass` gives up the turn.
+   */
   readonly turn?: "take" | "none" | "pass" | undefined;
-  /** The call is `map.take`, which must not get a value that may have been taken already. */
+  /**
+   * Whether the call is `map.take`, which must not return a value that may already have been taken.
+   */
   readonly isTake?: boolean | undefined;
-  /** The caller has lost a turn already. */
+  /** Whether the caller has already had a turn in this update, and was too slow to use it. */
   readonly isSlow?: boolean | undefined;
 }
 
-/** Adds to a number. */
+/** A request to add to the number stored under a key. */
 export interface ValueAddition extends OfKey {
   readonly amount: number;
 }
@@ -35,7 +41,10 @@ export interface ValueAddition extends OfKey {
 /** @internal */
 export type AskedUpdate = CompareAndSwap | ValueAddition;
 
-/** @internal The answer to a compare-and-swap. If it is not done, the caller has the turn. */
+/**
+ * @internal The answer to a compare-and-swap. If `isDone` is false, the caller now has the turn on
+ * the key.
+ */
 export interface SwapResult {
   readonly isDone: boolean;
   readonly values: readonly string[];
@@ -44,15 +53,18 @@ export interface SwapResult {
 /** @internal */
 export interface UpdateOutcome {
   readonly answer: SwapResult | number;
-  /** Whether the key must be written. A value that stays the same is written too: that renews or clears its time to live. */
+  /**
+   * Whether the key must be written. An unchanged value is written too, because the write renews or
+   * clears its time to live.
+   */
   readonly isWrite: boolean;
   readonly value: Uint8Array | undefined;
 }
 
 /**
  * @internal
- * @param known the values of the key, the latest first
- * @throws Error if there is no whole number to add to, or the request is invalid
+ * @param known the values of the key, latest first
+ * @throws Error if the value to add to is not an integer, or the request is invalid
  */
 export function decideUpdate(asked: AskedUpdate, known: readonly Uint8Array[]): UpdateOutcome {
   if ("amount" in asked) {

@@ -1,8 +1,10 @@
 /**
- * The rule that lets `take` give a value at most once: only the epoch in which a value was written may give it.
+ * Ensures that `take` returns a value at most once: a value may be taken only in the epoch in which
+ * it was written.
  *
- * An epoch loses no commit, so its leader knows whether the value was taken. A row names its epoch in the name of its writer,
- * `WRITER@EPOCH`, which all versions store and replicate unchanged.
+ * No commit is lost within an epoch, so the epoch's leader knows whether the value was taken. A row
+ * records its epoch in its writer name, `WRITER@EPOCH`, which all versions of hearsay store and
+ * replicate unchanged.
  * @see docs/protocols/one-time-values.md
  * @module
  */
@@ -20,7 +22,10 @@ export function mayTake(epoch: StateEpoch | undefined, { replica }: Row<unknown>
   return isMarked(replica) ? isOfEpoch(replica, epoch) : epoch.adopts === "unmarked";
 }
 
-/** A caller cannot tell a refused value from a taken value, and not every new epoch follows a reported loss. */
+/**
+ * Reports the first refusal in each epoch. The report is needed because a caller cannot distinguish
+ * a refused value from a taken value, and a new epoch does not always follow a reported loss.
+ */
 export function reportRefusedTake({ map, ring, effects }: MapStep): void {
   const id = ring.replicated?.epoch?.id;
   if (map.reportedEpoch === id) return;
@@ -28,7 +33,10 @@ export function reportRefusedTake({ map, ring, effects }: MapStep): void {
   effects.notify<UpdatesEvent>({ type: "takeRefused", store: map.name });
 }
 
-/** The epoch that a leader must commit before its first decision; `undefined` if the replicated state's epoch stays as it is. */
+/**
+ * The epoch that a leader must commit before its first decision; `undefined` if the replicated
+ * state's epoch stays as it is.
+ */
 export function epochToCommit(step: MapStep, store: MapStore): StateEpoch | undefined {
   const { replicated, term } = step.ring;
   const next = nextEpoch(step, store);
@@ -40,9 +48,11 @@ export function epochToCommit(step: MapStep, store: MapStore): StateEpoch | unde
 function nextEpoch({ map, ring }: MapStep, store: MapStore): StateEpoch | undefined {
   if (map.rule === "all" || ring.replicated === undefined) return undefined;
   const { epoch, position } = ring.replicated;
-  // The publication that has started the present epoch has the same id as that epoch.
+  // The current position's id is not free, because the publication that started the current epoch
+  // has the same id as that epoch.
   const nextId = position.id + 1;
-  // The replicated state comes from version 0.4, and an upgrade loses no commit.
+  // A replicated state without an epoch comes from version 0.4. An upgrade loses no commit, so all
+  // values are adopted.
   if (epoch === undefined) return { id: nextId, adopts: "all" };
   if (!hasCheckpoint(store, epoch.checkpoint ?? "")) return { id: nextId, adopts: "none" };
   if (epoch.adopts !== "undecided") return undefined;
@@ -52,7 +62,10 @@ function nextEpoch({ map, ring }: MapStep, store: MapStore): StateEpoch | undefi
   return { ...epoch, adopts: mayHaveHadRing ? "none" : "unmarked" };
 }
 
-/** `set` bypasses the leader, so each replica marks its own writes. */
+/**
+ * Adds the current epoch to this replica's writer name. Each replica must mark its own writes,
+ * because `set` bypasses the leader.
+ */
 export function markOwnWrites(step: MapStep): void {
   const { map, ring, store } = step;
   const epoch = ring.replicated?.epoch;
@@ -61,7 +74,10 @@ export function markOwnWrites(step: MapStep): void {
   mutate(step, UNAWAITED, { type: "writeAs", writer: markedName(store.map.replica, epoch, store) });
 }
 
-/** The name of a writer in an epoch. `maxKeyBytes` also limits names, so a very low limit shortens both random parts. */
+/**
+ * Returns the name of a writer in an epoch. `maxKeyBytes` also limits writer names, so a very low
+ * limit shortens both random parts of the name.
+ */
 export function markedName(
   writer: string,
   epoch: StateEpoch | undefined,

@@ -7,15 +7,18 @@ import { MAP_RING_PREFIX } from "../../agreement/protocol/index.ts";
 import type { SwapResult } from "./compare-and-swap.ts";
 import type { UpdateCall } from "./update-turns.ts";
 
-/** The name of the tenant. */
+/** The name under which this protocol is registered as a tenant of the node. */
 export const UPDATES = "hearsay.updates";
-/** The ring of a map has this prefix before the name of its store. */
+/** The name of a map's ring is this prefix followed by the name of the map's store. */
 export const GROUP_PREFIX: string = MAP_RING_PREFIX;
 
-/** What the host knows of the time. Only commands that carry it lead to decisions. */
+/** Time information from the host. The leader makes decisions only on commands that carry it. */
 export interface HostTime {
   readonly wallMs: number;
-  /** When the node last joined, or woke from a long pause; `undefined` until it has read what arrived during that pause. */
+  /**
+   * The time at which the node last joined, or resumed after a long pause. It is `undefined` until
+   * the node has processed the packets that arrived during that pause.
+   */
   readonly cameAt: number | undefined;
 }
 
@@ -25,15 +28,21 @@ export type UpdatesCommand = { readonly store: string } & (
   | { readonly type: "cancel"; readonly key: string; readonly id: number }
   /** The answer to `updatesDue`. */
   | { readonly type: "resume"; readonly time: HostTime }
-  /** The map has ended its search. `updatesCurrent` follows if its ring is open. */
+  /**
+   * Reports that the map has finished its search. If the map's ring is open, `updatesCurrent` is
+   * emitted later.
+   */
   | { readonly type: "ready" }
-  /** The answer to `snapshotWanted`: the changes of the store that its snapshot has. */
+  /**
+   * The answer to `snapshotWanted`, with the number of the store's changes that its snapshot
+   * contains.
+   */
   | { readonly type: "stored"; readonly changes: number }
-  /** The node is about to leave the ring: publishes the writes that are no records yet. */
+  /** Publishes the writes that are not yet records, because the node is about to leave the ring. */
   | { readonly type: "flush" }
 );
 
-/** A call has failed. If it has not run, the caller asks again. */
+/** The reason why a call has failed. If the call has not run, the caller retries it. */
 export interface UpdateRefusal {
   readonly code: "ERR_NO_OWNER" | "ERR_UNANSWERED";
   readonly message: string;
@@ -45,19 +54,28 @@ export interface UpdateSettled {
   readonly id: number;
   readonly answer?: SwapResult | number | null;
   readonly refusal?: UpdateRefusal;
-  /** The call is invalid, or the map has no room for its value. */
+  /** Set if the call is invalid, or the map has no capacity for its value. */
   readonly error?: Thrown;
 }
 
 export type UpdatesEvent =
   | UpdateSettled
-  /** Asks for `resume` in the next event-loop iteration, so that calls share a batch and the node reads its sockets. */
+  /**
+   * Asks for `resume` in the next event-loop iteration, so that calls share a batch and the node
+   * can read its sockets in between.
+   */
   | { readonly type: "updatesDue"; readonly store: string }
   /** The store has all updates that this node can know to be committed. */
   | { readonly type: "updatesCurrent"; readonly store: string }
   /** The map continues in a new ring without the rows of these replicas. */
   | { readonly type: "updatesMissing"; readonly store: string; readonly names: readonly string[] }
-  /** `take` has refused a value of another epoch, for the first time in this epoch. */
+  /**
+   * `take` has refused a value that was written in another epoch. This event is emitted once per
+   * epoch.
+   */
   | { readonly type: "takeRefused"; readonly store: string }
-  /** With `isUrgent`, the snapshot must not wait for its interval. */
+  /**
+   * Asks the host to save a snapshot. With `isUrgent`, the host must not wait for the regular
+   * snapshot interval.
+   */
   | { readonly type: "snapshotWanted"; readonly store: string; readonly isUrgent: boolean };

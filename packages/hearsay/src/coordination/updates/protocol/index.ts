@@ -1,11 +1,14 @@
 /**
- * Linearizable updates of maps (`add`, `update` and `latest`), as one pure machine on top of agreement and replication.
+ * Linearizable updates of maps (`add`, `update` and `latest`), implemented as one pure state
+ * machine on top of agreement and replication.
  *
- *     updates, map-state                  the protocol of a node, and what it keeps for each map
- *     leader                              decides calls, commits their rows as records, and answers
- *     compare-and-swap, update-turns      the decision on one call, and the order of calls
- *     committed-records                   each replica copies records into its store, and keeps checkpoints
- *     inheritance                         the updates that the replicated state lacks, after a bootstrap, a recovery or a change of policy
+ *     updates, map-state    the protocol of a node, and its state for each map
+ *     leader                decides calls, commits their rows as records, and answers
+ *     compare-and-swap      decides one call
+ *     update-turns          orders the calls on a key
+ *     committed-records     copies records into each replica's store, and keeps checkpoints
+ *     inheritance           collects the updates that the replicated state lacks after a
+ *                           bootstrap, a recovery or a change of policy
  *
  * @module
  */

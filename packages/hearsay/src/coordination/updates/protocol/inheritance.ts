@@ -1,12 +1,16 @@
 /**
- * Replicas can have rows of updates that the replicated state lacks. Gossip would bring those rows later, and change a value that the leader
- * has already given. So a node pulls the rows before it decides:
+ * Collects updates that exist as rows on replicas, but that the replicated state lacks. Gossip
+ * would deliver those rows later, and would change a value that the leader has already returned. So
+ * a node pulls the rows before it decides any update:
  *
- *     a new ring, or another policy       the founder, or the node that has seen that policy, pulls from all replicas
- *     a recovery, or a continued history  each leader pulls from all replicas, until one has committed `StateEpoch.mergedIn`
- *                                         then each follower pulls from the leader, because it may be the next leader
+ * - In a new ring, the node that bootstrapped the ring pulls from all replicas. After a change of
+ *   policy, each node that has seen the other policy does the same.
+ * - After a recovery, or when a ring continues an earlier history, each leader pulls from all
+ *   replicas, until a leader has committed `StateEpoch.mergedIn`. Each follower then pulls from the
+ *   leader, because it may become the next leader.
  *
- * A replica that closes first transfers its rows to another one. So if a replica disappears before it has answered, all are asked again.
+ * A replica that closes transfers its rows to another replica first. So if a replica disappears
+ * before it has answered, all replicas are asked again.
  * @see docs/protocols/agreement.md#updates-of-maps
  * @module
  */
@@ -15,12 +19,20 @@ import type { UpdatesEvent } from "./events.ts";
 import { UNAWAITED } from "./map-state.ts";
 import type { Inheritance, MapStep } from "./map-state.ts";
 
-/** The first pause between two checks. Later ones are a quarter of the time that has passed. */
+/**
+ * The delay between the first two checks. Later delays are a quarter of the time that has elapsed.
+ */
 const CHECK_MS = 2;
-/** After this time, the ring continues without a silent replica, and reports that. Half of an update's default timeout. */
+/**
+ * After this time, the ring continues without a replica that has not answered, and reports that
+ * replica. The value is half the default timeout of an update.
+ */
 const PATIENCE_MS = 5000;
 
-/** Call it before a whole replicated state is taken. */
+/**
+ * Starts pulling rows if this node has bootstrapped the ring or has seen another policy. Call this
+ * before applying a complete replicated state.
+ */
 export function inheritIfNew(step: MapStep): void {
   const { map, ring } = step;
   const isFirst = map.checkpoints === undefined && ring.replicated?.records.size === 0;
@@ -65,7 +77,10 @@ export function inherit(step: MapStep): void {
   }
 }
 
-/** The replicated state will not have the merged rows, so after a crash only the snapshot has them. */
+/**
+ * Whether the merged rows still have to be saved in a snapshot. The replicated state will not
+ * contain them, so only the snapshot preserves them across a crash.
+ */
 function awaitsSnapshot(
   { map, ring, effects }: MapStep,
   inheritance: Inheritance,

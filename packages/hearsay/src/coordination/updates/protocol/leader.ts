@@ -1,12 +1,15 @@
 /**
  * The leader of a map's ring decides all calls for the map.
  *
- *     all        decide ──▶ write to the store ──▶ answer        the rows follow as records, for the next leader
- *     a policy   decide ──▶ rows as records ──▶ committed ──▶ all replicas merge them ──▶ answer
- *     a read     decide ──▶ answer                               under a read lease; without one, it waits for a commit too
+ *     policy `all`   decide ──▶ write to the store ──▶ answer
+ *                    (the rows are published later as records, for the next leader)
+ *     other policy   decide ──▶ rows as records ──▶ committed ──▶ all replicas merge ──▶ answer
+ *     a read         decide ──▶ answer
+ *                    (under a read lease; without a lease, a read also waits for a commit)
  *
- * With a policy, no row enters a store before it is committed, and each has a later stamp than the row that it replaces. So neither
- * a deposed leader nor a wrong clock can undo an answer. Calls that arrive during a commit share the next one.
+ * With a policy, no row enters a store before it is committed, and each row has a later stamp than
+ * the row that it replaces. So neither a deposed leader nor a wrong clock can undo an answer. Calls
+ * that arrive during a commit share the next commit.
  * @module
  */
 import { describeThrown, later } from "../../../core/kernel/index.ts";
@@ -25,17 +28,26 @@ import { mutate, UNAWAITED, WRITING } from "./map-state.ts";
 import type { Decision, MapStep } from "./map-state.ts";
 import type { UpdateCall } from "./update-turns.ts";
 
-/** A key that is decided and not committed yet. */
+/** A write of a key that has been decided but not yet committed. */
 interface Draft {
   readonly row: Row<unknown>;
   readonly values: readonly Uint8Array[];
 }
 
-/** Under `all`, the time between two publications of rows. Each goes to all replicas. */
+/**
+ * Under the policy `all`, the interval between two publications of rows. Each publication is sent
+ * to all replicas.
+ */
 const RECORD_MS = 100;
-/** A publication takes no further rows beyond this size, a quarter of what the replicated state holds. */
+/**
+ * No further rows are added to a publication beyond this size, which is a quarter of the capacity
+ * of the replicated state.
+ */
 const BATCH_BYTES: number = 4 << 20;
-/** Under `all`, the writes of one event-loop iteration. They take about a millisecond. */
+/**
+ * Under the policy `all`, the maximum number of writes in one event-loop iteration. That many
+ * writes take about a millisecond.
+ */
 const WRITES_AT_ONCE = 100;
 
 const DEPOSED = "leadership was lost before the update committed";
@@ -54,7 +66,7 @@ export function addCall(step: MapStep, call: UpdateCall): void {
   else {
     const isRenewed = asked.turn === "none" && ring.role.lead?.readHeartbeats !== READ_HEARTBEATS;
     if (isRenewed) effects.command(parts.agreement.name, { type: "read", ring: ring.name });
-    // A read does not overtake earlier calls for its key.
+    // A read must not overtake earlier calls for its key.
     const isFirst = !map.turns.has(asked.key) && map.batch?.keys.has(asked.key) !== true;
     if (store !== undefined && isFirst && mayAnswerAlone(step)) {
       effects.notify(read(step, store, call));
@@ -64,7 +76,7 @@ export function addCall(step: MapStep, call: UpdateCall): void {
 
 function read(step: MapStep, store: MapStore, call: UpdateCall): UpdateSettled {
   const { id, asked } = call;
-  // The call has just brought the time.
+  // `time` is set, because the command that delivered this call carried it.
   const { wallMs } = step.map.time as HostTime;
   try {
     return {
@@ -90,7 +102,10 @@ function tenureOf({ ring }: MapStep, cameAt: number): string {
   return `${ring.term} ${ring.role.lead?.electedAt} ${cameAt}`;
 }
 
-/** The next event-loop iteration has begun: sends the writes that were gathered. */
+/**
+ * Sends the batched writes to the other replicas. This is called when the next event-loop iteration
+ * has begun.
+ */
 export function resume(step: MapStep): void {
   const { map } = step;
   if (map.writes > 1)
@@ -99,13 +114,14 @@ export function resume(step: MapStep): void {
   map.isDue = false;
 }
 
-/** Does the leader's work that is possible now. */
+/** Does as much of the leader's pending work as is currently possible. */
 export function lead(step: MapStep, isResumed: boolean): void {
   const { map, ring, store, now } = step;
   if (ring.role.lead === undefined || ring.wanted.isClosing) map.proven = undefined;
   const mustFlush = isResigning(ring) && map.writing === undefined;
   if (now >= map.recordAt || mustFlush) recordWrites(step);
-  // The followers wait for this commit before they pull, so it does not wait for a call.
+  // The followers wait for this commit before they pull rows, so the leader commits even if no call
+  // is waiting.
   const mustCommit = ring.role.lead !== undefined && ring.replicated?.epoch?.mergedIn === 0;
   if (map.turns.isEmpty && !mustCommit) return;
   const reason = objection(step);
@@ -129,15 +145,19 @@ export function lead(step: MapStep, isResumed: boolean): void {
   else write(step, store, time);
 }
 
-/** The publication in flight is committed, or has failed. */
+/** Called when the publication in flight has committed or has failed. */
 export function onRecorded(step: MapStep, isCommitted: boolean): void {
   const { map, now } = step;
-  // If commits wait for nothing, a loop of updates that do not wait either would block the process.
+  // A commit that completed synchronously does not count, because a loop of updates would then
+  // never yield, and would block the process.
   map.wasLone = map.batch?.calls.length === 1 && map.time?.at !== now;
   endBatch(step, isCommitted);
 }
 
-/** Answers the calls of the publication in flight. Reads and errors have waited too: they may rest on drafts, or on a lost leadership. */
+/**
+ * Answers the calls of the publication in flight. Reads and errors also wait for the commit,
+ * because they may be based on uncommitted drafts, or this node may no longer be the leader.
+ */
 export function endBatch(
   { map, effects }: Pick<MapStep, "map" | "effects">,
   isCommitted: boolean,
@@ -151,7 +171,10 @@ export function endBatch(
   }
 }
 
-/** Under `all`: the store has taken the write, or has refused it with this error. */
+/**
+ * Under the policy `all`, answers a call once the store has accepted its write, or has rejected it
+ * with `error`.
+ */
 export function endWrite({ map, effects }: MapStep, error: Thrown | undefined): void {
   const { writing } = map;
   if (writing === undefined) return;
@@ -159,14 +182,14 @@ export function endWrite({ map, effects }: MapStep, error: Thrown | undefined): 
   effects.notify<UpdateSettled>(error ? { type: "updateSettled", id: writing.id, error } : writing);
 }
 
-/** Under `all`: publishes the present rows of the keys that were written. */
+/** Under the policy `all`, publishes the current rows of the keys that were written. */
 export function recordWrites({ parts, map, ring, store, now, effects }: MapStep): void {
   if (map.unrecorded.size === 0) return;
   const keys = [...map.unrecorded];
   map.unrecorded.clear();
   map.recordAt = later(now, RECORD_MS);
   if (store === undefined || ring.role.lead === undefined || ring.replicated === undefined) return;
-  // The rows still spread as any write does.
+  // The rows are still replicated, like those of any other write.
   if (isStateFull(ring.replicated)) return;
   const records: ReplicatedRecord[] = [];
   let bytes = 0;
@@ -211,7 +234,10 @@ function askToResume({ map, effects }: MapStep): void {
   effects.notify<UpdatesEvent>({ type: "updatesDue", store: map.name });
 }
 
-/** Under `all`: answers calls until one must be written. The next call waits until the store has that write. */
+/**
+ * Under the policy `all`, answers calls until one of them requires a write. The next call waits
+ * until the store has applied that write.
+ */
 function write(step: MapStep, store: MapStore, { wallMs }: HostTime): void {
   const { map, effects } = step;
   for (let call; (call = map.turns.take()) !== undefined;) {
@@ -267,7 +293,8 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
     }
     bytes += key.length + (drafts.get(key)?.values[0]?.length ?? 0);
   }
-  // The run is a name that no other writer has. Only the last row of a key gets a number: each gap would cost all replicas memory.
+  // The id `map.run` serves as a writer name that no other writer has. Only the last row of each
+  // key gets a sequence number, because every gap in the numbers would cost memory on all replicas.
   const replica = markedName(map.run.toString(36), ring.replicated?.epoch, store);
   const records = Array.from(drafts, ([key, { row }]) => {
     return recordOf(store, key, [{ ...row, replica, number: ++map.rows }]);
@@ -278,7 +305,10 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
   if (map.turns.hasNext(now)) askToResume(step);
 }
 
-/** Even without records, the commit proves that this node was still the leader after the calls had arrived. */
+/**
+ * Even without records, the commit proves that this node was still the leader after the calls had
+ * arrived.
+ */
 function publish(
   step: MapStep,
   tenure: string,
@@ -303,7 +333,10 @@ function decide(
   return outcome;
 }
 
-/** Prefixes keys with "=": agreement reserves the empty key. */
+/**
+ * Encodes the rows of a key as a record. The key is prefixed with "=", because agreement reserves
+ * the empty key.
+ */
 function recordOf(
   store: MapStore,
   key: string,

@@ -1,5 +1,6 @@
 /**
- * The values on which the leader decides. Two kinds of stored values do not count:
+ * Selects the values on which the leader bases its decisions. Two kinds of stored values are
+ * ignored:
  *
  * - An expired value, which the store deletes only at its next periodic check, up to a second late.
  * - For `take`, a value of another epoch, because a lost update may have taken it (`epochs.ts`).
@@ -11,7 +12,7 @@ import type { AskedUpdate } from "./compare-and-swap.ts";
 import { mayTake, reportRefusedTake } from "./epochs.ts";
 import type { MapStep } from "./map-state.ts";
 
-/** The values of the asked key that count, the latest first. */
+/** Returns the live values of the requested key, latest first. */
 export function liveValues(
   step: MapStep,
   store: MapStore,
@@ -30,7 +31,10 @@ export function liveValues(
   return values.filter((value) => live.some((row) => hasValue(row, value)));
 }
 
-/** Only an observed-remove map has live and expired rows under one key. */
+/**
+ * This assumes an observed-remove map, because no other kind of map has both live and expired rows
+ * under one key.
+ */
 function hasValue(row: Row<unknown>, value: Uint8Array): boolean {
   const own = (row.value as Sibling<Uint8Array> | undefined)?.value;
   return own?.length === value.length && own.every((byte, i) => byte === value[i]);

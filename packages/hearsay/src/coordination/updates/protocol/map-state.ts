@@ -1,5 +1,6 @@
 /**
- * What a node keeps for the updates of one map, as plain data, and the step in which one input changes it.
+ * The state that a node keeps for the updates of one map, as plain data, and `MapStep`, the context
+ * in which one input changes that state.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -20,47 +21,62 @@ interface Batch {
   readonly id: number;
   readonly tenure: string;
   readonly calls: Decision[];
-  /** The keys that it writes. */
+  /** The keys that the batch writes. */
   readonly keys: ReadonlySet<string>;
 }
 
-/** Lasts as long as one opening of the map's ring. */
+/**
+ * The state of one map. It is created when the map's ring is opened, and discarded when the ring is
+ * closed.
+ */
 export interface MapState {
   readonly name: string;
   readonly run: number;
   readonly rule: string;
 
-  // As the leader.
+  // The following fields are used while this node is the leader.
   readonly turns: UpdateTurns;
-  /** The latest time from the host, and when it came. */
+  /** The latest time information from the host, and when it arrived. */
   time: (HostTime & { readonly at: Instant }) | undefined;
-  /** Whether `updatesDue` awaits its `resume`. */
+  /** Whether `updatesDue` has been emitted, and its `resume` has not arrived yet. */
   isDue: boolean;
   /** The tenure in which a commit has proved that this node is the leader and has all records. */
   proven: string | undefined;
   /** The publication in flight. */
   batch: Batch | undefined;
   batches: number;
-  /** Whether the last batch had a single call. The next call then does not wait for others to share its commit. */
+  /**
+   * Whether the last batch had a single call. The next call then does not wait for others to share
+   * its commit.
+   */
   wasLone: boolean;
   rows: number;
-  /** Under `all`: the call whose write is in flight, and the writes since the last `resume`. */
+  /**
+   * Under the policy `all`, the outcome of the call whose write is in flight. `writes` counts the
+   * writes since the last `resume`.
+   */
   writing: UpdateSettled | undefined;
   writes: number;
-  /** Under `all`: the keys that were written since the last publication, and when the next is due. */
+  /**
+   * Under the policy `all`, the keys that were written since the last publication. `recordAt` is
+   * the time at which the next publication is due.
+   */
   readonly unrecorded: Set<string>;
   recordAt: Instant;
 
-  // As a replica.
+  // The following fields are used on every replica.
   /** Committed records that the store does not have yet. */
   readonly waiting: Map<string, Uint8Array>;
-  /** The records or the checkpoint that the store is taking. */
+  /** The records or the checkpoint that the store is currently applying. */
   storing: ReadonlyMap<string, Uint8Array> | string | undefined;
-  /** `undefined` before the first commit. */
+  /** The ring's checkpoints, or `undefined` before the first commit. */
   checkpoints: Checkpoints | undefined;
-  /** The checkpoint since which this node has received all records, until the store has it. */
+  /**
+   * The checkpoint since which this node has received all records. It is cleared once the store has
+   * reached that checkpoint.
+   */
   lacking: string | undefined;
-  /** The latest checkpoint in the store, and the changes of the store until then. */
+  /** The latest checkpoint in the store, and the store's change count at that point. */
   noted: { readonly checkpoint: string; readonly changes: number } | undefined;
   savedChanges: number;
   pauseMs: number;
@@ -72,26 +88,31 @@ export interface MapState {
   /** The id of the last epoch in which this node has reported that `take` refused a value. */
   reportedEpoch: number | undefined;
 
-  // See `inheritance.ts`.
-  /** The `mergedIn` of the epoch for which this node has last pulled. */
+  // The following fields belong to `inheritance.ts`.
+  /** The `mergedIn` of the epoch for which this node last pulled rows. */
   mergedIn: number | undefined;
   hasSeenOtherRule: boolean;
   inheritance: Inheritance | undefined;
 }
 
 export interface Inheritance {
-  /** Whether a leader has merged the rows of all replicas already, so that its store is enough. */
+  /**
+   * Whether a leader has already merged the rows of all replicas, so that pulling from the leader
+   * is enough.
+   */
   readonly isMerged: boolean;
-  /** The replicas whose rows have not all arrived; `undefined` before they are asked. */
+  /** The replicas whose rows have not all arrived, or `undefined` before the replicas are asked. */
   pending: readonly string[] | undefined;
-  /** When all rows have arrived: the changes of the store that its snapshot must have. */
+  /**
+   * The store's change count that its snapshot must reach. It is set when all rows have arrived.
+   */
   changes?: number;
   startedAt: Instant;
   askedAt: Instant;
   checkAt: Instant;
 }
 
-/** The protocols below this one. Their state is only read. */
+/** The protocols on which this protocol is built. It only reads their state. */
 export interface UpdatesParts {
   readonly name: string;
   readonly agreement: Pick<
@@ -101,18 +122,24 @@ export interface UpdatesParts {
   readonly maps: Pick<AntiEntropy, "name" | "store" | "listedHolders" | "wallMs" | "clusterMs">;
 }
 
-/** One input at one map. */
+/** The context in which one input is processed for one map. */
 export interface MapStep {
   readonly parts: UpdatesParts;
   readonly map: MapState;
   readonly ring: Readonly<RingState>;
-  /** `undefined` until the map has its snapshot and has ended its search. */
+  /**
+   * The map's store, or `undefined` until the map has loaded its snapshot and has finished its
+   * search.
+   */
   readonly store: MapStore | undefined;
   readonly now: Instant;
   readonly effects: UpperEffects;
 }
 
-/** Ids of commands to the store. They are negative, because those of the host are positive. */
+/**
+ * The ids of commands to the store. They are negative so that they cannot collide with the host's
+ * ids, which are positive.
+ */
 export const STORING = -1;
 export const WRITING = -2;
 export const UNAWAITED = -3;

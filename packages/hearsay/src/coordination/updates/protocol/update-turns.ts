@@ -1,10 +1,12 @@
 /**
- * The order in which the leader decides on updates: for each key that of their arrival.
+ * The order in which the leader decides updates, which for each key is the order of their arrival.
  *
- *     a caller gets the values ──▶ it has the turn, others wait ──it writes, passes, or its time is over──▶ the next one
+ * A caller that reads the values of a key gets the _turn_ on that key, and other callers wait. The
+ * turn passes to the next caller when its holder writes, gives it up, or times out.
  *
- * Without turns, n callers would run their functions n²/2 times, and the nearest would always win. A turn is no lock: the
- * write is still a compare-and-swap, so a late caller does no harm.
+ * Without turns, n callers would run their functions n²/2 times, and the caller nearest to the
+ * leader would always win. A turn is not a lock: the write is still a compare-and-swap, so a late
+ * caller does no harm.
  * @module
  */
 import {
@@ -20,22 +22,25 @@ import type { AskedUpdate } from "./compare-and-swap.ts";
 
 export interface UpdateCall {
   readonly id: number;
-  /** A node has one `update` of a key in flight at a time. */
+  /**
+   * The name of the calling node. It identifies the caller, because a node has at most one `update`
+   * of a key in flight.
+   */
   readonly from: string;
   readonly asked: AskedUpdate;
 }
 
-/** The calls of a key that wait. */
+/** The queue of waiting calls for one key. */
 interface Line {
   current: string | undefined;
   readonly waiting: Map<number, UpdateCall>;
-  /** The write of the caller that had the turn. */
+  /** The write of the caller that had the turn. It is decided before the waiting calls. */
   first: UpdateCall | undefined;
 }
 
 /**
- * How long others wait for the caller that has the turn, and for one that was too slow before. Both
- * are well within the 10 s of an update.
+ * How long other callers wait for the caller that has the turn, and how long if that caller has
+ * been too slow before. Both times are well within the 10 s timeout of an update.
  */
 const TURN_MS = RESPONSE_MS;
 const SLOW_TURN_MS = 4 * RESPONSE_MS;
@@ -46,7 +51,7 @@ export class UpdateTurns {
   }
 
   private readonly lines = new LazyMap<string, Line>();
-  /** Keys with waiting calls, in which no caller has the turn. */
+  /** The keys that have waiting calls, and on which no caller has the turn. */
   private readonly free = new LazySet<string>();
   private readonly ends = new Deadlines<string>();
 
@@ -60,12 +65,12 @@ export class UpdateTurns {
     return this.lines.size === 0;
   }
 
-  /** Whether a call of this key waits, or a caller has its turn. */
+  /** Whether a call for this key is waiting, or a caller has the turn on this key. */
   has(key: string): boolean {
     return this.lines.has(key);
   }
 
-  /** A call has arrived. */
+  /** Queues a call that has just arrived. */
   add(call: UpdateCall): void {
     const { from, asked } = call;
     let line = this.lines.get(asked.key);
@@ -79,7 +84,7 @@ export class UpdateTurns {
     if (endsTurn || line.current === undefined) this.release(asked.key, line);
   }
 
-  /** A caller gives up. */
+  /** Ends the turn of a caller that has given up. */
   pass(from: string, key: string): void {
     const line = this.lines.get(key);
     if (line?.current === from) this.release(key, line);
@@ -93,7 +98,7 @@ export class UpdateTurns {
     if (line.current === undefined) this.release(key, line);
   }
 
-  /** Ends the turns whose time is over, and returns whether a call can be taken. */
+  /** Ends the turns that have timed out, and returns whether `take` has a call to return. */
   hasNext(now: Instant): boolean {
     for (let key; (key = this.ends.takeDue(now)) !== undefined;) {
       this.release(key, this.lines.get(key) as Line);
@@ -101,7 +106,7 @@ export class UpdateTurns {
     return this.free.size > 0;
   }
 
-  /** The next call to decide. */
+  /** Removes and returns the next call to decide. */
   take(): UpdateCall | undefined {
     const [key] = this.free;
     if (key === undefined) return undefined;
@@ -109,13 +114,16 @@ export class UpdateTurns {
     const call = line.first ?? (line.waiting.values().next().value as UpdateCall);
     line.first = undefined;
     line.waiting.delete(call.id);
-    // The key goes behind the others.
+    // Move the key to the end, so that the keys are served round-robin.
     this.free.delete(key);
     this.release(key, line);
     return call;
   }
 
-  /** The call that was taken last gets the values, and with them the turn. */
+  /**
+   * Gives the turn to the caller of the call that was taken last, because that caller receives the
+   * key's values.
+   */
   give({ from, asked }: UpdateCall, now: Instant): void {
     const { key } = asked;
     const line = this.lines.get(key) ?? { current: from, waiting: new Map(), first: undefined };
@@ -126,7 +134,7 @@ export class UpdateTurns {
     this.ends.set(key, later(now, isSlow ? SLOW_TURN_MS : TURN_MS));
   }
 
-  /** Ends all turns: the calls that wait can be taken. */
+  /** Ends all turns, so that `take` returns all waiting calls. */
   releaseAll(): void {
     for (const [key, line] of this.lines) this.release(key, line);
   }

@@ -1,6 +1,6 @@
 /**
- * Updates as a protocol of a node. It has no messages of its own: calls and answers travel as requests, and rows as records of
- * agreement. This file carries inputs to the maps.
+ * The protocol of map updates. It has no messages of its own: calls and answers are sent as
+ * requests, and rows as records of agreement. This file dispatches inputs to the maps.
  * @module
  */
 import { assertNever, Deadlines, earlier, LazyMap, NEVER } from "../../../core/kernel/index.ts";
@@ -36,7 +36,10 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
   readonly name: string = UPDATES;
   readonly wire: TenantWire = WIRE;
   readonly #parts: UpdatesParts;
-  /** A ring's last commit can come in the step in which agreement forgets the ring. Its events still need the ring's state. */
+  /**
+   * The state of each map's ring is kept here too, because a ring's last commit can happen in the
+   * same step in which agreement removes the ring, and the commit's events still need that state.
+   */
   readonly #rings = new LazyMap<string, MapStep["ring"]>();
   private readonly maps = new LazyMap<string, MapState>();
   private readonly deadlines = new Deadlines<string>();
@@ -168,7 +171,10 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
     this.#end(step, command.type === "resume");
   }
 
-  /** The state of a map begins and ends with its ring. */
+  /**
+   * Creates the context for one input. The state of a map is recreated whenever its ring has been
+   * reopened.
+   */
   #begin(name: string, now: Instant, effects: UpperEffects): MapStep | undefined {
     const parts = this.#parts;
     const known = this.maps.get(name);
