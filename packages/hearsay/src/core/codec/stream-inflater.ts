@@ -39,13 +39,16 @@ const MAX_WRAPPER_FIELDS = 16;
  */
 const MAX_WRAPPER_FIELD_BYTES = 256;
 
-/** Bytes of plaintext that are passed on at a time. Each stream has a buffer of this size. */
+/**
+ * The number of plaintext bytes that are passed on at a time. Each stream has a buffer of this
+ * size.
+ */
 const SLICE_BYTES = 16 * 1024;
 
 const ALGORITHM_FIELD = "Algo";
 const BODY_FIELD = "Buf";
 
-/** The order that counts when a wrapper is written as an array. */
+/** The order of the fields when a wrapper is encoded as an array. */
 const FIELDS: readonly string[] = [ALGORITHM_FIELD, BODY_FIELD];
 
 type Phase = "header" | "field" | "body" | "done";
@@ -106,7 +109,7 @@ export class StreamInflater {
     }
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved {
     return saveState(this);
   }
@@ -143,11 +146,11 @@ export class StreamInflater {
     return true;
   }
 
-  /** Decompresses the available data; `false` if more has to come. */
+  /** Decompresses the available data. Returns `false` if the rest of the body has yet to arrive. */
   private readBody(sink: (plain: Uint8Array) => void): boolean {
     const part = this.waiting.takeUpTo(this.bodyLeft);
     this.bodyLeft -= part.length;
-    // Data after the end code within the body has no use.
+    // Any data in the body after the LZW end code is ignored.
     if (!this.decoder.finished) this.inflate(part, sink);
     if (this.bodyLeft > 0) return false;
     if (!this.decoder.finished)
@@ -159,7 +162,7 @@ export class StreamInflater {
   private inflate(part: Uint8Array, sink: (plain: Uint8Array) => void): void {
     this.decoder.feed(part);
     for (;;) {
-      // One byte beyond the limit is enough to know that there is more.
+      // Decoding one byte beyond the limit is enough to detect that the limit is exceeded.
       const room = Math.min(SLICE_BYTES, this.maxInflatedBytes + 1 - this.inflated);
       const length = this.decoder.read(this.slice, 0, room);
       this.inflated += length;
@@ -173,14 +176,14 @@ export class StreamInflater {
 
   private nextField(): void {
     this.phase = this.fieldsLeft > 0 ? "field" : "done";
-    // memberlist up to 0.6.0 crashes on this, so honest nodes never send it.
+    // memberlist up to 0.6.0 crashes on an empty payload, so honest nodes never send one.
     if (this.done && this.inflated === 0)
       throw new DecodeError("empty", "empty compressed payload");
   }
 }
 
 interface WrapperField {
-  /** Length of the body, if this is it; it follows. */
+  /** The length of the body that follows, or `undefined` if this field is not the body. */
   readonly bodyBytes: number | undefined;
 }
 

@@ -1,12 +1,12 @@
 /**
- * Finds where memberlist's one message on a stream ends, while it is written.
+ * Detects the end of the single memberlist message on a stream, while the message is being written.
  *
  *     00 02 09 0D   one value
  *     06            header, `Nodes` values, `UserStateLen` bytes
  *     08            header, `UserMsgLen` bytes
  *
- * memberlist reads one encrypted frame each way, so a message must be complete before it is
- * encrypted. Its writer may write it in pieces without marking the end.
+ * memberlist reads one encrypted frame in each direction, so a message must be complete before it
+ * is encrypted. The sender may write the message in pieces without marking the end.
  * @see docs/wire/memberlist.md#encryption
  * @module
  */
@@ -18,7 +18,7 @@ import { StreamReader } from "./stream-reader.ts";
 import { named, struct } from "./struct.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
-/** What follows a header. Fields that are not of interest here are skipped. */
+/** The amount of data that follows a header. The header's other fields are skipped. */
 interface Announced {
   readonly rows: number;
   readonly stateBytes: number;
@@ -38,7 +38,7 @@ export class StreamMessageEnd {
   #valuesLeft = 0;
   #bytesLeft = 0;
 
-  /** Takes the next written data; true when the message is complete. */
+  /** Takes the next piece of written data. Returns `true` when the message is complete. */
   push(bytes: Uint8Array): boolean {
     this.#waiting.push(bytes);
     this.#type ??= this.#waiting.takeUpTo(1)[0];

@@ -1,11 +1,11 @@
 /**
  * Removes the label and the encryption from the received data of a stream.
  *
- *     label ─▶ kind ─┬─ other ─▶ plain       as it is
- *                    ├─ 0A ────▶ frame       memberlist's: one payload, then nothing that is read
- *                    └─ E2 ────▶ sequence    hearsay's, no handshake: payloads until the last
+ *     label ─▶ kind ─┬─ other ─▶ plain      passed through unchanged
+ *                    ├─ 0A ────▶ frame      memberlist: one payload, and the rest is ignored
+ *                    └─ E2 ────▶ sequence   hearsay without the handshake: a series of payloads
  *
- * The length of a payload is checked before a byte of it is kept.
+ * The length of a payload is checked before the payload is buffered.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
@@ -32,7 +32,7 @@ import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 /** Bytes of payload in an encrypted frame of memberlist: its `maxPushStateBytes`. */
 export const MAX_SEALED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
-// Three of the largest frames.
+// The limit is enough for three frames of the maximum size.
 /**
  * Bytes of all streams of a node that wait to be decrypted, which unauthenticated senders can
  * cause. Beyond the limit, the stream is closed (`tooLarge` in `stats().envelopeDrops`).
@@ -48,7 +48,7 @@ export class StreamOpener {
   /** The key that has decrypted memberlist's frame. */
   frameKey: AeadKey | undefined;
   #format: StreamFormat | undefined;
-  /** The id of the other side's sequence. */
+  /** The ID of the frame sequence that the remote side sends. */
   #id: Uint8Array = NO_BYTES;
   readonly #role: StreamRole;
   readonly #rule: LabelRule;
@@ -82,7 +82,10 @@ export class StreamOpener {
     return this.#format === undefined ? undefined : { format: this.#format, id: this.#id };
   }
 
-  /** Whether the other side, memberlist included, waits for the reason of an error. */
+  /**
+   * Whether the remote side, which may be a memberlist node, expects a reply that explains an
+   * error.
+   */
   get isAnswerable(): boolean {
     const isOurs = this.#format === "own" || this.#format === "ownSealed";
     return this.#role === "acceptor" && this.#phase !== "label" && !isOurs;
@@ -105,7 +108,10 @@ export class StreamOpener {
     return joined(parts);
   }
 
-  /** @throws DecodeError `truncated` when a sequence has no end */
+  /**
+   * Called when the remote side has stopped sending.
+   * @throws DecodeError `truncated` if an encrypted sequence lacks its last frame
+   */
   ended(): void {
     const awaitsSequence = this.#phase === "kind" && this.#sent()?.format === "ownSealed";
     if (this.#phase !== "sequence" && !awaitsSequence) return;
@@ -123,7 +129,9 @@ export class StreamOpener {
     this.#counted = waiting;
   }
 
-  /** Takes one step; `undefined` when more bytes are needed or nothing more is read. */
+  /**
+   * Runs one decoding step. Returns `undefined` if more bytes are needed or reading has finished.
+   */
   #step(): Uint8Array | undefined {
     switch (this.#phase) {
       case "label":
@@ -150,7 +158,7 @@ export class StreamOpener {
   readonly #labelReader = (reader: Reader): true => {
     const bytes = reader.bytes.subarray(reader.at, reader.end);
     const end = checkLabel(bytes, this.#rule);
-    // Asks for one byte more than there is, or for the rest of the label.
+    // Ask for one more byte if the label's length is still unknown, or else for the whole label.
     if (end === undefined) reader.need(bytes.length < 2 ? bytes.length + 1 : 2 + (bytes[1] ?? 0));
     reader.skip(end ?? 0);
     return true;
@@ -161,7 +169,7 @@ export class StreamOpener {
     if (first === undefined) return undefined;
     const sealing = this.#sealing;
     const isSealed = first === TYPE_BYTE.encrypt || first === STREAM_OPENER.sealed;
-    // After a plain hearsay request, the answer can start with any byte.
+    // The response to an unencrypted hearsay request can start with any byte.
     const sent = this.#sent()?.format;
     if (sent === "own") return this.#take("plain", "own");
     if (first === TYPE_BYTE.label)
@@ -207,7 +215,7 @@ export class StreamOpener {
     const aad = this.#header && withLabel(this.#header, this.#rule.label);
     const plain = aad && this.#openWhole(aad);
     if (plain === undefined) return undefined;
-    // memberlist crashes on this, so honest nodes never send it.
+    // memberlist crashes on an empty frame, so honest nodes never send one.
     if (plain.length === 0) throw new DecodeError("empty", "empty encrypted frame");
     if (plain[0] === STREAM_OPENER.exchange || plain[0] === STREAM_OPENER.link) {
       throw new DecodeError("misplacedType", "a hearsay stream inside a memberlist frame");
@@ -255,7 +263,7 @@ export class StreamOpener {
   }
 }
 
-/** What memberlist authenticates with a frame. */
+/** Returns the additional authenticated data of a memberlist frame: the header, then the label. */
 export function withLabel(header: Uint8Array, label: Uint8Array): Uint8Array {
   if (label.length === 0) return header;
   const aad = new Uint8Array(header.length + label.length);

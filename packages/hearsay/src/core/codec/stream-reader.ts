@@ -1,19 +1,19 @@
 /**
- * Bytes of a stream, collected until an item is whole.
+ * Buffers the bytes of a stream until an item is complete.
  *
  *     chunks ──▶ ┌──────────┬─────────────────┬──────────┐
  *                │ taken    │ available       │ free     │ ──▶ items
  *                └──────────┴─────────────────┴──────────┘
  *
- * An incomplete item is parsed again from its start, once the bytes that it lacked have arrived.
- * That costs at most `maxItemBytes` for each chunk.
+ * An incomplete item is parsed again from its start once the missing bytes have arrived. At most
+ * `maxItemBytes` are therefore parsed again for each chunk.
  * @module
  */
 import { DecodeError, stateClass } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import { Reader } from "./reader.ts";
 
-/** A larger buffer is freed when it is empty. One read of a socket. */
+/** The size of one socket read. A buffer that is larger is freed when it becomes empty. */
 const KEPT_BUFFER_BYTES = 64 * 1024;
 
 /** V8 keeps typed arrays of up to 64 bytes on its heap, where they are cheap. */
@@ -21,7 +21,10 @@ const FIRST_BUFFER_BYTES = 64;
 
 type ReadItem = (reader: Reader) => unknown;
 
-/** The last read that lacked bytes. It is a cache of functions, so it is not part of the state. */
+/**
+ * The last read function that ran out of bytes, for each reader. The cache holds functions, so it
+ * is kept outside the reader's saved state.
+ */
 const asked = new WeakMap<StreamReader, ReadItem>();
 
 export class StreamReader {
@@ -33,7 +36,7 @@ export class StreamReader {
   private buffer = NO_BYTES;
   private start = 0;
   private end = 0;
-  /** The bytes that the read in `asked` needs. */
+  /** The number of bytes that the read function in `asked` needs. */
   private wanted = 0;
 
   /** `maxBytes` limits the buffered bytes. */
@@ -84,7 +87,8 @@ export class StreamReader {
     try {
       item = read(reader);
     } catch (error) {
-      // Without `wantedEnd` something inside a whole item was cut short, which waiting does not remedy.
+      // If `wantedEnd` is not set, a value inside a complete item is truncated, so waiting for more
+      // bytes would not help.
       const early =
         error instanceof DecodeError && error.reason === "truncated" && reader.wantedEnd > 0;
       if (!early) throw error;
@@ -126,7 +130,7 @@ export class StreamReader {
     return taken;
   }
 
-  /** The buffered bytes. To restore, push them into a new reader. */
+  /** Returns the buffered bytes. To restore the state, push them into a new reader. */
   save(): Uint8Array {
     return this.buffer.slice(this.start, this.end);
   }

@@ -1,9 +1,9 @@
 /**
- * Encodes what this node sends on a stream, with its label and encryption.
+ * Encodes the data that this node sends on a stream, adding the label and the encryption.
  *
- *     dialer      [label] ┬─ 0A length payload        memberlist's message, whole
+ *     dialer      [label] ┬─ 0A length payload        a complete memberlist message
  *                         ├─ E2 id frame frame …      an exchange or a link without the handshake
- *     acceptor            └─ as it is                 without encryption
+ *     acceptor            └─ unchanged                without encryption
  *
  * An acceptor answers in the format of the request.
  * @module
@@ -48,13 +48,15 @@ export class StreamSealer {
     this.#prefix = role === "dialer" ? labelHeader(label) : NO_BYTES;
   }
 
-  /** This side's format, once it has written. */
+  /** The format that this side sends, or `undefined` before the first write. */
   get sent(): SideFormat | undefined {
     if (this.#format === undefined) return undefined;
     return { format: this.#format, id: this.#sequence?.id ?? NO_BYTES };
   }
 
-  /** What to send now; `undefined` when the message is larger than memberlist reads. */
+  /**
+   * Returns the bytes to send now, or `undefined` if the message exceeds memberlist's size limit.
+   */
   seal(bytes: Uint8Array): Uint8Array | undefined {
     if (bytes.length === 0) return NO_BYTES;
     this.#format ??= this.#decide(bytes[0] as number);
@@ -70,7 +72,7 @@ export class StreamSealer {
     return this.#end.push(bytes) ? this.#flush() : NO_BYTES;
   }
 
-  /** The data to send before closing. */
+  /** Returns the data to send before closing the stream. */
   finish(): Uint8Array {
     // An acceptor that has written nothing still ends an encrypted sequence with a last frame.
     if (this.#role === "acceptor" && this.#format === undefined && this.#received() !== undefined) {

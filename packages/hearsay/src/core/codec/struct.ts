@@ -1,12 +1,12 @@
 /**
- * Records on the wire, in two layouts made from the same field descriptions.
+ * Encodes records in two wire layouts that are built from the same field descriptions.
  *
- *     struct   86 "Addr" … "Incarnation" … "Meta" …      memberlist's: a map, keys in byte order
- *     record   93 … … …                                  hearsay's: an array, in the order of the table
+ *     struct   86 "Addr" … "Incarnation" … "Meta" …    memberlist: a map with keys in byte order
+ *     record   93 … … …                                hearsay: an array in the order of the table
  *
- * Reading is as tolerant as Go's: a struct may come in any order or as an array of its fields; fields that
- * it does not know are skipped, and those that are missing are read as their zero values. A record can
- * therefore grow at its end.
+ * Decoding is as tolerant as in Go. A struct may arrive with its fields in any order, or as an
+ * array. Unknown fields are skipped, and missing fields are read as their zero values. New fields
+ * can therefore be appended to a record.
  * @module
  */
 import { DecodeError, invariant } from "../kernel/index.ts";
@@ -56,12 +56,12 @@ export function record<T extends object>(table: RecordTable<T>, added = 0): Fiel
   return lazily(() => new RecordField<T>(undefined, slots(table), added));
 }
 
-/** What both layouts know of a field: where it lives in memory and how it is written. */
+/** The description of a field in either layout: its property name and its encoding. */
 export interface Slot {
   readonly property: string;
   readonly field: Field<unknown>;
   readonly omitEmpty: boolean;
-  /** Name with its msgpack header; empty in a record. */
+  /** The wire name with its msgpack header. It is empty in a record. */
   readonly key: Uint8Array;
 }
 
@@ -94,7 +94,7 @@ export function structKey(name: string): Uint8Array {
   return new Uint8Array([0xa0 | text.length, ...text]);
 }
 
-/** The part that both layouts share: reading, and the zero value with the right shape. */
+/** The base class of both layouts. It implements reading and builds the zero value. */
 abstract class SlotField<T extends object> implements Field<T> {
   readonly zero: T;
   readonly mandatory: boolean;
@@ -120,7 +120,8 @@ abstract class SlotField<T extends object> implements Field<T> {
 
   read(reader: Reader): T {
     const isArray = reader.at < reader.end && read.isArray(reader.bytes[reader.at] as number);
-    // Copying the zero value costs as much as reading the fields, and an array replaces them all.
+    // Copying the zero value costs as much as reading the fields. Skip the copy for an array,
+    // because reading an array sets every field.
     const value: Values = isArray ? {} : { ...(this.zero as Values) };
     let seen = 0;
     if (isArray) seen = this.#readArray(reader, value);
@@ -138,7 +139,9 @@ abstract class SlotField<T extends object> implements Field<T> {
     return false;
   }
 
-  /** Fills in what a map holds; returns the fields seen as a bit set. */
+  /**
+   * Reads the entries of a map into `values`. Returns a bit set of the fields that were present.
+   */
   protected abstract readMap(reader: Reader, values: Values): number;
 
   #readArray(reader: Reader, values: Values): number {
@@ -164,7 +167,7 @@ abstract class SlotField<T extends object> implements Field<T> {
 
 export class StructField<T extends object> extends SlotField<T> {
   readonly #sorted: readonly Slot[];
-  /** Index in `declared` by index in `#sorted`. */
+  /** For each slot in `#sorted`, the bit that corresponds to its index in `declared`. */
   readonly #bits: readonly number[];
   readonly #fixedSize: number;
 
@@ -232,7 +235,7 @@ export class StructField<T extends object> extends SlotField<T> {
       const at = next + i < sorted.length ? next + i : next + i - sorted.length;
       if (passKey(reader, (sorted[at] as Slot).key)) return at;
     }
-    // Not in the short form: an unknown name, or a known one as str8, str16 or bin.
+    // No key matched in the short form, so the name is unknown or is encoded as str8, str16 or bin.
     const length = read.readRawHeader(reader, Infinity);
     if (length < 0) throw new DecodeError("malformed", "a field without a name");
     const start = reader.at;
@@ -243,8 +246,8 @@ export class StructField<T extends object> extends SlotField<T> {
   }
 
   /**
-   * The header was written with the count of all fields. This corrects it for omitted ones, and
-   * keeps its size.
+   * Corrects the count in the map header, which was written before empty fields were omitted. The
+   * size of the header does not change.
    */
   #patchCount(writer: Writer, header: number, count: number): void {
     if (count === this.#sorted.length) return;
@@ -257,7 +260,7 @@ export class StructField<T extends object> extends SlotField<T> {
 }
 
 export class RecordField<T extends object> extends SlotField<T> {
-  /** Fields that are always written. */
+  /** The number of fields that are always written. */
   readonly #least: number;
 
   constructor(type: string | undefined, declared: readonly Slot[], added = 0) {
@@ -286,7 +289,10 @@ export class RecordField<T extends object> extends SlotField<T> {
     return size;
   }
 
-  /** Fields up to the last one that has to be written. */
+  /**
+   * Returns the number of fields to write. Empty trailing fields that later versions added are
+   * omitted.
+   */
   #countOf(values: Values): number {
     let count = this.declared.length;
     for (; count > this.#least; count--) {
@@ -316,7 +322,7 @@ function startsWith(bytes: Uint8Array, at: number, key: Uint8Array, from: number
   return true;
 }
 
-/** Byte order of the names, whatever their lengths. */
+/** Compares two keys by the bytes of their names, ignoring the header that encodes the length. */
 function compareKeys(a: Uint8Array, b: Uint8Array): number {
   const end = Math.min(a.length, b.length);
   for (let i = 1; i < end; i++) {

@@ -1,5 +1,5 @@
 /**
- * The first bytes of memberlist's messages and layers: its `messageType`.
+ * The type bytes that start memberlist's messages and wrapping layers (its `messageType`).
  * @module
  */
 
@@ -10,32 +10,32 @@ export const TYPE_BYTE = {
   suspect: 3,
   alive: 4,
   dead: 5,
-  /** Streams only. */
+  /** Used only on streams. */
   pushPull: 6,
   /** Several messages in one packet. */
   compound: 7,
-  /** Opaque to memberlist: Serf's messages, and those of tenants. */
+  /** A payload that is opaque to memberlist. It carries the messages of Serf and of tenants. */
   user: 8,
-  /** A layer, in packets and streams. */
+  /** The compression layer, which is used in packets and on streams. */
   compress: 9,
-  /** Streams only; encrypted packets have no type byte. */
+  /** Used only on streams, because encrypted packets have no type byte. */
   encrypt: 10,
   nack: 11,
-  /** A layer, outermost in packets. */
+  /** The checksum layer, which wraps the other plaintext layers of a packet. */
   crc: 12,
-  /** Streams only. */
+  /** Used only on streams. */
   err: 13,
-  /** Outermost in packets, first in streams. */
+  /** The label is the outermost layer of a packet and comes first on a stream. */
   label: 0xf4,
 } as const;
 
 /** First bytes of streams between hearsay nodes. memberlist does not use these values. */
 export const STREAM_OPENER = {
-  /** An exchange; the letter of its channel follows. */
+  /** Starts an exchange. The letter of its channel follows. */
   exchange: 0xe0,
   link: 0xe1,
-  /** Encryption without the handshake, around one of the two. */
+  /** Starts an exchange or a link that is encrypted without the handshake. */
   sealed: 0xe2,
-  /** The answer to the offer of a handshake. */
+  /** Starts the response to a handshake offer. */
   handshake: 0xe3,
 } as const;

@@ -7,7 +7,10 @@
  */
 import { DecodeError, optionError } from "../kernel/index.ts";
 
-/** The host's `TextEncoder`, and a `TextDecoder` that is fatal and keeps a byte order mark. @internal */
+/**
+ * The host's `TextEncoder`, and a `TextDecoder` that is fatal and keeps a byte order mark.
+ * @internal
+ */
 export interface NativeUtf8 {
   readonly encoder: { encodeInto(text: string, bytes: Uint8Array): { readonly read: number } };
   readonly decoder: { decode(bytes: Uint8Array): string };
@@ -15,17 +18,23 @@ export interface NativeUtf8 {
 
 let native: NativeUtf8 | undefined;
 
-/** Makes long strings faster, and changes no result. @internal */
+/**
+ * Installs native coders, which are faster for long strings and give the same results.
+ * @internal
+ */
 export function useNativeUtf8(coders: NativeUtf8): void {
   native = coders;
 }
 
-/** From this length on, a native call is faster than a loop. V8 keeps shorter arrays on its heap, and moves them for such a call. */
+/**
+ * The length from which a native call is faster than a loop. V8 keeps shorter arrays on its heap
+ * and has to move them off the heap for a native call.
+ */
 const NATIVE_BYTES = 65;
 
 /**
- * Bytes that `text` takes as UTF-8.
- * @throws HearsayError `ERR_OPTION` when it holds half of a surrogate pair
+ * Returns the size of `text` in UTF-8 bytes.
+ * @throws HearsayError `ERR_OPTION` if `text` contains a lone surrogate
  */
 export function utf8Size(text: string): number {
   let size = text.length;
@@ -35,7 +44,7 @@ export function utf8Size(text: string): number {
     if (unit < 0x800) size += 1;
     else if ((unit & 0xf800) !== 0xd800) size += 2;
     else {
-      // A pair is two units in the string and four bytes on the wire.
+      // A surrogate pair is two code units in the string and four bytes on the wire.
       readPair(text, i);
       size += 2;
       i++;
@@ -44,7 +53,7 @@ export function utf8Size(text: string): number {
   return size;
 }
 
-/** Writes `text` at `at`, returns where it ends. Needs `utf8Size(text)` bytes. */
+/** Writes `text` at offset `at` and returns the end offset. Needs `utf8Size(text)` bytes. */
 export function writeUtf8(text: string, target: Uint8Array, at: number): number {
   for (let i = 0; i < text.length; i++) {
     let code = text.charCodeAt(i);
@@ -72,7 +81,7 @@ export function writeUtf8(text: string, target: Uint8Array, at: number): number 
 /** Fills `target`, which is as long as `text`. Returns `false` if `text` is not ASCII. @internal */
 export function writeAscii(text: string, target: Uint8Array): boolean {
   if (native !== undefined && text.length >= NATIVE_BYTES) {
-    // Any other character needs more room.
+    // A non-ASCII character needs more than one byte, so the string would not fit.
     return native.encoder.encodeInto(text, target).read === text.length;
   }
   for (let i = 0; i < text.length; i++) {
@@ -104,7 +113,7 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
     try {
       return native.decoder.decode(length === bytes.length ? bytes : bytes.subarray(start, end));
     } catch {
-      // The loop throws the codec's error.
+      // Fall through to the loop below, which throws the codec's own error.
     }
   }
   return shortAscii(bytes, start, length) ?? decodeInSteps(bytes, start, end);
@@ -124,7 +133,7 @@ function shortAscii(bytes: Uint8Array, start: number, length: number): string | 
 function decodeInSteps(bytes: Uint8Array, start: number, end: number): string {
   let text = "";
   let at = start;
-  // Eight ASCII characters a step create fewer strings.
+  // Decoding eight ASCII characters per iteration creates fewer intermediate strings.
   for (; at + 8 <= end; at += 8) {
     const a = bytes[at] as number;
     const b = bytes[at + 1] as number;
@@ -158,7 +167,7 @@ function decodeInSteps(bytes: Uint8Array, start: number, end: number): string {
   return text;
 }
 
-/** Smallest code point that needs so many continuation bytes. */
+/** The smallest valid code point for each number of continuation bytes. */
 const SMALLEST: readonly number[] = [0, 0x80, 0x800, 0x10000];
 
 function continuationBytes(lead: number): number {

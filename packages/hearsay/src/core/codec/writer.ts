@@ -1,10 +1,11 @@
 /**
- * A cursor over bytes to send. It relies on `sizeOf` for room: a typed array ignores writes beyond
- * its end, and the caller checks the final position once.
+ * A cursor for writing bytes into a buffer that was sized with `sizeOf`. There are no bounds
+ * checks: a typed array ignores writes beyond its end, and the caller checks the final position
+ * once.
  * @module
  */
 
-/** Copying a number from here costs less than creating a view of the target. */
+/** A scratch buffer for floats. Copying from it costs less than creating a view of the target. */
 const FLOAT = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
 
 export class Writer {
@@ -16,7 +17,7 @@ export class Writer {
     this.at = at;
   }
 
-  /** Switches to other bytes, so that the writer can be reused. */
+  /** Switches to another buffer, so that the writer can be reused. */
   moveTo(bytes: Uint8Array, at: number): void {
     this.bytes = bytes;
     this.at = at;
@@ -52,7 +53,7 @@ export class Writer {
     this.uint32(FLOAT.getUint32(4));
   }
 
-  /** Copies bytes. Up to about 40, a loop is faster than `set`. */
+  /** Copies bytes. For up to about 40 bytes, a loop is faster than `set`. */
   raw(source: Uint8Array): void {
     const { length } = source;
     if (length <= 40) {

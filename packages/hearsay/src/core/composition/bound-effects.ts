@@ -24,7 +24,7 @@ import type { Sessions } from "./sessions/sessions.ts";
 import type { TcpFallback } from "./tcp-fallback.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
-/** The parts of a node that effects reach. */
+/** The parts of a node to which effects are forwarded. */
 export interface BoundEffectsParts {
   readonly tenants: readonly Tenant[];
   readonly peers: Peers;
@@ -43,7 +43,10 @@ export class BoundEffects implements DirectoryEffects {
   readonly #tenant: number;
   readonly #parts: BoundEffectsParts;
   readonly #isPaced: boolean;
-  /** The last message that was sent on a link. Cached, because most go to several peers. */
+  /**
+   * The last message that was sent on a link. It is cached because most messages go to several
+   * peers.
+   */
   #linked: Outgoing | undefined;
   /** The last posted message. All sessions that send it share its bytes. */
   #posted: Message | undefined;

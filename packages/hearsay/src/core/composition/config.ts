@@ -1,5 +1,5 @@
 /**
- * Options of the composition: what a node spends on packets, queues and streams.
+ * The options of the composition layer, which limit a node's packets, queues and streams.
  * @module
  */
 import { checkInteger, checkNames, DAY_MS, HOUR_MS, MINUTE_MS, option } from "../kernel/index.ts";
@@ -79,7 +79,7 @@ export const COMPOSITION_OPTIONS: OptionTable<CompositionConfig> = optionTable<C
     // memberlist's `TCPTimeout`.
     streamTimeoutMs: option.integer(1, HOUR_MS, 10 * SECOND_MS),
     streamLifeMs: option.integer(1, DAY_MS, 2 * MINUTE_MS),
-    // memberlist's `maxPushPullRequests`. One source may take three quarters of them.
+    // memberlist's `maxPushPullRequests`. One IP address may use three quarters of these streams.
     maxAcceptedStreams: option.integer(1, 65_536, 128),
     maxAcceptedPerSource: option.integer(1, 65_536, 96),
     maxLinks: option.integer(0, 65_536, 1024),
@@ -104,7 +104,7 @@ export function resolveCompositionConfig(
   partial: Partial<CompositionConfig> = {},
 ): CompositionConfig {
   if (partial.streamsOnly !== true) return COMPOSITION_OPTIONS.resolve(partial);
-  // Eight times as many streams, because the node has a link to every peer that it contacts.
+  // Allow eight times as many streams, because the node has a link to every peer that it contacts.
   const { maxAcceptedStreams = 1024, maxAcceptedPerSource = 768 } = partial;
   return COMPOSITION_OPTIONS.resolve({ ...partial, maxAcceptedStreams, maxAcceptedPerSource });
 }

@@ -1,5 +1,6 @@
 /**
- * Streams of tenants: one request, at most one reply.
+ * Manages exchanges, which are streams on which a tenant sends one request and receives at most one
+ * reply.
  * @module
  */
 import { ChunkOfPart, DecodeError, LazyMap } from "../kernel/index.ts";
@@ -28,7 +29,7 @@ export class Exchanges implements StreamOwner {
   readonly #streams: Streams;
   readonly #call: NodeCall;
   private readonly byStream = new LazyMap<StreamId, Exchange>();
-  /** Index: tenant. */
+  /** The stream of each exchange, in one map per tenant index. */
   private readonly byExchange: (Map<ExchangeId, StreamId> | undefined)[] = [];
 
   constructor(tenants: readonly Tenant[], streams: Streams, call: NodeCall) {
@@ -43,17 +44,17 @@ export class Exchanges implements StreamOwner {
     const stream = this.#streams.dial(this, to, raw);
     this.#remember(stream, { tenant, id });
     if (raw || wire.channel === undefined) return;
-    // Written at once, because the tenant may write before the stream is open.
+    // Write the opener immediately, because the tenant may write before the stream is open.
     const opener = Uint8Array.of(EXCHANGE_OPENER, wire.channel.charCodeAt(0));
     this.#streams.write(stream, opener);
   }
 
-  /** Gives an accepted stream to `tenant`. @throws DecodeError if the node refuses it */
+  /** Passes an accepted stream to `tenant`. @throws DecodeError if the node rejects the stream */
   accept(stream: StreamId, tenant: number, from: Address): void {
     if (this.#call.admission?.admitsStream?.(this.#tenants[tenant] as Tenant) === false) {
       throw new DecodeError("unsupported", `streams from ${from} are refused`);
     }
-    // Accepted streams have negative ids, so they never collide with a tenant's own.
+    // Accepted streams have negative IDs, so they never collide with the IDs that a tenant assigns.
     const id = stream as number as ExchangeId;
     this.#remember(stream, { tenant, id });
     this.#call.deliver(tenant, { type: "accepted", exchange: id, from });

@@ -7,9 +7,10 @@ import { HAS_HANDSHAKE, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
 import type { Address, PeerId, Peers } from "../kernel/index.ts";
 
 /**
- * A hearsay node that does not advertise the handshake still gets an offer, because it may have
- * been upgraded a moment ago.
- * @param raw the stream uses memberlist's protocol
+ * Returns whether a stream to `to` must, may or must not use the handshake. A hearsay node that
+ * does not advertise the handshake is still offered it, because the node may just have been
+ * upgraded.
+ * @param raw whether the stream uses memberlist's protocol
  */
 export function handshakeWith(
   peers: Peers,
@@ -19,7 +20,7 @@ export function handshakeWith(
 ): HandshakeUse {
   const peer = peers.at(to);
   if (peer === NO_PEER) return "optional";
-  // A join: an older version may have taken the address of a member that is gone.
+  // This is a join. A node of an older version may have taken the address of a former member.
   if (raw && !members.has(peer)) return "optional";
   if (peers.understands(peer, HAS_HANDSHAKE)) return "required";
   return raw && peers.channelsOf(peer) === NO_CHANNELS ? "none" : "optional";

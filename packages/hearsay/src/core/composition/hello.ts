@@ -1,6 +1,6 @@
 /**
- * The handshake of a link: the first frame in each direction. It has the sender's name, address and
- * channels, and whether it has sessions.
+ * The hello, which is the first frame in each direction of a link. It contains the sender's name,
+ * address and channels, and says whether the sender supports sessions.
  * @module
  */
 import {
@@ -32,11 +32,17 @@ export interface Hello {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
-  /** False for nodes of 0.1 and 0.2, whose links are refused. */
+  /**
+   * Whether the sender supports sessions. Versions 0.1 and 0.2 do not, and their links are
+   * rejected.
+   */
   readonly hasSessions: boolean;
-  /** The first frame of a session, which saves a round trip. */
+  /** The first frame of a session. Sending it with the hello saves a round trip. */
   readonly opening?: Uint8Array | undefined;
-  /** Missing if the node reads no messages about processes. */
+  /**
+   * The identity of the sender's process. It is missing if the sender does not handle messages
+   * about processes.
+   */
   readonly identity?: ProcessIdentity | undefined;
 }
 

@@ -1,8 +1,8 @@
 /**
- * The contract between a node and the world that hosts it: real sockets, the simulator, a test.
+ * The contract between a node and its host, which may be real sockets, the simulator or a test.
  *
- * The host queues effects during `handle` or performs them at once; it never calls the node from
- * inside an effect. It keeps one timer, for the node's `deadline`.
+ * During `handle`, the host either queues effects or performs them immediately, but it never calls
+ * the node from inside an effect. The host keeps one timer, for the node's `deadline`.
  * @module
  */
 import type { HandshakeUse } from "../codec/index.ts";
@@ -22,9 +22,9 @@ export type NodeInput =
   | { readonly type: "start" }
   /** The node's `deadline` has been reached. */
   | { readonly type: "timeout" }
-  /** One datagram without its envelope. Valid only during `handle`. */
+  /** One datagram without its envelope. The bytes are valid only during `handle`. */
   | { readonly type: "datagram"; readonly from: Address; readonly bytes: Uint8Array }
-  /** A packet that was never encoded: a shortcut for the simulator. */
+  /** A packet that was never encoded. The simulator uses this input as a shortcut. */
   | { readonly type: "packet"; readonly from: Address; readonly packet: Packet }
   | {
       readonly type: "command";
@@ -40,25 +40,28 @@ export type NodeInput =
   | { readonly type: "burstEnded" }
   | StreamInput;
 
-/** What happened on a stream. */
+/** An event on a stream. */
 export type StreamInput =
   /** A peer has opened this stream. The host numbers such streams -1, -2, … */
   | { readonly type: "accepted"; readonly stream: StreamId; readonly from: Address }
   | { readonly type: "opened"; readonly stream: StreamId }
-  /** Valid only during `handle`. */
+  /** Data has arrived. The bytes are valid only during `handle`. */
   | {
       readonly type: "chunk";
       readonly stream: StreamId;
       readonly bytes: Uint8Array;
-      /** The same data, unencoded: a shortcut for the simulator. */
+      /** The same data in unencoded form. The simulator uses this field as a shortcut. */
       readonly part?: StreamPart;
     }
-  /** The written data has been sent; there is room for more. */
+  /** The written data has been sent, and the stream can accept more. */
   | { readonly type: "writable"; readonly stream: StreamId }
   | { readonly type: "ended"; readonly stream: StreamId }
   | { readonly type: "failed"; readonly stream: StreamId; readonly reason: StreamFailure };
 
-/** What a node machine asks of its host: packets, streams, events. */
+/**
+ * The effects that a node machine requests from its host: sending packets, using streams and
+ * emitting events.
+ */
 export interface NodeEffects {
   /** Sends one datagram. `peer` is for routing inside the simulator; sockets use only `to`. */
   datagram(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void;
@@ -67,21 +70,25 @@ export interface NodeEffects {
    * handshake.
    */
   open(stream: StreamId, to: Address, handshake?: HandshakeUse): void;
-  /** The other end advertises the handshake: if the stream went without one, nothing more is sent, and it fails. @internal */
+  /**
+   * Reports that the remote end advertises the handshake. If the stream was opened without a
+   * handshake, the host sends nothing more on it and fails it.
+   * @internal
+   */
   requireHandshake?(stream: StreamId): void;
   /** A connection has stopped making progress, so the host may test the path. @internal */
   stalled?(address: Address, name?: string): void;
-  /** The host owns the bytes from now on, and buffers them until `opened`. */
+  /** Writes to a stream. The host takes ownership of the bytes and buffers them until `opened`. */
   write(stream: StreamId, bytes: Uint8Array): void;
-  /** Writes a part unencoded. Without this method, the host gets bytes. */
+  /** Writes a part without encoding it. A host that lacks this method receives encoded bytes. */
   writePart?(stream: StreamId, part: StreamPart): void;
   /**
    * Closes this side after the written data has been sent. The stream is closed when both sides
    * have finished.
    */
   finish(stream: StreamId): void;
-  /** Drops the stream; no input about it follows. */
+  /** Aborts the stream. The node receives no further input for it. */
   abort(stream: StreamId): void;
-  /** An event for the application. */
+  /** Emits an event to the application. */
   notify(event: NodeEvent): void;
 }

@@ -1,12 +1,13 @@
 /**
- * The inbox: from a received packet to the tenant that reads each of its messages.
+ * The inbox decodes received packets and delivers each message to the tenant that handles it.
  *
  *     datagram ─▶ layers ─┐
  *     link ─▶ packet ─────┴─▶ WireRegistry ─▶ decode ─▶ tenant
  *          ├▶ one message ───▶
  *          └▶ Sessions ──────▶
  *
- * A message that cannot be read is dropped and counted; the others of its packet are read.
+ * A message that cannot be decoded is dropped and counted. The other messages of its packet are
+ * still delivered.
  * @module
  */
 import { DEFAULT_LAYER_LIMITS, readLayers } from "../codec/index.ts";
@@ -39,14 +40,14 @@ export class Inbox {
   readonly #registry: WireRegistry;
   readonly #fallback: TcpFallback;
   readonly #call: NodeCall;
-  /** Reused for every datagram. */
+  /** The sink for decoded layers, which is reused for every datagram. */
   readonly #layers: LayerSink = {
     message: (bytes, start, end) => this.#readMessage(bytes, start, end),
     drop: (reason) => this.#call.drop(reason),
   };
   /** The source of the current datagram. */
   #from = "" as Address;
-  /** Whether the present packet was meant for another node that had this address before. */
+  /** Whether the current packet was meant for another node that previously had this address. */
   #isForAnother = false;
   /** The sender of the current packet if it came on a link, else `NO_PEER`. */
   #linkSender: PeerId = NO_PEER;
@@ -74,7 +75,7 @@ export class Inbox {
     readLayers(bytes, DEFAULT_LAYER_LIMITS, this.#layers);
   }
 
-  /** An unencoded packet from the simulator. */
+  /** Handles an unencoded packet from the simulator. */
   packet(from: Address, packet: Packet): void {
     this.packetsReceived++;
     this.bytesReceived += packet.size;
@@ -85,8 +86,8 @@ export class Inbox {
   }
 
   /**
-   * What a peer has sent on a link: a packet, or one message.
-   * @throws DecodeError for a message that cannot be read
+   * Handles a frame that a peer has sent on a link, which contains a packet or a single message.
+   * @throws DecodeError if the message cannot be decoded
    */
   frame(peer: PeerId, bytes: Uint8Array): void {
     if (bytes[0] !== PACKET_FRAME) return this.#readLinked(peer, bytes);
@@ -98,8 +99,9 @@ export class Inbox {
   }
 
   /**
-   * A message of a session. An unreadable one is dropped, and the session continues.
-   * @returns how the tenant that has read it uses sessions
+   * Handles a message of a session. If the message cannot be decoded, it is dropped and the session
+   * continues.
+   * @returns how the receiving tenant uses sessions
    */
   posted(peer: PeerId, bytes: Uint8Array): SessionUse | undefined {
     let tenant: number;
@@ -136,7 +138,9 @@ export class Inbox {
     this.#deliver(tenant, message, this.#from);
   }
 
-  /** @throws DecodeError, which is also reported if the protocol is the application's */
+  /**
+   * @throws DecodeError, which is also emitted as an event if the protocol is application-defined
+   */
   #decode(claim: Claim, from: Address, bytes: Uint8Array, start: number, end: number): Message {
     const { type } = claim;
     try {
@@ -163,7 +167,10 @@ export class Inbox {
     else this.#deliver(claim.tenant, message, from);
   }
 
-  /** A message on a link, outside a packet. Only tenants with a channel send those. */
+  /**
+   * Handles a message that arrived on a link outside a packet. Only tenants that have a channel or
+   * watch processes may send such messages.
+   */
   #readLinked(peer: PeerId, bytes: Uint8Array): void {
     const claim = this.#registry.claim(bytes, 0, bytes.length);
     const { tenant, type } = claim;

@@ -1,15 +1,18 @@
 /**
- * Finds links that have gone silent, for example because a firewall has forgotten the connection.
- * TCP would need a quarter of an hour to give up.
+ * Detects links that have gone silent, for example because a firewall has dropped its state for the
+ * connection. TCP would take a quarter of an hour to time out.
  *
- *     data is sent ──2 s──▶ ping on the link ──2 s──▶ test connection ──the peer closes it──▶ 3 s ──▶ replace the link
+ *     data is sent ──2 s──▶ ping on the link ──2 s──▶ open a test connection
+ *                  ──▶ the peer closes the test connection ──3 s──▶ replace the link
  *
  * Any byte from the peer ends this sequence, and an idle link never starts it. On a slow link, the
- * ping waits behind the data, so a node that only receives data sends a pong each second unasked.
- * If an overlay exchanges heartbeats on the link, the ping also waits until a heartbeat is overdue.
+ * ping is queued behind the data, so a node that only receives data sends an unsolicited pong every
+ * second. If an overlay exchanges heartbeats on the link, the ping is also delayed until a
+ * heartbeat is overdue.
  *
- * The test connection is a link that ends before its hello. Only a running process closes the other
- * direction, so a link to a paused or partitioned peer stays, together with the data that it holds.
+ * The test connection is a link that is half-closed before its hello. Only a running process closes
+ * the other direction, so a link to a paused or partitioned peer is kept, together with its
+ * buffered data.
  * @see docs/protocols/sessions.md, Silent links
  * @module
  */
@@ -31,22 +34,30 @@ import type { StreamOwner, Streams } from "./streams.ts";
 
 /** The wait before the ping, and before each test connection. It covers one TCP retransmission. */
 const SILENCE_MS = 2 * RESPONSE_MS;
-/** The ping does not wait for rarer heartbeats, so that a silent link is replaced within 10 s. */
+/**
+ * The longest heartbeat interval by which a ping is delayed. The limit ensures that a silent link
+ * is replaced within 10 s.
+ */
 const MAX_HEARTBEAT_MS = 4 * RESPONSE_MS;
 /** The time that a link gets to catch up after the peer has answered a test connection. */
 const GRACE_MS = 3 * RESPONSE_MS;
-/** If a link ends this soon after a ping of the peer, the peer may have given up on the link. */
+/**
+ * If a link ends within this time after a ping from the peer, the peer may have abandoned the link.
+ */
 const GIVEN_UP_MS = 15 * RESPONSE_MS;
-/** Acknowledgements and heartbeats are smaller, so they cause no unasked pong. */
+/**
+ * The number of received bytes that triggers an unsolicited pong. Acknowledgements and heartbeats
+ * are smaller, so they do not trigger one.
+ */
 const PONG_AFTER_BYTES = 1024;
 
 /**
- * The ping names this id for both ends of a session. The pong is the `reset` with which every node
- * answers an unknown session.
+ * The session ID that a ping uses for both ends. The pong is the `reset` frame with which every
+ * node answers a frame of an unknown session.
  */
 const NO_SESSION = 0xffff_ffff;
 
-/** What the watchdog asks of the links. */
+/** The operations on links that the watchdog needs. */
 interface WatchedLinks {
   send(peer: PeerId, framed: Uint8Array): void;
   replace(peer: PeerId): void;
@@ -55,13 +66,15 @@ interface WatchedLinks {
 interface Watch {
   readonly peer: PeerId;
   phase: "idle" | "sent" | "pinged" | "reached";
-  /** When the phase ends. The timer may be earlier, because it is not moved for each frame. */
+  /**
+   * When the phase ends. The timer may fire earlier, because it is not rescheduled for each frame.
+   */
   dueAt: Instant;
   hasTimer: boolean;
   test: StreamId | undefined;
   heardAt: Instant;
   sentAt: Instant;
-  /** When the peer last pinged, because it had heard nothing. */
+  /** When the peer last sent a ping, which it does when it has received nothing. */
   pingedAt: number;
   /** When bytes last arrived after a silence of `GIVEN_UP_MS`. */
   resumedAt: number;
@@ -79,8 +92,8 @@ export class LinkWatchdog implements StreamOwner {
   private readonly tests = new LazyMap<StreamId, Watch>();
   private readonly timers = new Deadlines<PeerId>();
   /**
-   * Longer grace periods for peers whose link was just replaced. A link can be too slow to show its
-   * progress in time, and must not be replaced again and again.
+   * Longer grace periods for peers whose link was just replaced. A link can be too slow to show
+   * progress in time, and such a link must not be replaced repeatedly.
    */
   private readonly backoffs = new LazyMap<PeerId, { graceMs: number; until: Instant }>();
 
@@ -95,7 +108,7 @@ export class LinkWatchdog implements StreamOwner {
     return this.timers.next;
   }
 
-  /** @param heartbeatMs returns the time between the heartbeats from a peer, or 0 */
+  /** @param heartbeatMs returns the interval of a peer's heartbeats, or 0 if there are none */
   expectHeartbeats(heartbeatMs: (peer: PeerId) => number): void {
     this.#heartbeatMs = heartbeatMs;
   }
@@ -122,8 +135,9 @@ export class LinkWatchdog implements StreamOwner {
     this.#endTest(watch);
     this.watches.delete(peer);
     this.timers.delete(peer);
-    // If only the outgoing direction stalls, the peer's messages hide that from this node.
-    // When a partition heals, old pings and the link's end arrive together, which proves nothing.
+    // If only the outgoing direction stalls, this node still receives messages, and only the peer's
+    // pings reveal the stall. But when a partition heals, old pings and the end of the link arrive
+    // together, and such pings are no evidence of a stall.
     const { now } = this.#call;
     const isBacklog = now - watch.resumedAt < RESPONSE_MS;
     if (now - watch.pingedAt < GIVEN_UP_MS && !isBacklog) this.suspectPath(peer);
@@ -143,7 +157,10 @@ export class LinkWatchdog implements StreamOwner {
     return this.#call.now < this.heardAt(peer) + SILENCE_MS;
   }
 
-  /** Nothing is expected after an answer: if the answer is lost, the peer notices the silence. */
+  /**
+   * Records that data was sent. No response is expected to an answer, because the peer notices the
+   * silence if the answer is lost.
+   */
   sent(peer: PeerId, isAnswer: boolean): void {
     const watch = this.watches.get(peer);
     if (watch === undefined) return;
@@ -155,12 +172,16 @@ export class LinkWatchdog implements StreamOwner {
     this.#enter(watch, "sent", Math.max(SILENCE_MS, overdueAt - watch.sentAt));
   }
 
-  /** Bytes have arrived, which may be only a part of a frame. 0 stands for a part of an encrypted record. */
+  /**
+   * Records that bytes have arrived, which may be only a part of a frame. A count of 0 means that a
+   * part of an encrypted record has arrived.
+   */
   received(peer: PeerId, bytes: number): void {
     const watch = this.watches.get(peer);
     if (watch === undefined) return;
-    // The end of a grace period may be later than the next deadline. On a quiet link, a needless
-    // wake-up costs more than a new timer.
+    // Cancel the timer in two cases. A grace period may end later than the next phase would, so its
+    // timer would fire too late. On a quiet link, a needless wake-up costs more than setting a new
+    // timer.
     const isQuiet = watch.hasTimer && this.#call.now - watch.heardAt >= RESPONSE_MS;
     if (watch.phase === "reached" || isQuiet) {
       this.timers.delete(peer);
@@ -203,7 +224,7 @@ export class LinkWatchdog implements StreamOwner {
     }
   }
 
-  // Events of test connections.
+  // This method and the next three handle the events of test connections.
 
   opened(stream: StreamId): void {
     this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
@@ -263,7 +284,10 @@ export class LinkWatchdog implements StreamOwner {
     return backoff !== undefined && this.#call.now < backoff.until ? backoff.graceMs : GRACE_MS;
   }
 
-  /** Each phase starts now, so a pause of this process skips no phase. */
+  /**
+   * Enters a phase. Its duration counts from now, so that no phase is skipped after this process
+   * has been paused.
+   */
   #enter(watch: Watch, phase: Watch["phase"], ms: number): void {
     watch.phase = phase;
     watch.dueAt = later(this.#call.now, ms);

@@ -1,24 +1,27 @@
 /**
- * Links: persistent streams between two hearsay nodes, shared by all tenants.
+ * Links are persistent streams between two hearsay nodes, shared by all tenants.
  *
  *     dialer    E1 [hello] ──────────▶            hello: name, address, channels
  *                          ◀────────── [hello]    acceptor
  *               ◀──── [message] [message] … ────▶
  *
- * Each peer has one link. If both nodes dial at once, the dial of the node with the smaller name
- * wins. That node keeps the other's stream as a spare until its own is up or has failed.
+ * There is one link per peer. If both nodes dial simultaneously, the dial of the node with the
+ * smaller name wins. That node keeps the peer's stream as a spare until its own stream is up or has
+ * failed.
  *
- * A hello from a peer whose link is already up means that the peer has lost its end, so the new
- * stream replaces the old one. The exception is a hello just after this node's own dial came up. It
- * may be a late simultaneous dial, so it becomes a spare, too.
+ * A hello from a peer whose link is already up means that the peer has lost its end of the link, so
+ * the new stream replaces the old one. The exception is a hello that arrives just after this node's
+ * own dial came up. That hello may belong to a delayed simultaneous dial, so its stream also
+ * becomes a spare.
  *
- * A link lives while a tenant on either side holds it; it is closed by the side that dialed.
- * `LinkWatchdog` finds links that have gone silent.
+ * A link stays open while a tenant on either side holds a reference to it, and the side that dialed
+ * closes it. `LinkWatchdog` detects links that have gone silent.
  *
- * Back-pressure: a link is congested from the high-water mark until it has drained, and senders wait
- * for it. A paused or slow peer must not block all others, so they wait at most
- * `SLOW_LINK_TIMEOUT_MS` while other links flow. Messages that do not fit its link are dropped and
- * counted, and it fetches them later.
+ * For back-pressure, a link counts as congested from the time it passes the high-water mark until
+ * it has drained, and senders wait for it. A paused or slow peer must not block all other peers, so
+ * senders wait at most `SLOW_LINK_TIMEOUT_MS` if other links are not congested. Messages that do
+ * not fit into the slow link's backlog are dropped and counted, and the slow peer fetches them
+ * later.
  * @module
  */
 import {
@@ -53,22 +56,23 @@ export interface LinksSelf {
 /** Events of a link. */
 export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDown" | "linkFree" }>;
 
-/** Reports of links to the node machine. */
+/** The callbacks through which the links report to the node machine. */
 export interface LinkEvents {
   up(peer: PeerId): void;
   down(peer: PeerId, reason: StreamFailure | "closed"): void;
-  /** Reports to one holder of a link: a tenant, the TCP fallback or the sessions. */
+  /** Notifies one holder of a reference to a link: a tenant, the TCP fallback or the sessions. */
   notifyHolder(holder: number, input: LinkInput): void;
   message(peer: PeerId, bytes: Uint8Array): void;
-  /** A frame to go with the hello of a dial. */
+  /** Returns a frame to send together with the hello of an outgoing link. */
   opening(peer: PeerId): Uint8Array | undefined;
-  /** The limit of links is reached and another is wanted: close one that is not needed. */
+  /** Asks to close an unneeded link, because `maxLinks` is reached and another link is needed. */
   makeRoom(): void;
 }
 
 /**
- * How long after this node's dial is up a dial of the peer still counts as simultaneous. It covers
- * one TCP retransmission. Longer delays the link of a restarted peer.
+ * The time after this node's outgoing link has come up during which a dial from the peer still
+ * counts as simultaneous. It covers one TCP retransmission. A longer time would delay the link of a
+ * restarted peer.
  */
 const CROSSING_MS = 2 * RESPONSE_MS;
 
@@ -80,13 +84,14 @@ export interface LinksDrained extends NodeEvent {
 const LINKS_DRAINED: LinksDrained = { type: "linksDrained" };
 
 /**
- * A link is congested above this, or above half of its limit. Four socket writes of 64 KiB; more
- * adds latency, less makes senders wait more often.
+ * A link is congested when its backlog exceeds this size or half of the backlog limit. The size
+ * equals four socket writes of 64 KiB. A higher mark adds latency, and a lower mark makes senders
+ * wait more often.
  */
 const HIGH_WATER_BYTES: number = 256 << 10;
 /**
- * Ms for which senders wait for a congested link while others flow. Longer loses fewer messages of
- * a slow peer, but stalls all others.
+ * How long senders wait for a congested link if other links are not congested. A longer wait would
+ * drop fewer messages for a slow peer, but would stall all other peers.
  */
 const SLOW_LINK_TIMEOUT_MS = RESPONSE_MS;
 
@@ -97,11 +102,17 @@ interface Link {
   readonly stream: StreamId;
   readonly dialed: boolean;
   readonly frames: FrameReader;
-  /** Indexes of tenants, `TCP_FALLBACK`, `SESSIONS` and `REPLACEMENT`. */
+  /**
+   * The holders of references to the link: tenant indexes, `TCP_FALLBACK`, `SESSIONS` and
+   * `REPLACEMENT`.
+   */
   readonly holders: Set<number>;
   /** Holders that wait for `linkFree`. */
   readonly awaiting: Set<number>;
-  /** Known from the start if this node dialed, else after the hello. Retained while it is set. */
+  /**
+   * The peer is known from the start if this node dialed, and otherwise after the hello. The link
+   * retains the peer in the peer table while this field is set.
+   */
   peer: PeerId | undefined;
   channels: ChannelSet;
   sentIdentity: ProcessIdentity | undefined;
@@ -111,7 +122,7 @@ interface Link {
   /** When the current frame began to arrive; `NEVER` between frames. */
   frameSince: Instant;
   backlogBytes: number;
-  /** It has passed the high-water mark, and has not drained since. */
+  /** Whether the backlog has passed the high-water mark and has not drained since. */
   congested: boolean;
 }
 
@@ -129,11 +140,11 @@ export class Links implements StreamOwner {
   /** The last message and its frame, so that a message to several peers is encoded once. */
   #framed: { readonly outgoing: Outgoing; readonly bytes: Uint8Array } | undefined;
   private readonly byStream = new Map<StreamId, Link>();
-  /** The one link of each peer, up or being opened. */
+  /** The current link of each peer, which is either up or being opened. */
   private readonly byPeer = new Map<PeerId, Link>();
   /** Accepted links that wait for the result of this node's dial to the same peer. */
   private readonly spares = new LazyMap<PeerId, Link>();
-  /** The congested links, and since when. */
+  /** The congested links, with the time at which each became congested. */
   private readonly congested = new LazyMap<Link, Instant>();
 
   constructor(
@@ -157,7 +168,7 @@ export class Links implements StreamOwner {
     });
   }
 
-  /** Links that are up or being opened. */
+  /** The number of links that are up or being opened. */
   get size(): number {
     return this.byStream.size;
   }
@@ -171,7 +182,10 @@ export class Links implements StreamOwner {
     return this.byPeer.get(peer)?.up === true;
   }
 
-  /** What the hellos of the link carried, if both ends read messages about processes. */
+  /**
+   * Returns the process identities that the link's hellos carried, if both ends handle messages
+   * about processes.
+   */
   identities(peer: PeerId): { sent: ProcessIdentity; received: ProcessIdentity } | undefined {
     const { sentIdentity: sent, identity: received } = this.byPeer.get(peer) ?? {};
     return sent && received && { sent, received };
@@ -181,7 +195,7 @@ export class Links implements StreamOwner {
     return this.byPeer.get(peer)?.dialed === true;
   }
 
-  /** Whether there is a link that no other holder wants. */
+  /** Whether a link to `peer` exists and nobody other than `holder` has a reference to it. */
   isOnlyFor(holder: number, peer: PeerId): boolean {
     const holders = this.byPeer.get(peer)?.holders;
     return holders !== undefined && holders.size === (holders.has(holder) ? 1 : 0);
@@ -216,7 +230,7 @@ export class Links implements StreamOwner {
     if (link.holders.size === 0 && link.dialed) this.close(peer);
   }
 
-  /** Closes the link for all holders, after the data that was written. */
+  /** Closes the link for all holders, after the written data has been sent. */
   close(peer: PeerId): void {
     const link = this.byPeer.get(peer);
     if (link === undefined) return;
@@ -233,14 +247,17 @@ export class Links implements StreamOwner {
     this.#end(link, "timedOut");
   }
 
-  /** For a caller that has reached the peer in another way. A link that is only slow stays. */
+  /**
+   * Aborts the link unless it has received data recently, so a link that is merely slow is kept.
+   * Call this after the peer has been reached by another path.
+   */
   dropIfSilent(peer: PeerId): void {
     if (this.watchdog.hears(peer)) return;
     this.watchdog.suspectPath(peer);
     this.drop(peer);
   }
 
-  /** An accepted stream has opened as a link; its hello follows. */
+  /** Registers an accepted stream that has identified itself as a link. Its hello follows. */
   accept(stream: StreamId): void {
     if (this.isFull) this.#events.makeRoom();
     if (this.isFull) {
@@ -255,7 +272,10 @@ export class Links implements StreamOwner {
     return this.congested.size > 0;
   }
 
-  /** Like `isCongested`, but it ignores a slow link after a while if others flow. */
+  /**
+   * Like `isCongested`, but ignores a link that has been congested for `SLOW_LINK_TIMEOUT_MS`,
+   * unless all links are congested.
+   */
   isWaitedFor(now: Instant): boolean {
     if (this.congested.size === 0) return false;
     if (this.congested.size >= this.byPeer.size) return true;
@@ -269,7 +289,7 @@ export class Links implements StreamOwner {
     return this.byPeer.get(peer)?.frameSince ?? NEVER;
   }
 
-  /** Whether a frame from this peer, or from any peer, is incomplete and makes progress. */
+  /** Whether a frame from `peer` (by default, from any peer) is incomplete and still arriving. */
   isReceiving(peer?: PeerId): boolean {
     if (peer !== undefined) return this.frameSince(peer) !== NEVER && this.watchdog.hears(peer);
     for (const linked of this.byPeer.keys()) if (this.isReceiving(linked)) return true;
@@ -281,7 +301,10 @@ export class Links implements StreamOwner {
     return this.byPeer.get(peer)?.backlogBytes ?? 0;
   }
 
-  /** Sends if the link is up and has room. A paced tenant limits itself, so it always has room. */
+  /**
+   * Sends a message if the link is up and has capacity. A paced tenant limits its own rate, so the
+   * backlog limit does not apply to it.
+   */
   send(peer: PeerId, outgoing: Outgoing, isPaced: boolean): void {
     const { size } = outgoing;
     const link = this.#roomFor(peer, size, isPaced);
@@ -294,7 +317,10 @@ export class Links implements StreamOwner {
     this.#streams.write(link.stream, this.#framed.bytes);
   }
 
-  /** The same for a complete frame, with its length prefix. `isAnswer`: the peer waits for it. */
+  /**
+   * Like `send`, but takes a complete frame with its length prefix. `isAnswer` marks a frame that
+   * the peer is waiting for.
+   */
   sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, isAnswer = false): void {
     const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced);
     if (link === undefined) return;
@@ -320,7 +346,7 @@ export class Links implements StreamOwner {
       peer !== undefined &&
       this.#call.admission?.admitsLink(this.#peers.nameOf(peer), this.#call) === false
     ) {
-      // After an orderly close, an overlay would dial the peer again.
+      // Abort the link, because after an orderly close an overlay would dial the peer again.
       return this.drop(peer);
     }
     this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
@@ -338,7 +364,7 @@ export class Links implements StreamOwner {
       link.frameSince = NEVER;
       return this.byStream.get(stream) === link;
     });
-    // An empty chunk stands for a part of an encrypted record.
+    // An empty chunk means that a part of an encrypted record has arrived.
     const isInFrame = bytes.length === 0 || link.frames.isInFrame;
     if (isInFrame && link.frameSince === NEVER) link.frameSince = this.#call.now;
   }
@@ -361,7 +387,7 @@ export class Links implements StreamOwner {
   }
 
   closed(): void {
-    // A link that has ended on both sides was forgotten when the first side did.
+    // There is nothing to do, because the link was removed when the first side ended.
   }
 
   failed(stream: StreamId, reason: StreamFailure): void {
@@ -399,8 +425,9 @@ export class Links implements StreamOwner {
   }
 
   /**
-   * Whether this node and the named peer both advertise the handshake. A hello without it was then
-   * recorded before the peer's upgrade, and must not bring the old format back.
+   * Whether this node and the named peer both advertise the handshake. If so, a hello that lacks
+   * the handshake was recorded before the peer's upgrade, and must not cause a downgrade to the old
+   * format.
    */
   #expectsHandshake({ name, address }: Hello): boolean {
     const peers = this.#peers;
@@ -414,11 +441,12 @@ export class Links implements StreamOwner {
     return hasHandshake(this.#self.channels) && this.#peers.understands(peer, HAS_HANDSHAKE);
   }
 
-  /** The dialed peer answers. */
+  /** Handles the hello of a peer that this node has dialed. */
   #onAcceptorHello(link: Link, hello: Hello): void {
     const peer = link.peer as PeerId;
     if (hello.name !== this.#peers.nameOf(peer) && !this.#isAnyRun(link, hello)) {
-      // Another node has this address now; its channels must not be taken for the peer's.
+      // Another node has taken over this address, and its channels must not be stored as the
+      // peer's.
       throw new DecodeError("malformed", `expected a hello from ${this.#peers.nameOf(peer)}`);
     }
     const spare = this.spares.get(peer);
@@ -426,13 +454,17 @@ export class Links implements StreamOwner {
     this.#markUp(link, peer);
   }
 
-  /** The application's protocols know a gossip node without a name by its address, whichever run is there. */
+  /**
+   * Whether the hello comes from any process at the peer's address, and an application-defined
+   * protocol holds the link. Such protocols identify an unnamed gossip node by its address,
+   * regardless of which process is running there.
+   */
   #isAnyRun({ holders, peer }: Link, { name }: Hello): boolean {
     const isOwn = [...holders].some((holder) => this.#call.isOwn(holder));
     return isOwn && nameWithoutRun(name) === this.#peers.nameOf(peer as PeerId);
   }
 
-  /** A hello of a peer that has dialed this node. */
+  /** Handles the hello of a peer that has dialed this node. */
   #onDialerHello(link: Link, hello: Hello): void {
     if (hello.name === this.#self.name)
       throw new DecodeError("malformed", "a hello with this node's own name");
@@ -455,7 +487,7 @@ export class Links implements StreamOwner {
     this.#markUp(link, peer);
   }
 
-  /** Whether the two dials may be simultaneous, and this node's wins. */
+  /** Whether the two dials may be simultaneous and this node's dial wins. */
   #mayCross(ours: Link, hello: Hello): boolean {
     if (!ours.dialed || this.#self.name > hello.name) return false;
     return !ours.up || this.#call.now < later(ours.upAt, CROSSING_MS);
@@ -471,7 +503,10 @@ export class Links implements StreamOwner {
     this.release(REPLACEMENT, peer);
   }
 
-  /** Dials even if no holder does, because only a new hello tells the peer that its link is gone. */
+  /**
+   * Replaces a silent link. This method dials even if no holder does, because only a new hello
+   * tells the peer that its link is gone.
+   */
   #replace(peer: PeerId): void {
     this.#call.drop("silentLink");
     this.drop(peer);
@@ -484,7 +519,7 @@ export class Links implements StreamOwner {
     this.#forget(link);
   }
 
-  /** The stream of `link` is over. */
+  /** Removes a link whose stream has ended, and promotes the spare if there is one. */
   #end(link: Link, reason: StreamFailure | "closed"): void {
     const peer = link.peer;
     const current = peer !== undefined && this.byPeer.get(peer) === link;
@@ -542,13 +577,14 @@ export class Links implements StreamOwner {
   }
 
   /**
-   * Adds `size` to the backlog of the peer's link, and returns the link. Counts a drop if it does
-   * not fit.
+   * Adds `size` to the backlog of the peer's link, and returns the link. If the message cannot be
+   * sent, counts a drop and returns `undefined`.
    */
   #roomFor(peer: PeerId, size: number, isPaced: boolean): Link | undefined {
     const link = this.byPeer.get(peer);
     const isUp = link?.up === true;
-    // A hello from before the peer's upgrade may have been replayed before its advertisement was known.
+    // The link's hello may be a replay from before the peer's upgrade, which was accepted before
+    // this node learned that the peer advertises the handshake.
     if (isUp && !hasHandshake(link.channels) && this.#bothHaveHandshake(peer)) {
       this.#call.host.requireHandshake?.(link.stream);
     }

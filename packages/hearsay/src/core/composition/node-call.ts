@@ -1,9 +1,9 @@
 /**
- * The running call of `NodeMachine.handle`. It delivers inputs to tenants, and queues those that
- * they cause.
+ * The current call of `NodeMachine.handle`. It delivers inputs to tenants, and queues any further
+ * inputs that the tenants cause.
  *
- *     deliver ──no tenant is busy──▶ handled at once
- *        └────── one is ───────────▶ queue ──it returns──▶ handled in order
+ *     deliver ──no tenant is running──▶ handled immediately
+ *        └──────a tenant is running───▶ queue ──the tenant returns──▶ handled in order
  *
  * No tenant is ever re-entered, and the queue is empty before `handle` returns.
  * @module
@@ -34,28 +34,33 @@ interface Pending {
   readonly input: Input;
 }
 
-/** One object is reused for all calls. */
+/** A node reuses one instance of this class for all calls. */
 export class NodeCall {
   now: Instant = NEVER;
   rng!: Rng;
   host!: NodeEffects;
-  /** The earliest deadline of all tenants. A field, because every input reads it and few change it. */
+  /**
+   * The earliest deadline of all tenants. It is cached, because every input reads it and few inputs
+   * change it.
+   */
   deadline: Instant;
-  /** Index: tenant. */
+  /** The effects object of each tenant, by tenant index. */
   readonly effects: (DirectoryEffects & UpperEffects)[] = [];
-  /** The tenants of the application, whose mistakes are reported with their names. */
+  /**
+   * The application-defined tenants. An error in such a tenant is reported with the tenant's name.
+   */
   readonly own: readonly Tenant[] | undefined;
   /** @internal */
   admission: Admission | undefined;
   readonly #drops: Drops;
   readonly #tenants: readonly Tenant[];
   readonly #upper: UpperTenant | undefined;
-  /** Index of the tenant with `releaseMessages`, or -1. */
+  /** The index of the tenant that implements `releaseMessages`, or -1. */
   readonly #holder: number;
   /** Each tenant's deadline. It only changes while the tenant handles an input. */
   readonly #deadlines: Float64Array;
   readonly #pending: Pending[] = [];
-  /** Whether `#pending` has entries. A field, because every input checks it. */
+  /** Whether `#pending` has entries. It is cached, because every input checks it. */
   #hasPending = false;
   #draining = false;
 
@@ -111,12 +116,15 @@ export class NodeCall {
     }
   }
 
-  /** The same for an event of a session. */
+  /** Like `deliver`, but for an event of a session. */
   deliverSession(tenant: number, update: SessionInput): void {
     this.deliver(tenant, { type: "session", update });
   }
 
-  /** A tenant has posted a message, which must not overtake the messages that another tenant delays. */
+  /**
+   * Called when a tenant has posted a message. Releases the messages that another tenant is
+   * delaying for the same peer, because the new message must not overtake them.
+   */
   posted(tenant: number, peer: PeerId): void {
     const holder = this.#holder;
     if (holder < 0 || holder === tenant || this.#tenants[holder]?.holdsMessages !== true) return;
@@ -161,7 +169,7 @@ export class NodeCall {
     this.#draining = false;
   }
 
-  /** The queue can grow during the loop. */
+  /** Handles the queued inputs, including any that are queued during the loop. */
   #drain(): void {
     for (let i = 0; i < this.#pending.length; i++) {
       const { tenant, input } = this.#pending[i] as Pending;
@@ -169,7 +177,7 @@ export class NodeCall {
     }
   }
 
-  /** Counts something that was not done. */
+  /** Counts a dropped message or a rejected operation under `reason`. */
   drop(reason: string): void {
     this.#drops.add(reason);
   }

@@ -1,5 +1,5 @@
 /**
- * A node: the machines of several protocols (tenants), combined into one pure machine.
+ * A node combines the state machines of several protocols (tenants) into one pure state machine.
  *
  *                    datagram · packet · stream inputs · timeout · command
  *                                        │ handle
@@ -10,7 +10,8 @@
  *     │           other tenants ◀─ queue ─┴─ signal        notify ──────────┼─▶ notify
  *     └──────────────────────────────────────────────────────────────────────┘
  *
- * To add a protocol, put its tenant into the list. `handle` lists the duties for one input.
+ * To add a protocol, add its tenant to the `tenants` option. The comment of `handle` lists the
+ * steps that are performed for each input.
  * @module
  */
 import { assertNever, channelBit, earlier, HearsayError, invariant } from "../kernel/index.ts";
@@ -56,11 +57,15 @@ export interface NodeMachineOptions {
   readonly address: Address;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: PeerTable;
-  /** Inputs for all tenants are delivered in this order. */
+  /** The protocols of this node. An input that goes to all tenants is delivered in this order. */
   readonly tenants: readonly Tenant[];
   /** The members of `tenants` that the application has supplied. @internal */
   readonly own?: readonly Tenant[];
-  /** In a node without membership: the tenant whose datagrams are answered wherever UDP works. @internal */
+  /**
+   * The overlay tenant of a node without membership. Its datagrams are always answered if UDP
+   * works, so the node uses them to detect blocked UDP.
+   * @internal
+   */
   readonly overlay?: Tenant & { heartbeatMs?(peer: PeerId): number };
   /** Decides which peers are refused. @internal */
   readonly admission?: Admission | undefined;
@@ -74,7 +79,7 @@ export interface NodeMachineOptions {
   readonly config?: Partial<CompositionConfig>;
 }
 
-/** The saved state of a node. Its other fields are those that `saveState` gives. */
+/** The saved state of a node. Besides `tenants`, it has the fields that `saveState` returns. */
 export interface SavedNode {
   /** The result of each tenant's `save`, by name, in the order of the tenants. */
   readonly tenants: ReadonlyMap<string, Saved>;
@@ -98,7 +103,7 @@ export class NodeMachine {
   private readonly fallback: TcpFallback;
   private readonly sessions: Sessions;
   private readonly drops = new Drops();
-  /** The value of `waiting` in the last input `news`. */
+  /** The value of `waiting` in the most recent `news` input. */
   private announcedNews = true;
 
   constructor(options: NodeMachineOptions) {
@@ -155,14 +160,14 @@ export class NodeMachine {
     this.sessions = sessions;
   }
 
-  /** When the host must next deliver `timeout`; read again after every `handle`. */
+  /** The time at which the host must next deliver `timeout`. Read it again after every `handle`. */
   get deadline(): Instant {
     const shared = earlier(this.streams.deadline, this.fallback.deadline);
     const linked = earlier(this.links.watchdog.deadline, this.sessions.deadline);
     return earlier(earlier(shared, linked), this.#call.deadline);
   }
 
-  /** Counters since the start. */
+  /** Returns the node's counters, accumulated since it started. */
   stats(): NodeStats {
     const [streams, fallback] = [this.streams, this.fallback];
     return {
@@ -182,7 +187,7 @@ export class NodeMachine {
     };
   }
 
-  /** Reports the length of each tenant's queue. Cheaper than `stats`. */
+  /** Reports the length of each tenant's queue. This method is cheaper than `stats`. */
   eachQueue(visit: (tenant: string, messages: number, bytes: number) => void): void {
     this.outbox.eachQueue(visit);
   }
@@ -209,12 +214,12 @@ export class NodeMachine {
     return this.links.isWaitedFor(now);
   }
 
-  /** Unsent bytes on the link to a peer. */
+  /** Returns the number of unsent bytes on the link to a peer. */
   linkBacklogOf(peer: PeerId): number {
     return this.links.backlogOf(peer);
   }
 
-  /** Unsent bytes on all links. */
+  /** The number of unsent bytes on all links. */
   get linkBacklogBytes(): number {
     return this.links.backlogBytes;
   }
@@ -224,7 +229,10 @@ export class NodeMachine {
     return this.sessions.routes.brokenLinks();
   }
 
-  /** Names of the peers that have not acknowledged all that was posted to them. @internal */
+  /**
+   * Returns the names of the peers that have not acknowledged every message posted to them.
+   * @internal
+   */
   unflushed(): string[] {
     return this.sessions.unflushed();
   }
@@ -282,13 +290,14 @@ export class NodeMachine {
     this.#peers.sweep();
   }
 
-  /** Whether all tenants have what `save` and `restore` need. */
+  /** Whether all tenants implement `save` and `restore`. */
   get isSavable(): boolean {
     return this.#tenants.every(({ save, restore }) => save !== undefined && restore !== undefined);
   }
 
   /**
-   * The state of the node and its tenants, without the peer table, which may be shared.
+   * Returns the state of the node and its tenants. The peer table is excluded, because it may be
+   * shared.
    * @throws HearsayError `ERR_STATE` if a tenant has no `save`
    */
   save(): SavedNode {
@@ -297,8 +306,8 @@ export class NodeMachine {
   }
 
   /**
-   * Restores a saved state, instead of `start`. It needs a new node with the same options, and a
-   * restored peer table.
+   * Restores a saved state. Call it instead of delivering `start`, on a new node that has the same
+   * options and a restored peer table.
    * @throws HearsayError `ERR_STATE` if the tenants differ, or if a tenant has no `restore`
    */
   restore({ tenants, ...state }: SavedNode): void {
@@ -309,7 +318,10 @@ export class NodeMachine {
     this.#call.restored();
   }
 
-  /** Loops, because a tenant that gets `news` may offer gossip, or send the last of it. */
+  /**
+   * Tells all tenants whether gossip is queued. A loop is needed, because a tenant that receives
+   * `news` may queue more gossip or empty the queues.
+   */
   #announceUpdates(): void {
     for (
       let announced = this.announcedNews;

@@ -16,7 +16,7 @@ import { TransmitQueue } from "./transmit-queue.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 export interface OutboxConfig {
-  /** Bytes of a datagram without its envelope. */
+  /** The maximum size of a datagram in bytes, without its envelope. */
   readonly packetBytes: number;
   readonly queue: QueueLimits;
   readonly meter?: TrafficMeter | undefined;
@@ -32,18 +32,23 @@ export class Outbox {
   readonly #call: NodeCall;
   readonly #limits: QueueLimits;
   readonly #meter: TrafficMeter | undefined;
-  /** Indexed by tenant, like the arrays below. A tenant gets its queue with its first gossip. */
+  /**
+   * The gossip queues, indexed by tenant like the arrays below. A queue is created when its tenant
+   * first offers gossip.
+   */
   private readonly queues: (TransmitQueue | undefined)[];
   readonly #packerQueues: (PackerQueue | undefined)[];
   /** The channel that a receiver needs for the tenant's gossip. */
   readonly #channels: readonly ChannelSet[];
-  /** The known members, if a tenant has them. */
+  /** The set of known members, if a tenant provides one. */
   readonly #audience: Audience | undefined;
   /** Index of the tenant that has `audience`. */
   readonly #audienceTenant: number;
-  /** Tenants whose updates are only for present members. */
+  /** The tenants whose updates are meant only for current members. */
   readonly #forPresent: readonly number[];
-  /** Keys of messages that the last packet sent for the last time. */
+  /**
+   * For each tenant, the keys of the messages whose final transmission was in the latest packet.
+   */
   readonly #spent: (string[] | undefined)[] = [];
   private readonly packer: Packer;
   packetsSent = 0;
@@ -80,7 +85,8 @@ export class Outbox {
   }
 
   /**
-   * Puts an update into the queue of `tenant`, unless it is only for present members and there are none.
+   * Adds an update to the queue of `tenant`. The update is discarded if it is meant only for
+   * current members and no member can read it.
    */
   offer(tenant: number, message: Message, transmits: number, key: string): void {
     if (this.#forPresent.includes(tenant) && !this.#hasReaders(tenant)) {
@@ -92,7 +98,9 @@ export class Outbox {
     this.#refreshHasUpdates();
   }
 
-  /** A peer has joined or gone: drops the gossip that no peer can read. */
+  /**
+   * When a peer joins, leaves or advertises its channels, drops the gossip that no peer can read.
+   */
   handleSignal(signal: NodeSignal): void {
     const { type, peer } = signal;
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
@@ -109,8 +117,8 @@ export class Outbox {
   }
 
   /**
-   * A datagram with this message, a second one behind it if given, and as many updates as fit. `peer` may be
-   * `NO_PEER`.
+   * Sends a datagram that contains `message`, then `second` if given, then as many updates as fit.
+   * `peer` may be `NO_PEER`.
    */
   send(tenant: number, to: Address, peer: PeerId, message: Message, second?: Message): void {
     this.#fallback.monitor?.onSent(tenant, this.#call.now);
@@ -121,8 +129,8 @@ export class Outbox {
   }
 
   /**
-   * Sends a message without gossip, to an unverified sender. This prevents amplification attacks,
-   * and gossip to non-members would count as sent.
+   * Sends a message to an unverified address without piggybacking gossip. This prevents
+   * amplification attacks, and keeps non-members from using up the transmissions of an update.
    */
   sendAlone(tenant: number, to: Address, message: Message): void {
     this.#fallback.monitor?.onSent(tenant, this.#call.now);
@@ -130,7 +138,7 @@ export class Outbox {
     this.#emit(to, NO_PEER, packet, false, this.#fallback.monitor?.isOverlay(tenant));
   }
 
-  /** A datagram of updates alone, if there are any for this peer. */
+  /** Sends a datagram that contains only gossip updates, if there are any for this peer. */
   gossip(peer: PeerId): void {
     this.#transmit(undefined, this.#peers.addressOf(peer), peer);
   }
@@ -142,7 +150,7 @@ export class Outbox {
     }
   }
 
-  /** Depth and losses of each queue, by tenant name. */
+  /** Returns the length and the drop count of each queue, by tenant name. */
   queueStats(): Record<string, QueueStats> {
     const rows = this.#tenants.map(({ name }, i) => {
       const { length, bytes, dropped } = this.queues[i] ?? NO_QUEUE;
@@ -170,7 +178,7 @@ export class Outbox {
   }
 
   #transmit(first: Outgoing | undefined, to: Address, peer: PeerId, second?: Outgoing): void {
-    // Most packets of most nodes are a probe or its answer, without updates.
+    // Most packets are a probe or a reply to a probe, and carry no updates.
     const isLone = second === undefined && !this.hasUpdates;
     const packet = isLone ? lonePacket(first) : this.#fill(first, peer, second);
     if (packet === undefined) return;
@@ -184,7 +192,7 @@ export class Outbox {
     this.bytesSent += packet.size;
     const bytesOnLinks = this.#fallback.bytesSent;
     this.#fallback.send(to, peer, packet, checksum, isOverlay);
-    // The streams meter a packet that goes on a link.
+    // A packet that is sent over a link is metered by `Streams`.
     if (this.#fallback.bytesSent === bytesOnLinks) this.#meter?.(to, packet.size);
   }
 
@@ -195,8 +203,8 @@ export class Outbox {
   ): Packet | undefined {
     const channels = peer === NO_PEER ? NO_CHANNELS : this.#peers.channelsOf(peer);
     const hears = this.#audience?.hears(peer) ?? true;
-    // A probe needs no addressee message: a ping names its target, and an answer goes to a node
-    // that has just asked.
+    // A probe needs no addressee message, because a ping names its target, and a reply goes to a
+    // node that has just sent the request.
     const isAddressed = !hears || second !== undefined || isProbe(first?.wire.prefix[0]);
     const addressee = isAddressed ? undefined : this.#addresseeOf(peer);
     const packet = this.packer.fill(
@@ -236,14 +244,14 @@ function lonePacket(first: Outgoing | undefined): Packet | undefined {
 }
 
 /**
- * Whether a packet has no claims about members. memberlist sends those without a checksum, too: if
- * the network garbles them, they do no harm.
+ * Whether a packet is a single probe message, which makes no claims about members. memberlist also
+ * sends such packets without a checksum, because they do no harm if they are corrupted.
  */
 function isLoneProbe({ first, more }: Packet): boolean {
   return more.length === 0 && isProbe(first.wire.prefix[0]);
 }
 
-/** Whether it asks or reports whether a node is alive. */
+/** Whether a message of this type asks or reports whether a node is alive. */
 function isProbe(type: number | undefined): boolean {
   switch (type) {
     case TYPE_BYTE.ping:

@@ -1,11 +1,11 @@
 /**
- * Fills packets: the packer adds updates of all tenants to every datagram that is sent.
+ * The packer fills every outgoing datagram with gossip updates from all tenants.
  *
- *     ├─ the message sent ─┤├─ half for the guaranteed ─┤├─ a share each for the others ─┤
+ *     ├─ the main message ─┤├─ half for guaranteed queues ─┤├─ equal shares for other queues ─┤
  *
- * Competing queues share by deficit round robin (Shreedhar and Varghese 1995). If a queue's next
- * message is too large, its unused space is added to its next share, so large messages do not
- * starve. Leftover space goes to any queue with a message that fits.
+ * Competing queues share the space by deficit round robin (Shreedhar and Varghese 1995). If a
+ * queue's next message is too large, the queue's unused space is added to its next share, so large
+ * messages do not starve. Leftover space goes to any queue with a message that fits.
  * @module
  */
 import { MAX_COMPOUND_PARTS } from "../codec/index.ts";
@@ -18,9 +18,9 @@ export interface PackerQueue {
   readonly share: "guaranteed" | "shared";
 }
 
-/** Compound length prefix of one part. */
+/** The size of one part's length prefix in a compound message. */
 const PART_OVERHEAD = packetOverhead(3) - packetOverhead(2);
-/** Compound header without its length prefixes. */
+/** The size of a compound header without its length prefixes. */
 const BASE_OVERHEAD = packetOverhead(2) - 2 * PART_OVERHEAD;
 
 export class Packer {
@@ -30,7 +30,7 @@ export class Packer {
   private packets = 0;
 
   /**
-   * @param queues by tenant; the caller may fill in the missing ones later
+   * @param queues the queues, indexed by tenant. The caller may add missing queues later.
    * @param packetBytes the size of a datagram without its envelope
    */
   constructor(queues: readonly (PackerQueue | undefined)[], packetBytes: number) {
@@ -94,7 +94,10 @@ export class Packer {
     return (this.#queues[tenant] as PackerQueue).queue.take(draft, budget, spent(tenant));
   }
 
-  /** Tenants with gossip for this receiver, the guaranteed ones first. */
+  /**
+   * Returns the tenants that have gossip for this receiver, starting with those that have a
+   * guaranteed share.
+   */
   #activeTenants(readable: (tenant: number) => boolean): number[] {
     const active: number[] = [];
     for (const share of ["guaranteed", "shared"] as const) {

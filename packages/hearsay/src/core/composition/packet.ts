@@ -1,8 +1,9 @@
 /**
- * An outgoing packet: messages, their exact sizes, and their bytes only when they are needed.
+ * An outgoing packet holds messages and their exact sizes. It is encoded only when the bytes are
+ * needed. Several messages are encoded as a memberlist compound message.
  *
- *     one message     [message]
- *     more            [07 count][length u16 be × count][message]…[message]      memberlist's compound
+ *     one message        [message]
+ *     several messages   [07 count][length u16 be × count][message]…[message]
  * @module
  */
 import { compoundHeaderSize, writeCompoundHeader } from "../codec/index.ts";

@@ -1,13 +1,13 @@
 /**
- * Names and addresses as small integers.
+ * The peer table maps each pair of name and address to a small integer, the `PeerId`.
  *
  *     PeerId   ┌─ 11 bits ──┬──── 20 bits ────┐
  *              │ generation │      slot       │
  *              └────────────┴─────────────────┘
  *
- * A freed slot is used again with the next generation, so that a late answer with the old `PeerId`
- * finds no peer instead of a wrong one. The table may be shared: in the simulator one table serves
- * all nodes of a world.
+ * A freed slot is reused with the next generation, so that a late response with the old `PeerId`
+ * finds no peer instead of the wrong peer. The table may be shared: in the simulator, one table
+ * serves all nodes of a world.
  * @module
  */
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
@@ -15,7 +15,7 @@ import { HearsayError, restoreState, saveState, wiring } from "../kernel/index.t
 import type { Address, AddressParts, Channel, ChannelSet, PeerId, Peers } from "../kernel/index.ts";
 import type { Saved } from "../kernel/index.ts";
 
-// 20 + 11 bits keep a `PeerId` a small integer, and hold a million peers.
+// With 20 + 11 bits, a `PeerId` remains a small integer, and the table can hold a million peers.
 const SLOT_BITS = 20;
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const GENERATIONS = 1 << 11;
@@ -23,8 +23,12 @@ const GENERATIONS = 1 << 11;
 /** Peers in a table at the same time: the slot has 20 bits. */
 export const MAX_PEERS: number = 1 << SLOT_BITS;
 
-// The numbers of a row are adjacent in one array, which takes a quarter of the memory of objects.
-/** The row's `PeerId`; while the row is free, the complement of its next one. */
+// The columns of a row are stored next to each other in one typed array, which takes a quarter of
+// the memory that objects would need.
+/**
+ * The row's `PeerId`. A free row stores the bitwise complement of the `PeerId` that it will get
+ * next.
+ */
 const ID = 0;
 const HOLDS = 1;
 /** The next peer with the same name. */
@@ -35,7 +39,7 @@ const CHANNELS = 4;
 const CHECKSUMS = 5;
 const COLUMNS = 6;
 
-/** Spare rows when the table grows, beyond a quarter more. */
+/** When the table grows, it gains a quarter of its size plus this number of rows. */
 const SPARE_ROWS = 8;
 
 /** @internal */
@@ -43,13 +47,15 @@ export type SavedPeers = Saved;
 
 export class PeerTable implements Peers {
   private numbers = new Int32Array(0);
-  /** Index: slot. */
+  /** The names of the peers, indexed by slot. */
   private readonly names: string[] = [];
   private readonly addresses: Address[] = [];
   private readonly freeSlots: number[] = [];
   /** Peers whose reference count has reached 0 since the last `sweep`. */
   private readonly released: PeerId[] = [];
-  /** The heads of the linked lists of peers with one name, and with one address. */
+  /**
+   * The heads of the linked lists of peers that share a name, and of peers that share an address.
+   */
   private readonly byName = new Map<string, PeerId>();
   private readonly byAddress = new Map<Address, PeerId>();
 
@@ -58,7 +64,7 @@ export class PeerTable implements Peers {
     wiring(this);
   }
 
-  /** Peers in the table. */
+  /** The number of peers in the table. */
   get size(): number {
     return this.names.length - this.freeSlots.length;
   }
@@ -158,7 +164,7 @@ export class PeerTable implements Peers {
     this.#set(peer, CHECKSUMS, Number(understood));
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): SavedPeers {
     return saveState(this);
   }
@@ -183,7 +189,9 @@ export class PeerTable implements Peers {
     this.freeSlots.push(slot);
   }
 
-  /** Removes a peer from the list that begins at `heads.get(key)` and is linked through `column`. */
+  /**
+   * Removes a peer from the list that begins at `heads.get(key)` and is linked through `column`.
+   */
   #unlink<Key>(peer: PeerId, heads: Map<Key, PeerId>, key: Key, column: number): void {
     const next = this.#get(peer, column) as PeerId;
     let before = heads.get(key) as PeerId;

@@ -1,7 +1,6 @@
 /**
- * Records the effects of a node machine in an array.
- *
- * For tests, tutorials, and programs that need effects as a list.
+ * Records the effects of a node machine in an array, for tests, tutorials and programs that need
+ * the effects as a list.
  * @module
  */
 import type { Address, NodeEvent, PeerId, StreamId } from "../kernel/index.ts";

@@ -1,5 +1,6 @@
 /**
- * What a node has counted since it started. Plain numbers; names are stable and are the metrics' names.
+ * The counters that a node keeps from its start. They are plain numbers. Their names are stable and
+ * are also used as the names of the metrics.
  * @module
  */
 import { LazyMap } from "../kernel/index.ts";
@@ -25,23 +26,32 @@ export interface NodeStats {
   /** Bytes on links and on all other streams, such as state exchanges. */
   readonly streamBytesSent: number;
   readonly streamBytesReceived: number;
-  /** All traffic: datagrams and streams. A packet that goes on a link counts once. */
+  /**
+   * The bytes of all traffic, both datagrams and streams. A packet that is sent on a link counts
+   * once.
+   */
   readonly totalBytesSent: number;
   readonly totalBytesReceived: number;
   readonly messagesReceived: number;
   /** Dropped messages and skipped operations, by reason. */
   readonly drops: Readonly<Record<string, number>>;
-  /** Queue of each tenant, by its name. */
+  /** The statistics of each tenant's gossip queue, by tenant name. */
   readonly queues: Readonly<Record<string, QueueStats>>;
   /** The number of open streams, including links. */
   readonly streams: number;
   readonly links: number;
 }
 
-/** Is told the destination of all bytes that count as `totalBytesSent`. */
+/**
+ * A callback that receives the destination and the size of all data that counts toward
+ * `totalBytesSent`.
+ */
 export type TrafficMeter = (to: Address, bytes: number) => void;
 
-/** Counts drops. Reasons come from code, never from the network, so their number is small. */
+/**
+ * Counts drops by reason. The reasons come from the code and never from the network, so there are
+ * few of them.
+ */
 export class Drops {
   private readonly counts = new LazyMap<string, number>();
 

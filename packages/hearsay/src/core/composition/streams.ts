@@ -1,17 +1,19 @@
 /**
- * All streams of a node, with their owners, limits and timeouts. A dialed stream belongs to the
- * exchange or link that dialed it. The first bytes of an accepted stream name its owner:
+ * Tracks all streams of a node, with their owners, limits and timeouts. A dialed stream belongs to
+ * the exchange or link that dialed it. The first bytes of an accepted stream identify its owner:
  *
- *     00, 06, …      memberlist's own  → the tenant that answers them, bytes untouched
- *     09 …           memberlist's compression around one of those
- *     E0 letter …    an exchange of a hearsay tenant, without its opener
+ *     00, 06, …      a memberlist stream, passed unchanged to the tenant that handles it
+ *     09 …           a compressed memberlist stream
+ *     E0 letter …    an exchange of a hearsay tenant, passed on without these two bytes
  *     E1 …           a link
  *
- * Links have a limit of their own, but until its first byte a link looks like any other stream. So
- * each member adds one slot for such streams: when all members dial at once, a join still finds room.
+ * Links have a separate limit, but a link looks like any other stream until its first byte arrives.
+ * Each member therefore adds one slot for unidentified streams, so that a join is still accepted
+ * when all members dial at once.
  *
- * A stream is dropped after `streamTimeoutMs` of silence, and after `streamLifeMs` even if it is
- * busy. Otherwise a peer could hold it for ever with an occasional byte. Links have neither limit.
+ * A stream is aborted after `streamTimeoutMs` of inactivity, and after `streamLifeMs` even if it is
+ * active. Otherwise a peer could keep it open forever by sending an occasional byte. Neither
+ * timeout applies to links.
  * @module
  */
 import { STREAM_OPENER, StreamInflater, TYPE_BYTE } from "../codec/index.ts";
@@ -42,13 +44,13 @@ export interface StreamOwner {
   opened(stream: StreamId): void;
   /** Without this method, received bytes are discarded. */
   chunk?(stream: StreamId, bytes: Uint8Array): void;
-  /** In place of `chunk`, for owners that read parts. */
+  /** Called instead of `chunk` if the owner accepts unencoded parts. */
   part?(stream: StreamId, part: StreamPart): void;
   writable?(stream: StreamId): void;
   ended(stream: StreamId): void;
-  /** Both sides have finished; the stream is gone. */
+  /** Both sides have finished, and the stream has been removed. */
   closed(stream: StreamId): void;
-  /** The stream broke; it is gone. */
+  /** The stream has failed and has been removed. */
   failed(stream: StreamId, reason: StreamFailure): void;
 }
 
@@ -56,7 +58,10 @@ export interface StreamOwner {
 export interface StreamPeers {
   /** How many members may dial a link at the same moment. */
   expectedLinks(): number;
-  /** `raw`: the stream uses memberlist's protocol. */
+  /**
+   * Returns whether a stream to `to` uses the handshake. `raw` means that the stream uses
+   * memberlist's protocol.
+   */
   handshakeWith(to: Address, raw: boolean): HandshakeUse | undefined;
   readonly meter?: TrafficMeter | undefined;
 }
@@ -71,9 +76,9 @@ export interface StreamAcceptors {
 
 interface Stream {
   readonly id: StreamId;
-  /** The other end. See also `nameSender`. */
+  /** The address of the remote end. See also `nameSender`. */
   from: Address;
-  /** The end of its lifetime. Links have none. */
+  /** The end of the stream's lifetime. It is not enforced for links. */
   readonly endsAt: Instant;
   /** When a dialed stream opened. */
   openedAt: Instant;
@@ -81,11 +86,11 @@ interface Stream {
   /** Whether the data may begin with memberlist's compression wrapper. */
   compressible: boolean;
   inflater: StreamInflater | undefined;
-  /** Opener bytes of an accepted stream that is not yet owned. */
+  /** The first bytes of an accepted stream that has no owner yet. */
   readonly head: number[];
   finished: boolean;
   ended: boolean;
-  /** It has ended, so further data is dropped. */
+  /** Whether the stream has been removed, so that further data is dropped. */
   isGone: boolean;
 }
 
@@ -100,7 +105,8 @@ class AcceptedStreams {
   }
 
   /**
-   * The drop reason if no further stream from `from` fits, with `extra` slots beyond the limits.
+   * Returns the drop reason if another stream from `from` would exceed the limits plus `extra`
+   * slots.
    */
   refusal(from: Address, extra: number): string | undefined {
     const { maxAcceptedStreams, maxAcceptedPerSource } = this.#limits;
@@ -122,7 +128,7 @@ class AcceptedStreams {
 export class Streams {
   bytesSent = 0;
   bytesReceived = 0;
-  /** The shortest time that a dial has taken; `undefined` until one has opened. */
+  /** The shortest time that a dial has taken, or `undefined` until the first dial has succeeded. */
   roundTripMs: number | undefined = undefined;
   /** Set by the node, because the acceptors are created after the streams. */
   acceptors!: StreamAcceptors;
@@ -194,7 +200,7 @@ export class Streams {
     if (stream.ended) this.#close(stream);
   }
 
-  /** Drops the stream without an event for its owner, which asked for it. */
+  /** Aborts the stream. Its owner gets no event, because the owner requested the abort. */
   abort(id: StreamId): void {
     const stream = this.rows.get(id);
     if (stream === undefined) return;
@@ -202,12 +208,15 @@ export class Streams {
     this.#call.host.abort(id);
   }
 
-  /** Removes the stream's timeouts: it is a link. */
+  /** Removes the timeouts of a stream that has become a link. */
   keep(id: StreamId): void {
     this.silence.delete(id);
   }
 
-  /** Names the peer of the link that is being read. An accepted link comes from an arbitrary port. */
+  /**
+   * Sets the peer address of the link that is being read, because an accepted link comes from an
+   * arbitrary port.
+   */
   nameSender(address: Address): void {
     const stream = this.rows.get(this.#reading as StreamId);
     if (stream?.owner === this.acceptors.links) stream.from = address;
@@ -263,7 +272,10 @@ export class Streams {
     this.#add(id, from, undefined, false);
   }
 
-  /** Gives an accepted stream to the owner that its first bytes name, if that has room. */
+  /**
+   * Assigns an accepted stream to the owner that its first bytes identify, unless that owner's
+   * limit is reached.
+   */
   #admit(stream: Stream, owner: StreamOwner): boolean {
     const isLink = owner === this.acceptors.links;
     const refusal = isLink ? undefined : this.exchanges.refusal(stream.from, 0);
@@ -350,7 +362,7 @@ export class Streams {
     stream.isGone = true;
     this.silence.delete(stream.id);
     this.#count(stream, -1);
-    // Links have their own watchdog.
+    // Only exchanges are reported as stalled here, because links have their own watchdog.
     const isUnanswered = stream.owner === this.acceptors.exchanges && !stream.ended;
     if (isUnanswered && this.#call.now - stream.openedAt >= CONVERGENCE_MS) {
       this.#call.host.stalled?.(stream.from);
@@ -370,7 +382,10 @@ export class Streams {
     stream.compressible = false;
   }
 
-  /** Passes a part to the owner unencoded. Returns false if its bytes are needed. */
+  /**
+   * Passes a part to the owner without encoding it. Returns `false` if the encoded bytes are needed
+   * instead.
+   */
   #routePart(stream: Stream, part: StreamPart): boolean {
     if (stream.inflater !== undefined || stream.head.length > 0) return false;
     if (stream.owner === undefined) {
@@ -407,7 +422,7 @@ export class Streams {
     this.#onPlain(stream, bytes);
   }
 
-  /** `E0 letter`, which may come in two chunks. */
+  /** Reads the opener of an exchange, `E0 letter`, which may be split across two chunks. */
   #onExchangeOpener(stream: Stream, bytes: Uint8Array): void {
     const missing = 2 - stream.head.length;
     stream.head.push(...bytes.subarray(0, missing));

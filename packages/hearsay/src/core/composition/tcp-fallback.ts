@@ -1,24 +1,25 @@
 /**
- * The TCP fallback: sends packets on links to peers that datagrams do not reach.
+ * The TCP fallback sends packets over links to peers that datagrams do not reach.
  *
- *     packet ─▶ which way? ─┬─ as a datagram ────────────▶ host
- *                           ├─ link is up ───────────────▶ frame [E3][packet]
- *                           └─ link is on its way ───────▶ waits for it, 32 packets at most
+ *     packet ─▶ which path? ─┬─ as a datagram ────────────▶ host
+ *                            ├─ link is up ───────────────▶ frame [E3][packet]
+ *                            └─ link is being opened ─────▶ queue of at most 32 packets
  *
- *     an answer                       goes the way that the request came
- *     this node is `streamsOnly`      on a link; without one it is dropped and counted
+ *     a response                      on the path on which the request arrived
+ *     this node is `streamsOnly`      on a link, or dropped and counted if there is none
  *     the peer is `streamsOnly`       on a link
  *     after the signal `packetsLost`  on a link, until `packetsPass`
  *     `UdpMonitor` suspects UDP       on a link; a packet to an address also as a datagram
- *     else                            as a datagram
+ *     otherwise                       as a datagram
  *
- * Tenants do not notice, because a packet may be lost either way. Links are dialed on demand,
- * shared with tenants, and released after an idle minute. At the limit of links, the least recently
- * used one is released. A gossip node has a lower limit, because its links must not grow with the
- * cluster, and releases the link of a probe after a quick reply.
+ * The choice is invisible to tenants, because a packet may be lost on either path. Links are dialed
+ * on demand, shared with tenants, and released after a minute of inactivity. When the link limit is
+ * reached, the least recently used link is released. A gossip node has a lower limit, because its
+ * number of links must not grow with the cluster. It also releases a link that was opened for a
+ * probe as soon as a quick reply arrives.
  *
- * A dead connection accepts packets and delivers none. So `peerDown`, or a second `packetsLost`,
- * drops a silent link, and the next packet dials again.
+ * A dead connection accepts packets but delivers none. `peerDown` or a second `packetsLost`
+ * therefore aborts a silent link, and the next packet causes a new dial.
  * @see docs/protocols/sessions.md#packets-on-links, docs/discovery.md#networks-without-udp
  * @module
  */
@@ -39,20 +40,30 @@ import type { NodeCall } from "./node-call.ts";
 import type { Packet } from "./packet.ts";
 import type { UdpMonitor } from "./udp-monitor.ts";
 
-/** First byte of a frame that holds a packet; channels' messages begin with 08. */
+/**
+ * The first byte of a frame that contains a packet. The messages of channels begin with 08 instead.
+ */
 export const PACKET_FRAME = 0xe3;
 
-/** The holder id of the TCP fallback. Tenants use their index. */
+/**
+ * The ID under which the TCP fallback holds references to links. Tenants use their index as the ID.
+ */
 export const TCP_FALLBACK = -1;
 
 /**
- * A link that has carried no packet for this time is released. Longer saves dials, and keeps more
- * sockets open.
+ * A link that has carried no packet for this long is released. A longer time would save dials but
+ * keep more sockets open.
  */
 const IDLE_MS = MINUTE_MS;
-/** The links that a gossip node keeps for packets. A view of rumors has 30 peers. */
+/**
+ * The maximum number of links that a gossip node keeps for packets. For comparison, the view of the
+ * rumor protocol has 30 peers.
+ */
 const MAX_GOSSIP_LINKS = 48;
-/** With more links in all, a gossip node does not wait for the dialer to close an evicted link. */
+/**
+ * If a gossip node has more links than this in total, it closes an evicted link itself instead of
+ * waiting for the dialer to close it.
+ */
 const CROWDED_LINKS = 64;
 /**
  * Packets that wait for one link to open. Later packets are dropped (`ferryFull`), because
@@ -62,14 +73,17 @@ const MAX_WAITING = 32;
 
 interface FallbackLink {
   usedAt: Instant;
-  /** Whether this node has sent only the overlay's probes on the link, the first at `usedAt`. */
+  /**
+   * Whether this node has sent only the overlay's probes on the link. If so, `usedAt` is the time
+   * of the first probe.
+   */
   isForProbe: boolean;
-  /** Frames that go out when the link is up. */
+  /** The frames to send when the link comes up. */
   readonly waiting: Uint8Array[];
 }
 
 export class TcpFallback {
-  /** Only in a node without membership, whose peers all have links. */
+  /** Set only in a node without membership, all of whose peers support links. */
   readonly monitor: UdpMonitor | undefined;
   readonly #streamsOnly: boolean;
   readonly #peers: Peers;
@@ -79,12 +93,12 @@ export class TcpFallback {
    * Peers that datagrams do not reach. Usually `undefined`, which is fast to check for each packet.
    */
   private blocked: Set<PeerId> | undefined;
-  /** Least recently used first. */
+  /** The links in use, ordered from least to most recently used. */
   private readonly used = new LazyMap<PeerId, FallbackLink>();
   /** The sender of the message being handled, and whether it came on a link. */
   #requester: PeerId = NO_PEER;
   #isRequestOnLink = false;
-  /** When `timeout` must next be called. A field, because every input reads it. */
+  /** When `timeout` must next be called. It is cached, because every input reads it. */
   deadline: Instant = NEVER;
   /** Bytes of the packets that were not sent as datagrams. */
   bytesSent = 0;
@@ -104,7 +118,7 @@ export class TcpFallback {
     this.#links = links;
   }
 
-  /** From now on, packets to `peer` count as answers. `NO_PEER` resets that. */
+  /** Marks subsequent packets to `peer` as responses. Pass `NO_PEER` to clear the mark. */
   setRequester(peer: PeerId, onLink: boolean): void {
     this.#requester = peer;
     this.#isRequestOnLink = onLink;
@@ -116,7 +130,8 @@ export class TcpFallback {
     if (linkPeer === NO_PEER && !this.#streamsOnly) {
       return this.#call.host.datagram(to, peer, packet, checksum);
     }
-    // The overlay's probes go to addresses, and their answers show when UDP works again.
+    // The overlay's probes are sent to addresses. Send them as datagrams too, because their
+    // responses show when UDP works again.
     const isTest =
       this.monitor?.isBlocked === true && peer === NO_PEER && linkPeer !== this.#requester;
     if (isTest && !this.#streamsOnly) this.#call.host.datagram(to, peer, packet, checksum);
@@ -125,12 +140,16 @@ export class TcpFallback {
     else this.#sendOnLink(linkPeer, packet, isProbe && linkPeer !== this.#requester);
   }
 
-  /** The tenants have handled a packet from this link. All nodes send to the same few seeds. */
+  /**
+   * Called after the tenants have handled a packet from this link. A gossip node counts accepted
+   * links against its limit too, because all nodes send to the same few seeds.
+   */
   onPacket(peer: PeerId): void {
     if (this.monitor === undefined || !this.#links.isUp(peer)) return;
     const link = this.used.get(peer);
     if (link !== undefined) {
-      // On a slow network, a request to join would time out if it had to dial again.
+      // Release the link only after a quick reply. On a slow network, a join request would time out
+      // if it had to dial again.
       if (link.isForProbe && this.#call.now < later(link.usedAt, RESPONSE_MS)) this.#release(peer);
     } else if (!this.#links.isDialed(peer)) {
       this.#touch(peer, { usedAt: this.#call.now, isForProbe: false, waiting: [] });
@@ -169,7 +188,7 @@ export class TcpFallback {
   linkDown(peer: PeerId): void {
     const waiting = this.used.get(peer)?.waiting.splice(0) ?? [];
     for (const _ of waiting) this.#call.drop("noLink");
-    // The closed links of probes must not displace the open links of a seed.
+    // Remove the entry, because the closed links of probes must not evict the open links of a seed.
     if (this.monitor !== undefined && this.used.delete(peer)) this.#reschedule();
   }
 
@@ -180,7 +199,10 @@ export class TcpFallback {
     }
   }
 
-  /** The peer to reach on a link, or `NO_PEER`. */
+  /**
+   * Returns the peer over whose link the packet should be sent, or `NO_PEER` if no link is to be
+   * used.
+   */
   #linkPeerFor(to: Address, peer: PeerId): PeerId {
     // A message to an address has no name, but a peer with that address may be known.
     const known = peer === NO_PEER ? this.#peerAt(to) : peer;
@@ -197,7 +219,10 @@ export class TcpFallback {
     return this.#isBlocked(peer) ? peer : NO_PEER;
   }
 
-  /** An earlier process may still have a row with the address of the requester. */
+  /**
+   * Returns the peer at an address. The requester takes precedence, because an earlier process with
+   * the same address may still be in the peer table.
+   */
   #peerAt(address: Address): PeerId {
     const isAnswer = this.#isRequestOnLink && this.#peers.addressOf(this.#requester) === address;
     return isAnswer ? this.#requester : this.#peers.at(address);

@@ -1,16 +1,20 @@
 /**
- * Finds conflicts between tenants: two with one name, or two that read the same bytes.
+ * Detects conflicts between tenants, such as two tenants that have the same name or claim the same
+ * message prefix.
  *
- * The list of tenants is the caller's, so a conflict is the caller's error: `ERR_TENANT`.
+ * The caller supplies the list of tenants, so a conflict is reported as a usage error,
+ * `ERR_TENANT`.
  * @module
  */
 import { HearsayError, PROGRAM_CHANNELS, protocolOf, STREAMS_ONLY } from "../kernel/index.ts";
 import type { Channel, Tenant } from "../kernel/index.ts";
 
-/** @throws HearsayError `ERR_TENANT` if two tenants want the same name, letter, message or stream */
+/**
+ * @throws HearsayError `ERR_TENANT` if two tenants want the same name, letter, message or stream
+ */
 export function checkConflicts(tenants: readonly Tenant[]): void {
   const letters = new Owners();
-  // Reserved: this letter is a capability of the whole node.
+  // This letter is reserved, because it advertises a capability of the whole node.
   letters.add(STREAMS_ONLY, "hearsay");
   const names = new Owners();
   const messages = new Owners();
@@ -31,8 +35,8 @@ export function checkConflicts(tenants: readonly Tenant[]): void {
 }
 
 /**
- * The error for a program's tenant that uses a letter of one of hearsay's protocols. If any member
- * runs that protocol, the two misread each other's messages.
+ * Returns an error if an application-defined tenant uses the channel letter of a built-in protocol.
+ * If any member runs that protocol, the two protocols misread each other's messages.
  */
 export function borrowedLetter({ name, wire: { channel } }: Tenant): HearsayError | undefined {
   const protocol = channel && protocolOf(channel);
@@ -44,11 +48,14 @@ export function borrowedLetter({ name, wire: { channel } }: Tenant): HearsayErro
   return tenantError(message, `one of the letters ${free}`, channel);
 }
 
-/** Maps a name, letter or prefix to the one tenant that has it. */
+/** Maps a name, letter or prefix to the tenant that owns it. */
 class Owners {
   readonly #names = new Map<string, string>();
 
-  /** Returns the tenant that has it already. */
+  /**
+   * Registers the tenant `name` as the owner of `key`, or returns the existing owner if there is
+   * one.
+   */
   add(key: string, name: string): string | undefined {
     const owner = this.#names.get(key);
     if (owner === undefined) this.#names.set(key, name);

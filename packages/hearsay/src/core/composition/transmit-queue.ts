@@ -6,8 +6,9 @@
  *     sent 1 time    [300 B] [60 B]
  *     sent 2 times   …
  *
- * A packet takes the least-sent first; within a count the largest that still fits; among equals the
- * newest. A later message with the same key replaces an earlier one: the older update is wrong by now.
+ * A packet takes the messages that have been sent least often first. Among those, it takes the
+ * largest message that still fits, and among messages of equal size the newest. A message replaces
+ * an earlier message with the same key, because the earlier update is obsolete.
  * @see SWIM §4.1; docs/protocols/swim.md, gossip
  * @module
  */
@@ -22,7 +23,7 @@ export interface PacketDraft {
   readonly to: PeerId;
   readonly parts: Outgoing[];
   readonly maxParts: number;
-  /** Bytes that each message costs beside its own size. */
+  /** The overhead in bytes that each message adds to the packet. */
   readonly perPart: number;
 }
 
@@ -36,14 +37,14 @@ interface Entry {
   readonly transmits: number;
   readonly order: number;
   sent: number;
-  /** The last packet that it was put into. */
+  /** The number of the last packet that contained this message. */
   packet: number;
   [OUTGOING]: Outgoing | undefined;
 }
 
 /** A message that goes into several packets. */
 class Repeated extends Outgoing {
-  /** Cached at the second send, so a message is encoded at most twice. */
+  /** The bytes are cached on the second send, so a message is encoded at most twice. */
   #encoded: Uint8Array | undefined;
   #isWritten = false;
 
@@ -62,7 +63,10 @@ class Repeated extends Outgoing {
 export class TransmitQueue {
   readonly #limits: QueueLimits;
   readonly #codecs: ReadonlyMap<string, MessageType>;
-  /** Index: how often sent. Each bucket is sorted, largest first, then newest first. */
+  /**
+   * The entries, indexed by how often they have been sent. Each bucket is sorted by size, largest
+   * first, and then by age, newest first.
+   */
   private readonly buckets: Entry[][] = [];
   private readonly byKey = new LazyMap<string, Entry>();
   length = 0;
@@ -76,13 +80,16 @@ export class TransmitQueue {
    */
   private readonly newcomers = new LazyMap<PeerId, number>();
 
-  /** @param codecs of the tenant's messages, by their `type` */
+  /** @param codecs the codecs of the tenant's messages, keyed by message `type` */
   constructor(limits: QueueLimits, codecs: ReadonlyMap<string, MessageType>) {
     this.#codecs = codecs;
     this.#limits = limits;
   }
 
-  /** Adds a message. A full queue drops the most often sent one, which peers most likely have. */
+  /**
+   * Adds a message. A full queue drops the message that has been sent most often, because peers
+   * most likely have that message already.
+   */
   offer(wire: MessageType, message: Message, transmits: number, key: string): void {
     const replaced = key === "" ? undefined : this.byKey.get(key);
     if (replaced !== undefined) this.#remove(replaced);
@@ -111,7 +118,10 @@ export class TransmitQueue {
     }
   }
 
-  /** A peer has joined. It does not get queued messages without a key, which are past events. */
+  /**
+   * Records that a peer has joined. The peer is not sent the already queued messages that have no
+   * key, because these are past events.
+   */
   addPeer(peer: PeerId): void {
     if (this.length > 0) this.newcomers.set(peer, this.order);
   }
@@ -141,7 +151,7 @@ export class TransmitQueue {
     let left = budget;
     for (const bucket of this.buckets) {
       let at = 0;
-      // Taken messages are usually adjacent, so one splice removes a whole run.
+      // Taken messages are usually adjacent, so one splice removes a whole batch of them.
       let run = 0;
       while (packet.parts.length < packet.maxParts) {
         const next = firstFitting(bucket, at, left - packet.perPart);
@@ -171,7 +181,7 @@ export class TransmitQueue {
     return budget - left;
   }
 
-  /** For an entry that was restored. */
+  /** Rebuilds the `Outgoing` of an entry that was restored from a saved state. */
   #outgoingOf({ message }: Entry): Outgoing {
     return new Repeated(this.#codecs.get(message.type) as MessageType, message);
   }
@@ -196,7 +206,7 @@ export class TransmitQueue {
     if (this.length === 0) this.buckets.length = 0;
   }
 
-  /** Inserts a sorted run of entries into its bucket. */
+  /** Inserts a sorted batch of entries into their bucket. */
   #place(run: readonly Entry[]): void {
     const first = run[0] as Entry;
     const last = run.at(-1) as Entry;
@@ -232,7 +242,10 @@ export class TransmitQueue {
     if (this.length === 0) this.newcomers.clear();
   }
 
-  /** The oldest of the smallest of the most often sent. */
+  /**
+   * Returns the entry that has been sent most often. Ties go to the smallest entry, then to the
+   * oldest.
+   */
   #mostSent(): Entry {
     for (let sent = this.buckets.length - 1; ; sent--) {
       const last = this.buckets[sent]?.at(-1);
@@ -256,7 +269,10 @@ function position(bucket: readonly Entry[], entry: Entry): number {
   return low;
 }
 
-/** The first entry at or after `from` of at most `size` bytes; the bucket's length if there is none. */
+/**
+ * Returns the index of the first entry at or after `from` that has at most `size` bytes, or the
+ * bucket's length if there is none.
+ */
 function firstFitting(bucket: readonly Entry[], from: number, size: number): number {
   let low = from;
   let high = bucket.length;

@@ -1,12 +1,16 @@
 /**
- * Finds out that UDP is blocked, in a node without the probes of membership. The overlay's datagrams
- * are requests, so a node that sends several and receives no datagram at all is cut off from UDP.
+ * Detects that UDP is blocked, in a node that does not run the probes of the membership protocol.
+ * The overlay's datagrams are requests, so UDP counts as blocked if the node sends several of them
+ * and receives no datagram at all.
  * @module
  */
 import { NEVER, RESPONSE_MS } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 
-/** Neither a few lost datagrams nor a burst of requests changes the path. */
+/**
+ * Both thresholds must be passed, so that neither a few lost datagrams nor a burst of requests
+ * causes a switch to TCP.
+ */
 const UNANSWERED = 4;
 const SILENCE_MS = 2 * RESPONSE_MS;
 

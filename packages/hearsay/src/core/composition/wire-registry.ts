@@ -1,9 +1,11 @@
 /**
  * Maps the first bytes of a message to the tenant that reads it.
  *
- *     00 …             memberlist's own types, one byte
- *     08 letter kind   a tenant's messages, inside memberlist's user message
- *     08 kind          those of an application on memberlist, such as Serf; its kinds are below all letters
+ *     00 …             memberlist's own message types, with a one-byte prefix
+ *     08 letter kind   a tenant's messages, inside a memberlist user message
+ *     08 kind          the messages of an application that is built on memberlist, such as Serf
+ *
+ * The kinds of such an application have lower byte values than all channel letters.
  * @module
  */
 import { TYPE_BYTE } from "../codec/index.ts";
@@ -21,13 +23,17 @@ export interface Claim {
 }
 
 export class WireRegistry {
-  /** Channels of all tenants: this node's capability tag. */
+  /** The channels of all tenants, which make up this node's capability tag. */
   readonly channels: ChannelSet;
   /**
-   * memberlist's own types, by their type byte. An array, because nearly all messages are of these.
+   * The claims for memberlist's own types, indexed by type byte. An array is used because nearly
+   * all messages have these types.
    */
   readonly #byByte: (Claim | undefined)[] = Array.from({ length: BYTE_VALUES }, () => undefined);
-  /** Tenants' messages, by letter and kind, and an application's by kind. */
+  /**
+   * The claims for user messages, keyed by letter and kind for a tenant, or by kind alone for a
+   * memberlist application.
+   */
   readonly #byChannel = new Map<number, Claim>();
   readonly #byMessageType: ReadonlyMap<string, MessageType>[] = [];
   readonly #streams = new Map<number, number>();
@@ -35,7 +41,9 @@ export class WireRegistry {
   readonly #names: readonly string[];
   readonly #wires: readonly TenantWire[];
 
-  /** @throws HearsayError `ERR_TENANT` if two tenants want the same name, letter, message or stream */
+  /**
+   * @throws HearsayError `ERR_TENANT` if two tenants want the same name, letter, message or stream
+   */
   constructor(tenants: readonly Tenant[]) {
     checkConflicts(tenants);
     let channels = NO_CHANNELS;
@@ -94,7 +102,8 @@ export class WireRegistry {
     const key = isUser ? userKey(bytes[start + 1] as number, bytes[start + 2] as number) : first;
     const claim = this.#find(key);
     if (claim !== undefined) return claim;
-    // Messages of other programs on memberlist come this way: ordinary, not an attack.
+    // Other programs that are built on memberlist send such messages, so this is normal and not an
+    // attack.
     if (isUser)
       throw new DecodeError("unclaimed", "a user message that no protocol of this node reads");
     throw new DecodeError(
@@ -137,7 +146,10 @@ export class WireRegistry {
   }
 }
 
-/** Safe to share: a registry is immutable, and holds no tenant. */
+/**
+ * The most recently built registry. Sharing it is safe, because a registry is immutable and holds
+ * no reference to a tenant.
+ */
 let latest: WireRegistry | undefined;
 
 function areSame<T>(some: readonly T[], others: readonly T[]): boolean {
@@ -158,10 +170,13 @@ function prefixKey(prefix: readonly number[]): number {
   return userKey(letter, kind);
 }
 
-/** `a`. */
+/** The ASCII code of `a`. */
 const FIRST_LETTER = 0x61;
 
-/** Above every one-byte prefix. The byte behind an application's kind belongs to the body. */
+/**
+ * Returns the lookup key of a user message, which is greater than every one-byte prefix. In a
+ * message of a memberlist application, the byte after the kind belongs to the body and is ignored.
+ */
 function userKey(letter: number, kind: number): number {
   return letter < FIRST_LETTER ? 0x20000 | letter : 0x10000 | (letter << 8) | kind;
 }

@@ -1,13 +1,14 @@
 /**
- * Addresses as canonical text.
+ * Represents addresses as canonical strings.
  *
  *     4 bytes   "127.0.0.1:7946"
  *     16 bytes  "[fd00::1:2]:7946"      RFC 5952
  *
- * Each address has one text: an IPv4 address in its 16-byte form, `::ffff:127.0.0.1`, is the IPv4
- * address. Texts can be compared, used as keys of a `Map`, and printed; bytes are made only when a
- * message is encoded. A member's address is passed on with the bytes that it has sent, because
- * memberlist treats the two forms as two addresses.
+ * Each address has exactly one string form. For example, the IPv4-mapped address `::ffff:127.0.0.1`
+ * is written as the plain IPv4 address. The strings can be compared, used as keys of a `Map`, and
+ * printed. They are converted to bytes only when a message is encoded. A member's address is
+ * gossiped with the same bytes that the member sent, because memberlist treats the 4-byte form and
+ * the 16-byte form as different addresses.
  * @module
  */
 import type { Brand } from "./brand.ts";
@@ -33,7 +34,7 @@ export function formatAddress(ip: Uint8Array, port: number): Address | undefined
 /** Prefix of an IPv4-mapped IPv6 address (RFC 4291 §2.5.5.2). */
 const MAPPED_PREFIX = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 
-/** The 4 bytes of an IPv4-mapped address; any other address is unchanged. */
+/** Returns the 4-byte form of an IPv4-mapped address. Any other address is returned unchanged. */
 export function shortIp(ip: Uint8Array): Uint8Array {
   const isMapped = ip.length === 16 && MAPPED_PREFIX.every((byte, i) => byte === ip[i]);
   return isMapped ? ip.subarray(MAPPED_PREFIX.length) : ip;
@@ -57,14 +58,14 @@ export function parseAddress(text: string): Address {
   return address;
 }
 
-/** The raw bytes of the IP: 4 or 16. */
+/** Returns the 4 or 16 bytes of the IP address. */
 export function addressBytes(address: Address): Uint8Array {
   return parseIp(addressHost(address)) ?? new Uint8Array(0);
 }
 
 /** An address in its wire form. The object is shared: do not change it. */
 export interface AddressParts {
-  /** 4 or 16 bytes. */
+  /** The IP address, as 4 or 16 bytes. */
   readonly ip: Uint8Array;
   readonly port: number;
 }
@@ -97,7 +98,10 @@ export function addressPort(address: Address): number {
   return port;
 }
 
-/** Each datagram needs it, and `lastIndexOf` is a call into the engine's runtime. */
+/**
+ * Returns the index of the last colon. This runs for each datagram, so it avoids `lastIndexOf`,
+ * which is a call into the engine's runtime.
+ */
 function lastColon(address: Address): number {
   let at = address.length - 1;
   while (at >= 0 && address.charCodeAt(at) !== 0x3a) at--;
@@ -111,7 +115,10 @@ export interface HostPort {
   readonly port: number | undefined;
 }
 
-/** Splits `host`, `host:port`, `[v6]`, `[v6]:port` or a bare v6; `undefined` if it is none of them. */
+/**
+ * Splits `host`, `host:port`, `[v6]`, `[v6]:port` or a bare IPv6 address. Returns `undefined` for
+ * any other string.
+ */
 export function splitHostPort(text: string): HostPort | undefined {
   const bracketed = /^\[([^\]]+)\](?::(\d{1,5}))?$/.exec(text);
   const plain = /^([^:[\]\s]+)(?::(\d{1,5}))?$/.exec(text);
@@ -123,7 +130,7 @@ export function splitHostPort(text: string): HostPort | undefined {
   return { host: match[1] as string, port };
 }
 
-/** The bytes of an IPv4 or IPv6 text, or `undefined` if it is neither. */
+/** Parses an IPv4 or IPv6 address into bytes. Returns `undefined` if the string is neither. */
 export function parseIp(text: string): Uint8Array | undefined {
   return text.includes(":") ? parseIpv6(text) : parseIpv4(text);
 }
@@ -156,7 +163,7 @@ function parseIpv6(text: string): Uint8Array | undefined {
   return bytes;
 }
 
-/** The 16-bit groups of one side of `::`; the last may be a dotted IPv4 address. */
+/** Parses the 16-bit groups on one side of `::`. The last part may be a dotted IPv4 address. */
 function parseGroups(text: string): number[] | undefined {
   if (text === "") return [];
   const groups: number[] = [];
@@ -173,7 +180,10 @@ function parseGroups(text: string): number[] | undefined {
   return groups;
 }
 
-/** RFC 5952: lower case, no leading zeros, the longest run of two or more zero groups as `::`. */
+/**
+ * Formats an address according to RFC 5952: in lower case, without leading zeros, and with `::` for
+ * the longest sequence of two or more zero groups.
+ */
 function formatIpv6(bytes: Uint8Array): string {
   const groups = Array.from({ length: 8 }, (_, i) => {
     return ((bytes[2 * i] as number) << 8) | (bytes[2 * i + 1] as number);

@@ -1,4 +1,7 @@
 declare const brand: unique symbol;
 
-/** A primitive that TypeScript does not let you mistake for another. */
+/**
+ * A branded primitive type, which TypeScript distinguishes from other types with the same base
+ * type.
+ */
 export type Brand<Base, Name extends string> = Base & { readonly [brand]: Name };

@@ -1,6 +1,7 @@
 /**
- * The check of a method's options argument. `map.set(key, value, 5000)` and `node.ready(signal)` must fail, because the method
- * would otherwise ignore what the caller asked for.
+ * Validates the options argument of a method. Calls such as `map.set(key, value, 5000)` and
+ * `node.ready(signal)` must fail, because the method would otherwise ignore what the caller asked
+ * for.
  * @module
  */
 import { optionError } from "./errors.ts";
@@ -8,8 +9,9 @@ import { optionTable } from "./options.ts";
 import type { OptionRows, OptionTable, OptionTableSettings } from "./options.ts";
 
 /**
- * Returns the options. `false` and `null` stand for no options, as in `isTemporary && { ttlMs }`, and so does the name of a
- * signal, as in `process.on("SIGTERM", node.close.bind(node))`.
+ * Validates and returns the options. `false` and `null` are treated as no options, to allow
+ * `isTemporary && { ttlMs }`. The name of a signal is also treated as no options, to allow
+ * `process.on("SIGTERM", node.close.bind(node))`.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkOptions<T>(options: T): T {

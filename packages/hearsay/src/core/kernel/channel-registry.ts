@@ -1,9 +1,10 @@
 /**
- * The registry of channel letters: the ids of protocols on the wire.
+ * The registry of channel letters, which identify protocols on the wire.
  *
- * A letter must mean the same protocol at every node of a cluster: it selects the reader of a message, and in a
- * member's `hs` tag it says that the member runs the protocol. A new protocol of hearsay takes a letter here, and
- * nowhere else. Programs choose among `PROGRAM_CHANNELS`, which hearsay never takes.
+ * A letter must mean the same protocol on every node of a cluster. It selects the tenant that reads
+ * a message, and in a member's `hs` tag it advertises that the member runs the protocol. The letter
+ * of a new built-in protocol is assigned here and nowhere else. Applications choose from
+ * `PROGRAM_CHANNELS`, which hearsay never uses.
  * @see docs/protocols/your-own.md
  * @module
  */
@@ -11,13 +12,16 @@ import type { Channel } from "./ids.ts";
 
 /** One row of the registry. */
 export interface RegisteredChannel {
-  /** `a` to `z`. */
+  /** The channel letter, from `a` to `z`. */
   readonly letter: string;
   /** What the protocol does, in a few words. */
   readonly purpose: string;
 }
 
-/** The names of hearsay's tenants that have a letter. `plumtreeRuns`, `rowRanges`, `addressed`, `serfMulticast` and `streamsOnly` are capabilities. */
+/**
+ * The names of the built-in tenants that have a channel letter. `plumtreeRuns`, `rowRanges`,
+ * `addressed`, `serfMulticast` and `streamsOnly` name capabilities instead of tenants.
+ */
 export type RegisteredProtocol =
   | "tree"
   | "plumtree"
@@ -41,7 +45,7 @@ export type RegisteredProtocol =
   | "pushSum"
   | "streamsOnly";
 
-/** Which of hearsay's protocols has which letter. */
+/** The channel letter and the purpose of each built-in protocol. */
 export const CHANNEL_REGISTRY: Readonly<Record<RegisteredProtocol, RegisteredChannel>> = {
   tree: { letter: "a", purpose: "broadcast along a spanning tree (a baseline)" },
   plumtree: { letter: "b", purpose: "broadcast on links: Plumtree" },
@@ -74,7 +78,7 @@ export function registeredChannel(protocol: RegisteredProtocol): Channel {
   return CHANNEL_REGISTRY[protocol].letter as Channel;
 }
 
-/** Which of hearsay's protocols has this letter, if one has. */
+/** Returns the built-in protocol that has this letter, or `undefined` if there is none. */
 export function protocolOf(letter: Channel): RegisteredProtocol | undefined {
   const protocols = Object.keys(CHANNEL_REGISTRY) as RegisteredProtocol[];
   return protocols.find((protocol) => CHANNEL_REGISTRY[protocol].letter === letter);

@@ -1,5 +1,6 @@
 /**
- * Channel ids: a letter marks a tenant's messages, and a bit marks the capability to read them.
+ * Channel IDs. A letter marks a tenant's messages, and a bit in a `ChannelSet` marks the capability
+ * to read those messages.
  * @module
  */
 import { registeredChannel } from "./channel-registry.ts";
@@ -10,8 +11,8 @@ import type { Channel, ChannelSet } from "./ids.ts";
 const FIRST = 0x61;
 const COUNT = 26;
 /**
- * All small letters are taken. Further capabilities use `A` to `E`.
- * Five more bits fill a 31-bit integer.
+ * All lower-case letters are taken, so further capabilities use `A` to `E`. These five extra bits
+ * fill a 31-bit integer.
  */
 const FIRST_CAPITAL = 0x41;
 const CAPITALS = 5;
@@ -23,8 +24,10 @@ export const HAS_DIRECTORY = "A" as Channel;
 export const IS_FORMING = "B" as Channel;
 
 /**
- * Set by a node of 0.4 or later that has messaging but no directory. Without it, such a node would
- * look like one of 0.1 or 0.2. Other nodes omit it, because it takes a byte from the tags. @internal
+ * Advertised by a node of version 0.4 or later that has messaging but no directory. Without this
+ * capability, such a node would look like a node of version 0.1 or 0.2. Other nodes omit it,
+ * because it uses one byte of the space for tags.
+ * @internal
  */
 export const OMITS_DIRECTORY = "C" as Channel;
 
@@ -34,7 +37,7 @@ export const HAS_DATABASE = "D" as Channel;
 /** Set by a node that encrypts, and begins its connections with a handshake. @internal */
 export const HAS_HANDSHAKE = "E" as Channel;
 
-/** The bit of a letter in a set; -1 for any other character. */
+/** Returns the bit position of a channel letter in a set, or -1 for any other character. */
 function bitOf(code: number): number {
   if (code >= FIRST) return code < FIRST + COUNT ? code - FIRST : -1;
   const capital = code - FIRST_CAPITAL;
@@ -70,7 +73,10 @@ export function parseChannels(tag: string): ChannelSet {
   return set as ChannelSet;
 }
 
-/** Writes a capability tag, letters in alphabetical order, the capitals last. */
+/**
+ * Formats a capability tag. The letters are in alphabetical order, with the upper-case letters
+ * last.
+ */
 export function formatChannels(set: ChannelSet): string {
   let tag = "";
   for (let bit = 0; bit < COUNT + CAPITALS; bit++) {

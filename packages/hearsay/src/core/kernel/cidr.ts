@@ -11,7 +11,10 @@ export interface AddressRange {
   readonly prefixBits: number;
 }
 
-/** Bits behind the prefix are ignored, as Go does. `::ffff:10.0.0.0/104` is `10.0.0.0/8`. `undefined` if the text is no range. */
+/**
+ * Parses a range in CIDR notation, or returns `undefined` if the string is not a range. Bits after
+ * the prefix are ignored, as in Go. `::ffff:10.0.0.0/104` is read as `10.0.0.0/8`.
+ */
 export function parseCidr(text: string): AddressRange | undefined {
   const match = /^([^/]+)\/(\d{1,3})$/.exec(text);
   const ip = match === null ? undefined : parseIp(match[1] as string);

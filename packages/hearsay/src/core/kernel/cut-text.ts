@@ -1,9 +1,13 @@
 /**
- * The beginning of a text that is too long to be sent.
+ * Truncates a string that is too long to be sent.
  * @module
  */
 
-/** @internal At most so many UTF-16 units. Half a character, which no message can carry, becomes U+FFFD. */
+/**
+ * Truncates `text` to at most `units` UTF-16 code units. A lone surrogate is replaced with U+FFFD,
+ * because no message can encode it.
+ * @internal
+ */
 export function cutText(text: string, units: number): string {
   return text.slice(0, units).replaceAll(/[\uD800-\uDFFF]/gu, "\uFFFD");
 }

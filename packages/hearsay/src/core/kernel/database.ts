@@ -27,9 +27,17 @@ export interface DatabaseServices {
   readonly discovery: Discovery;
   readonly arbiter: Arbiter;
   readonly rows: RowStore;
-  /** Where in the database the rows and ticks are. Members that differ in it are reported. @internal */
+  /**
+   * The location of the rows and ticks in the database. Members that use a different location are
+   * reported.
+   * @internal
+   */
   readonly schema?: string;
-  /** Resolves with a mistake in the set-up that no call would reveal. A node asks at its start. @internal */
+  /**
+   * Resolves with a configuration error that no other call would reveal, if there is one. A node
+   * calls this method when it starts.
+   * @internal
+   */
   findMistake?(options: AbortOptions): Promise<Error | undefined>;
   /**
    * Claims a tick for at least `keepMs`, and resolves with whether `claimant` holds the claim. A
@@ -88,7 +96,8 @@ export interface RowStore {
   ): Promise<DatabaseChanges<ChangedKey>>;
   /**
    * Removes a bounded number of expired ticks, and of rows that were deleted or expired more than
-   * `keepMs` ago. If more remain, call `onBacklog` before you resolve, and the node repeats the call soon.
+   * `keepMs` ago. If more remain, call `onBacklog` before you resolve, and the node repeats the
+   * call soon.
    */
   cleanUp(
     keepMs: number,

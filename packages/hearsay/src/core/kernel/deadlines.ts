@@ -1,8 +1,9 @@
 /**
- * Many deadlines, one `next`: a binary heap with a row for each key.
+ * A set of keyed deadlines that exposes the earliest as `next`. It is a binary heap with one row
+ * per key.
  *
- * Parts that wait for several things keep their timers here. Equal deadlines expire in the order in
- * which they were set, so runs are deterministic.
+ * Components that wait for several things keep their timers here. Equal deadlines expire in the
+ * order in which they were set, so runs are deterministic.
  * @module
  */
 import { LazyMap } from "./lazy-collections.ts";
@@ -25,14 +26,14 @@ export class Deadlines<K> {
     stateClass("Deadlines", this);
   }
 
-  /** An index of the heap, which a small heap does not need. */
+  /** An index of the heap's rows by key. It is not created while the heap is small. */
   private rows: Map<K, Row<K>> | undefined;
   private readonly heap: Row<K>[] = [];
   private order = 0;
 
   /**
-   * The earliest deadline, or `NEVER`. Read-only for callers; a field, because every input reads
-   * it.
+   * The earliest deadline, or `NEVER`. Callers must not change it. It is a field instead of a
+   * getter, because every input reads it.
    */
   next: Instant = NEVER;
 

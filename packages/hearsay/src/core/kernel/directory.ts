@@ -1,18 +1,19 @@
 /**
- * The contract of the directory: which members have which topic or store open.
+ * The contract of the directory, which tracks which members have which topics and stores open.
  *
- *     tenant ── declare ──▶ directory ── to all members ──▶ their directories ── changed ──▶ their tenants
- *     tenant ◀─ settled ─── directory ◀─ their answers ────┘
+ *     tenant ─ declare ─▶ directory ─ to all members ─▶ their directories ─ changed ─▶ tenants
+ *     tenant ◀─ settled ─ directory ◀─ their answers ───┘
  *
- * The directory sends nothing until a tenant of some node needs it.
+ * The directory sends nothing until a tenant on some node needs it.
  * @see docs/protocols/directory.md
  * @module
  */
 import type { PeerId } from "./ids.ts";
 
 /**
- * Each kind has its own namespace. A node that floods declares the empty name of the kind `flood`.
- * The kind `idle` marks an open store as empty and unused.
+ * The kind of a name in the directory. Each kind has its own namespace. A node that broadcasts by
+ * flooding declares the empty name with the kind `flood`. The kind `idle` marks an open store as
+ * empty and unused.
  * @internal
  */
 export type DirectoryKind = "topic" | "store" | "flood" | "durable" | "idle";
@@ -30,7 +31,10 @@ export interface MemberPlaces {
 
 /** What tenants can read of the directory. @internal */
 export interface DirectoryView extends MemberPlaces {
-  /** @deprecated Never set: nodes exchange no data with members of 0.2. */
+  /**
+   * @deprecated This field is never set, because nodes exchange no data with members of version
+   * 0.2.
+   */
   readonly membersOf9fb040c?: ReadonlySet<PeerId>;
   /** Whether any other live member has a directory. */
   readonly hasOthers: boolean;
@@ -56,7 +60,10 @@ export interface DirectoryView extends MemberPlaces {
   isSettled(kind: DirectoryKind, name: string): boolean;
 }
 
-/** The inputs of `handleDirectory`. A tenant ignores those that are not for it. @internal */
+/**
+ * The inputs of `handleDirectory`. A tenant ignores the inputs that are not meant for it.
+ * @internal
+ */
 export type DirectoryInput =
   /** For the directory: this node has opened or closed a name. */
   | {
@@ -82,7 +89,7 @@ export type DirectoryInput =
       /** The member was declared dead. If it is only partitioned, it still has the names open. */
       readonly hasFailed?: boolean;
     }
-  /** `isSettled` may have become true. With `isFirst`, `isComplete` has become true. */
+  /** `isSettled` may have become true. If `isFirst` is set, `isComplete` has become true. */
   | { readonly type: "settled"; readonly isFirst: boolean }
   /** A different process now has this member's name. */
   | { readonly type: "restarted"; readonly peer: PeerId }

@@ -22,8 +22,9 @@ export interface DiscoveryQuery {
   /** Set if the node needs only this many instances, and no reports of exits. @internal */
   readonly enough?: number;
   /**
-   * With `enough`: the provider lists the instances from the cursor `from`, or from the start. If
-   * more may follow, it sets `next` to their cursor. A cursor does not expire.
+   * The paging state, which is used together with `enough`. The provider lists the instances from
+   * the cursor `from`, or from the start. If more instances may follow, the provider sets `next` to
+   * their cursor. A cursor does not expire.
    * @internal
    */
   readonly page?: { readonly from: string | undefined; next?: string | undefined };
@@ -40,7 +41,10 @@ export interface InstanceListing {
    */
   readonly asOf: Instant;
   readonly hasSelf: boolean;
-  /** See `Discovery.isExact`. False while the list has a member under another address. */
+  /**
+   * See `Discovery.isExact`. It is false while the list contains a member under a different
+   * address.
+   */
   readonly isExact?: boolean;
   /** The addresses of the other instances, without additional addresses of members. */
   readonly addresses: readonly Address[];
@@ -71,7 +75,8 @@ export interface Discovery {
    */
   readonly listsAll?: boolean;
   /**
-   * Whether all instances read the same list, which keeps a paused or partitioned instance.
+   * Whether all instances read the same list, and a paused or partitioned instance stays on that
+   * list.
    * @internal
    */
   readonly isExact?: boolean;

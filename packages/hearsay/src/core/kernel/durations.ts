@@ -12,7 +12,7 @@ export const HOUR_MS: number = 60 * MINUTE_MS;
 /** @internal */
 export const DAY_MS: number = 24 * HOUR_MS;
 
-/** A round trip between continents. */
+/** The time of a round trip between continents. */
 export const ROUND_TRIP_MS = 250;
 
 /** A healthy peer answers within this time, even on a new connection. */

@@ -1,9 +1,9 @@
 /**
- * Three kinds of errors.
+ * hearsay distinguishes three kinds of errors.
  *
  * - Invalid input from the network is dropped and counted (`DecodeError`).
- * - A mistake of the caller throws a `HearsayError` with a stable `code`.
- * - A bug of hearsay throws an `Error` whose message starts with `BUG:`.
+ * - A mistake by the caller throws a `HearsayError` with a stable `code`.
+ * - A bug in hearsay throws an `Error` whose message starts with `BUG:`.
  * @module
  */
 import { oneLine } from "./one-line.ts";
@@ -63,7 +63,9 @@ export type ErrorCode =
    * or Fly.io turns a graceful shutdown into a crash. The message names the remedy.
    */
   | "ERR_PLATFORM"
-  /** Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`. */
+  /**
+   * Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`.
+   */
   | "ERR_META_TOO_LARGE"
   /** A payload exceeds its size limit. Split it, or send it reliably or on a topic. */
   | "ERR_MESSAGE_TOO_LARGE"
@@ -76,7 +78,10 @@ export type ErrorCode =
   | "ERR_UNKNOWN_MEMBER"
   /** The member is a memberlist or Serf node, which does not support this operation. */
   | "ERR_PEER_INCAPABLE"
-  /** A message could not be delivered. The member may be gone; try again, or wait for its `fail` event. */
+  /**
+   * A message could not be delivered. The member may be gone; try again, or wait for its `fail`
+   * event.
+   */
   | "ERR_SEND"
   /**
    * The other member has no handler with this name. For a request by key, no eligible member has
@@ -146,8 +151,9 @@ export type ErrorCode =
    */
   | "ERR_HALTED"
   /**
-   * The node has refused the peers in `received`: nodes of `createNode` before 0.5, or gossip nodes
-   * of 0.5. Upgrade the cluster through 0.5 and then 0.6; see docs/upgrading.md.
+   * The node has refused the peers in `received`, because they are `createNode` nodes older than
+   * version 0.5, or gossip nodes of version 0.5. Upgrade the cluster to 0.5 and then to 0.6; see
+   * docs/upgrading.md.
    */
   | "ERR_OLD_VERSION"
   /**
@@ -160,9 +166,15 @@ export type ErrorCode =
    * data that jobs have written.
    */
   | "ERR_MEMORY_LOST"
-  /** A tick was skipped, because the ring could not tell whether it had run. Check whether its work was done. */
+  /**
+   * A tick was skipped, because the ring could not tell whether it had run. Check whether its work
+   * was done.
+   */
   | "ERR_TICK_SKIPPED"
-  /** A feature that contacts each of its members, such as presence, has more members than it is designed for. Nothing is refused. */
+  /**
+   * A feature that contacts each of its members, such as presence, has more members than it is
+   * designed for. Nothing is refused.
+   */
   | "ERR_TOO_MANY_MEMBERS"
   /**
    * Two protocols on a node have the same name or channel letter. The message lists the free
@@ -232,27 +244,29 @@ export class HearsayError extends Error {
     this.expected = details.expected;
     const { received } = details;
     this.received = typeof received === "string" ? withoutPasswords(received) : received;
-    // An uncaught error prints its fields, and a refused object such as a pool has a password in it.
+    // Node.js prints the enumerable fields of an uncaught error, and a rejected object such as a
+    // connection pool may contain a password.
     const isObject = code === "ERR_OPTION" && typeof received === "object" && received !== null;
     const isLong = typeof received === "string" && shortenedValue(received) !== received;
     if (isObject || isLong) Object.defineProperty(this, "received", { enumerable: false });
   }
 
   /**
-   * The error for `JSON.stringify`: its name, message, code and other fields, and the name, message
-   * and code of each cause. The stack is left out, because the result may be sent to a client.
+   * Returns the error's form for `JSON.stringify`. It has the error's name, message, code and other
+   * fields, and the name, message and code of each cause. The stack is omitted, because the result
+   * may be sent to a client.
    */
   toJSON(): Record<string, unknown> {
     return errorAsJson(this, false);
   }
 }
 
-/** Levels of causes that are serialized. The limit also ends a cycle. */
+/** The number of nested causes that are serialized. The limit also stops a cycle of causes. */
 const CAUSE_DEPTH = 5;
 
 /**
- * Any thrown value as plain data. Never throws. The other fields of a foreign error are left out,
- * because database and HTTP clients attach their credentials there.
+ * Converts any thrown value to plain data, and never throws. The additional fields of an error from
+ * another library are omitted, because database and HTTP clients attach their credentials there.
  * @internal
  */
 export function errorAsJson(error: unknown, hasStack: boolean, depth = 0): Record<string, unknown> {
@@ -277,7 +291,10 @@ export function errorAsJson(error: unknown, hasStack: boolean, depth = 0): Recor
 
 const UNSERIALIZABLE = "[unserializable]";
 
-/** Errors whose fields are being serialized. `JSON.stringify` finds no cycle through `toJSON`. */
+/**
+ * The errors whose fields are being serialized. They are tracked because `JSON.stringify` does not
+ * detect a cycle that passes through `toJSON`.
+ */
 const serializing = new Set<HearsayError>();
 
 function fieldAsJson(error: HearsayError, key: string): unknown {
@@ -296,7 +313,10 @@ function fieldAsJson(error: HearsayError, key: string): unknown {
   }
 }
 
-/** A database URL is easily given to the wrong option. The example `user:password@` stays. */
+/**
+ * Hides the passwords in URLs, because a database URL is easily passed to the wrong option. The
+ * placeholder `user:password@` is left unchanged.
+ */
 function withoutPasswords(text: string): string {
   if (typeof text !== "string" || !text.includes("://")) return text;
   return text.replaceAll(

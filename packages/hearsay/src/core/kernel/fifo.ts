@@ -1,8 +1,8 @@
 /**
- * A queue: first in, first out.
+ * A first-in, first-out queue.
  *
- * A `Map` is no substitute: finding its first entry scans the recently deleted ones. With thousands
- * of entries, that is the largest cost of a message.
+ * A `Map` is not a substitute, because finding its first entry scans the recently deleted entries.
+ * With thousands of entries, that scan would be the largest cost of handling a message.
  * @module
  */
 import { stateClass } from "./saved.ts";
@@ -40,7 +40,7 @@ export class Fifo<T> implements Iterable<T> {
     return item;
   }
 
-  /** Drops all for which `isWanted` is false. */
+  /** Removes all items for which `isWanted` returns `false`. */
   retain(isWanted: (item: T) => boolean): void {
     this.items = [...this].filter(isWanted);
     this.head = 0;

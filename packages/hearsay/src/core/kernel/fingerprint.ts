@@ -1,11 +1,12 @@
 /**
- * Fingerprints: 64 bits that stand for text, bytes or whole sets, in two 32-bit lanes.
+ * Fingerprints are 64-bit hashes of strings, bytes or whole sets, stored as two 32-bit lanes.
  *
- *     "key" ─▶ high: where it lies among all keys      low: distinguishes it from others there
- *     set   ─▶ sum of its members' lanes, each modulo 2³²: a member comes and goes by one addition
+ *     "key" ─▶ high: the key's position among all keys   low: tells apart keys at one position
+ *     set   ─▶ the sum of its members' fingerprints, with each lane modulo 2³²
  *
- * Two different inputs have the same sum once in 2⁶⁴. The sums are no signatures: a writer can make
- * entries with any sum, and hide them from a comparison until the next change.
+ * Adding a member to a set or removing it therefore takes one addition. Two different inputs have
+ * the same sum with a probability of 1 in 2⁶⁴. The sums are not cryptographic: a writer can craft
+ * entries with any sum, and so hide them from a comparison until the next change.
  * @module
  */
 
@@ -16,7 +17,7 @@ export interface Fingerprint {
 
 const [PRIME_1, PRIME_2, PRIME_3, PRIME_4] = [2654435761, 1597334677, 2246822507, 3266489909];
 
-/** A hash on its way: numbers, text and bytes are mixed in one after another. */
+/** An incremental hasher, into which numbers, strings and bytes are mixed one after another. */
 export class Hasher {
   #high = 0;
   #low = 0;
@@ -27,24 +28,26 @@ export class Hasher {
     return this;
   }
 
-  /** 32 bits. */
+  /** Mixes in a 32-bit integer. */
   word(word: number): this {
     this.#high = Math.imul(this.#high ^ word, PRIME_1);
     this.#low = Math.imul(this.#low ^ word, PRIME_2);
-    // High bits must influence low ones, or the lowest bit of many inputs decides nothing.
+    // Fold the high bits into the low bits, because multiplication alone carries a difference only
+    // toward the high bits.
     this.#high ^= this.#high >>> 15;
     this.#low ^= this.#low >>> 13;
     return this;
   }
 
-  /** Any number that is safe as an integer, or a fraction. */
+  /** Mixes in a safe integer or a fractional number. */
   number(value: number): this {
     const high = Math.floor(value / 0x1_0000_0000);
     return this.word(high | 0).word((value - high * 0x1_0000_0000) | 0);
   }
 
   text(text: string): this {
-    // As `word` for each character. Until code is optimized, calls and fields would make this a third of the cost of a row.
+    // This loop inlines `word` for each character. Until the engine has optimized the code, the
+    // calls and field accesses would account for a third of the cost of a row.
     let high = this.#high;
     let low = this.#low;
     for (let i = 0; i < text.length; i++) {
@@ -90,7 +93,7 @@ export function sameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
   return a.high === b.high && a.low === b.low;
 }
 
-/** Spreads every bit over all of them (the end of MurmurHash3). */
+/** Mixes every input bit into all output bits, like the finalizer of MurmurHash3. */
 function finish(a: number, b: number): number {
   let mixed = Math.imul(a ^ (a >>> 16), PRIME_3);
   mixed ^= Math.imul(b ^ (b >>> 13), PRIME_4);

@@ -1,9 +1,14 @@
 /**
- * How a node with a member list learns that its seed is a gossip node, and what it then advises.
+ * The messages with which a node that has a member list detects and reports that its seed is a
+ * gossip node.
  * @module
  */
 
-/** A gossip node's answer to a join. Nodes of other versions compare it, so it must not change. @internal */
+/**
+ * A gossip node's response to a join. Nodes of other versions match this string, so it must not
+ * change.
+ * @internal
+ */
 export const GOSSIP_SEED =
   "the seed is a node of createGossip, which a node with a member list cannot join";
 

@@ -1,15 +1,15 @@
 /**
- * A table of short-lived rows with increasing ids, such as pending requests.
+ * A table of short-lived rows with increasing IDs, such as pending requests.
  *
- * A `Map` that gains and loses thousands of rows a second keeps reallocating, and its old tables
- * keep the rows alive. That causes pauses of the garbage collector. Here the low bits of an id
- * select a slot; only collisions go to a `Map`.
+ * A `Map` that gains and loses thousands of rows per second keeps reallocating, and its old hash
+ * tables keep the rows alive, which causes garbage collection pauses. In this table, the low bits
+ * of an ID select a slot in an array, and only colliding rows go into a `Map`.
  * @module
  */
 import { LazyMap } from "./lazy-collections.ts";
 import { stateClass } from "./saved.ts";
 
-/** Slots after the first `set`. It must be a power of two. */
+/** The number of slots that the first `set` allocates. It must be a power of two. */
 const FIRST_SLOTS = 8;
 
 /** @internal */
@@ -44,7 +44,7 @@ export class IdTable<Row> {
     this.place(id, row);
   }
 
-  /** Returns whether there was such a row. */
+  /** Deletes a row, and returns whether it existed. */
   delete(id: number): boolean {
     if (this.count === 0) return false;
     const slot = id & (this.ids.length - 1);

@@ -1,5 +1,5 @@
 /**
- * The small integers that name things inside one node.
+ * The identifiers of peers, streams and channels within one node.
  * @module
  */
 import type { Brand } from "./brand.ts";
@@ -18,8 +18,9 @@ export type PeerId = Brand<number, "PeerId">;
 export const MAX_NAME_BYTES = 128;
 
 /**
- * A gossip node without the option `name` is `address#run` on the wire, so that a later process at its
- * address is another peer. Returns the name that applications see.
+ * Returns the node name that applications see, without the process suffix. A gossip node without
+ * the option `name` is called `address#suffix` on the wire, so that a later process at the same
+ * address is a different peer.
  * @internal
  */
 export function nameWithoutRun(name: string): string {

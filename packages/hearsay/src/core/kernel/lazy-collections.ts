@@ -1,28 +1,35 @@
 /**
- * A `Map` and a `Set` that allocate their hash table at the first write.
+ * A `Map` and a `Set` that allocate their hash table on the first write.
  *
  * A node has hundreds of collections, and most stay empty, because a program uses only some
- * features. An empty `Map` takes 184 bytes, and an empty `LazyMap` 40. Use them for fields of the
- * parts that every node has, but not for collections that programs get.
- * `saveState` saves them as a `Map` and a `Set`.
+ * features. An empty `Map` takes 184 bytes, and an empty `LazyMap` takes 40. Use these classes for
+ * the fields of components that every node has, but not for collections that are returned to
+ * applications. `saveState` saves them as a `Map` and a `Set`.
  *
- * Use them also for calls in flight. If entries are added and deleted all the time, V8 keeps
+ * Also use them for calls in flight. If entries are constantly added and deleted, V8 keeps
  * replacing the hash table, and each old table refers to the next. Once one of the tables is in the
- * old generation, all later tables and their entries survive until a full collection. These classes
- * break that chain by replacing their inner collection from time to time, unless it was iterated.
+ * old generation, all later tables and their entries survive until a full garbage collection. These
+ * classes break that chain by periodically replacing their inner collection, unless it has been
+ * iterated.
  * @module
  */
 
 /** `SetIterator` and `MapIterator`, which TypeScript only names from version 5.6 on. */
 type IteratorOf<T> = ReturnType<Set<T>["values"]>;
 
-// Never written. Reads go to them, so that they need no check.
+// Shared empty collections that are never written. An instance reads from them until its first
+// write, so reads need no check for a missing collection.
 const NO_ENTRIES = /* @__PURE__ */ new Map<never, never>();
 const NO_ITEMS = /* @__PURE__ */ new Set<never>();
 
-/** Deletions after which the inner collection is replaced, beyond twice its size. */
+/**
+ * The inner collection is replaced when the number of deletions exceeds twice its size plus this
+ * number.
+ */
 const RENEWAL = 32;
-/** In place of the number of deletions: an iterator may still use the inner collection. */
+/**
+ * Stored instead of the deletion count when an iterator may still be using the inner collection.
+ */
 const ITERATED = -1;
 
 /** @internal */
@@ -85,7 +92,7 @@ export class LazyMap<K, V> {
     return "LazyMap";
   }
 
-  // A `#private` method would add a field to each instance.
+  // This method is not `#private`, because that would add a field to each instance.
   private iterated(): Map<K, V> {
     if (this.#map !== NO_ENTRIES) this.#deletions = ITERATED;
     return this.#map;
@@ -148,7 +155,7 @@ export class LazySet<T> {
     return "LazySet";
   }
 
-  // A `#private` method would add a field to each instance.
+  // This method is not `#private`, because that would add a field to each instance.
   private iterated(): Set<T> {
     if (this.#set !== NO_ITEMS) this.#deletions = ITERATED;
     return this.#set;

@@ -1,8 +1,8 @@
 /**
- * The live members by name, built from the signals of membership.
+ * Tracks the live members by name, based on the signals of the membership protocol.
  *
- * The tenants of a node may share one object: they all get a signal before any gets its next input,
- * and `handle` and `restore` are idempotent.
+ * The tenants of a node may share one instance, because all tenants receive a signal before any
+ * tenant receives its next input, and because `handle` and `restore` are idempotent.
  * @module
  */
 import type { PeerId } from "./ids.ts";
@@ -34,19 +34,19 @@ export class LivingMembers {
     return this.#live.named(name);
   }
 
-  /** Tracks members that join and depart. Pass it every signal. */
+  /** Tracks the members that join and depart. Call this method for every signal. */
   handle(signal: NodeSignal): void {
     const { type, peer } = signal;
     if (type === "peerUp") this.#live.add(peer, this.get(this.#peers.nameOf(peer)));
     else if (type === "peerDown") this.#live.delete(peer);
   }
 
-  /** The members as plain data. */
+  /** Returns the members as plain data. */
   save(): ReadonlyMap<string, PeerId> {
     return new Map(this.#live.all.map((peer) => [this.#peers.nameOf(peer), peer]));
   }
 
-  /** Restores them into an empty object. */
+  /** Restores saved members into an empty instance. */
   restore(saved: ReadonlyMap<string, PeerId>): void {
     for (const peer of saved.values()) this.#live.add(peer);
   }

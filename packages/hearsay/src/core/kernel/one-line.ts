@@ -1,14 +1,14 @@
 /**
- * Escapes control characters in messages. Names of peers, topics and maps come from other nodes, and
- * could otherwise forge log lines or control a terminal.
+ * Escapes control characters in messages. Names of peers, topics and maps come from other nodes,
+ * and could otherwise forge log lines or control a terminal.
  * @module
  */
 
-/** Control characters, the separators of lines and paragraphs, and overrides of the text direction. */
+/** Matches control characters, line and paragraph separators, and text direction overrides. */
 // oxlint-disable-next-line no-control-regex -- these characters are the subject
 const CONTROLS = /[\u0000-\u001F\u007F-\u009F\u2028-\u202E\u2066-\u2069]/gu;
 
-/** The text with each control character as an escape sequence of JSON, such as `\n`. @internal */
+/** Replaces each control character with a JSON escape sequence, such as `\n`. @internal */
 export function oneLine(text: string): string {
   if (typeof text !== "string") return text;
   return text.replaceAll(CONTROLS, (character) => {

@@ -1,14 +1,15 @@
 /**
- * Option tables. One row defines an option's default and the values that it accepts. The check, the
- * error message and the option's line in `docs/options.md` all come from that row.
+ * Option tables. Each row defines an option's default and the values that the option accepts. The
+ * validation, the error message and the option's line in `docs/options.md` all come from that row.
  *
  *     export const MAIL_OPTIONS: OptionTable<MailConfig> = optionTable({
  *       burst: option.integer(1, 1000, 16),
  *       order: option.oneOf(["fair", "depth"], "fair"),
  *     });
  *
- * Ranges are wide: they only catch mistakes such as a wrong unit. 255 and 65,535 fill a field of 8
- * or 16 bits, 65,507 is the largest UDP payload over IPv4, and 65,000 leaves room for headers in it.
+ * The ranges are wide, because they are only meant to catch mistakes such as a wrong unit. 255 and
+ * 65,535 are the maximums of 8-bit and 16-bit fields, 65,507 is the largest UDP payload over IPv4,
+ * and 65,000 leaves space for headers within that payload.
  * @module
  */
 import { HearsayError, optionError } from "./errors.ts";
@@ -37,15 +38,20 @@ export interface OptionTable<T> {
 }
 
 export interface OptionTableSettings<T> {
-  /** The option that contains these options. It prefixes an unknown name in an error. */
+  /**
+   * The name of the option that contains these options. Errors use it as the prefix of an unknown
+   * option name.
+   */
   readonly group?: string;
   /** Whether `group` also prefixes the name of an option with an invalid value. */
   readonly isQualified?: boolean;
-  /** Whether `resolve` returns its own results unchanged, so that simulated nodes share one object. */
+  /**
+   * Whether `resolve` returns its own results unchanged, so that simulated nodes share one object.
+   */
   readonly isShared?: boolean;
   /**
-   * Whether a boolean, a number or `""` in place of the object is an error. Otherwise it stands for
-   * no options, as in `limits: isSmall && { maxEntries: 100 }`.
+   * Whether passing a boolean, a number or `""` instead of the object is an error. Otherwise such a
+   * value means that no options are given, as in `limits: isSmall && { maxEntries: 100 }`.
    */
   readonly needsObject?: boolean;
   /** Whether unknown names, and a string in place of the object, are ignored as in version 0.3. */
@@ -87,9 +93,9 @@ export function optionTable<T extends object>(
   return { rows, defaults, resolve };
 }
 
-/** The kinds of rows. The last argument of each is the default, which may be `undefined`. */
+/** The factories for option rows. Their last argument is the default, which may be `undefined`. */
 export const option = {
-  /** Any value for which `accepts` is true. */
+  /** Accepts any value for which `accepts` returns `true`. */
   rule<T>(expected: string, accepts: (value: unknown) => boolean, byDefault: T): OptionRow<T> {
     const parse = (name: string, value: unknown): T => {
       if (!accepts(value)) throw optionError(name, expected, value);
@@ -98,7 +104,10 @@ export const option = {
     return { expected, default: byDefault, parse };
   },
 
-  /** A value that its user checks, or that an earlier version accepted without a check. */
+  /**
+   * Accepts any value. Use it for a value that is validated where it is used, or that an earlier
+   * version accepted without validation.
+   */
   unchecked<T>(expected: string, byDefault: T): OptionRow<T> {
     return option.rule(expected, () => true, byDefault);
   },
@@ -111,7 +120,7 @@ export const option = {
     return { ...row, parse };
   },
 
-  /** A value that `parse` checks, and may convert. */
+  /** Accepts a value that `parse` validates and may convert. */
   parsed<T>(expected: string, parse: OptionRow<T>["parse"], byDefault: NoInfer<T>): OptionRow<T> {
     return { expected, default: byDefault, parse };
   },
@@ -121,7 +130,10 @@ export const option = {
     return option.rule(`a whole number in ${low}..${high}`, accepts, byDefault);
   },
 
-  /** Converts other primitive values, such as a string from an environment variable. */
+  /**
+   * Accepts a number in a range. Other primitive values, such as a string from an environment
+   * variable, are converted.
+   */
   number<T extends number | undefined>(low: number, high: number, byDefault: T): OptionRow<T> {
     const expected = `a number in ${low}..${high}`;
     const parse = (name: string, value: unknown): T => {
@@ -145,7 +157,7 @@ export const option = {
     return option.rule("a function", (value) => typeof value === "function", byDefault);
   },
 
-  /** An object with options of its own. */
+  /** Accepts a nested object that has its own option table. */
   table<T>({ defaults, resolve }: OptionTable<T>): OptionRow<T> {
     return option.parsed("an object", (_, value) => resolve(value as object), defaults);
   },
@@ -207,14 +219,18 @@ export function checkNames(given: object, known: object, group?: string): void {
   }
 }
 
-/** What other libraries call `bind`, or a part of it. By spelling, `port` is closest to `transport`. */
+/**
+ * The names that other libraries use for `bind` or a part of it. Spelling alone would suggest
+ * `transport` for `port`.
+ */
 const NAMES_OF_BIND = /^(?:(?:bind|listen)?(?:port|host|addr|address)|hostname|ip|listen)$/u;
 
-/** The one of `names` that is closest to a misspelt `name`, if any is close. */
+/** Returns the entry of `names` that is closest to the misspelled `name`, if any entry is close. */
 export function nearestName(name: string, names: readonly string[]): string | undefined {
   const wanted = name.toLowerCase();
   if (NAMES_OF_BIND.test(wanted) && names.includes("bind")) return "bind";
-  // The distance is at least the difference in length, and costs the product of the lengths.
+  // Skip names that are much shorter than the input. Their edit distance is at least the difference
+  // in length, and computing it costs the product of the lengths.
   const ranked = names
     .filter((known) => wanted.length <= 2 * known.length + 1)
     .map((known) => ({ known, distance: editDistance(wanted, known.toLowerCase()) }))
@@ -229,7 +245,10 @@ export function nearestName(name: string, names: readonly string[]): string | un
   });
 }
 
-/** Edit distance: insertions, deletions, substitutions and swaps of neighbours. */
+/**
+ * Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent
+ * characters.
+ */
 function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, i) => i);

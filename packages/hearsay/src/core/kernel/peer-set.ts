@@ -1,8 +1,9 @@
 /**
- * A set of peers in the order of insertion. Several protocols of a node list all members, and this
- * takes a third of the memory of a `Set`. Names are looked up in the peer table.
+ * A set of peers in insertion order. Several protocols of a node keep a list of all members, and
+ * this class takes a third of the memory of a `Set`. Names are looked up in the peer table.
  *
- * A peer must be deleted before the peer table frees its row. Deleting takes linear time.
+ * A peer must be deleted from the set before the peer table frees its row. Deleting takes linear
+ * time.
  * @module
  */
 import { NO_PEER } from "./ids.ts";
@@ -24,7 +25,7 @@ export class PeerSet {
     return this.order.length;
   }
 
-  /** The array changes with the set. */
+  /** All peers in the set. The returned array is live, so it changes when the set changes. */
   get all(): readonly PeerId[] {
     return this.order;
   }

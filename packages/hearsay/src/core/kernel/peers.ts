@@ -58,7 +58,10 @@ export interface Peers {
 export interface PeerSampler {
   /** The number of peers to choose from. */
   readonly size: number;
-  /** Whether the node does not learn which protocols these peers run. `Speakers` then picks any peer. */
+  /**
+   * Whether the node has no way to learn which protocols these peers run. If so, `Speakers` picks
+   * any peer.
+   */
   readonly hasUnknownChannels?: boolean;
   /** Returns up to `count` distinct random peers, excluding `except`. The caller owns the array. */
   sample(count: number, except: PeerId, rng: Rng): PeerId[];

@@ -1,9 +1,9 @@
 /**
- * Logarithm and exponential with the same bits in every engine.
+ * Logarithm and exponential functions that return bit-identical results in every JavaScript engine.
  *
- * `Math.log` and `Math.exp` differ in the last bit between engines, so two runs of one seed could
- * diverge. These functions use only `+ − × ÷`, which IEEE 754 rounds exactly. Only their last bits
- * are inexact.
+ * `Math.log` and `Math.exp` differ in the last bit between engines, so two runs with the same seed
+ * could diverge. These functions use only `+ − × ÷`, whose rounding IEEE 754 specifies exactly.
+ * Only the last bits of their results are inexact.
  *
  *     ln(x)     x = m · 2^e, √½ <= m < √2;    e · ln 2 + 2 · artanh((m − 1) / (m + 1))
  *     exp(x)    x = k · ln 2 + r, |r| <= ½ ln 2;    2^k · (1 + r + r²/2! + …)
@@ -18,11 +18,12 @@ const LN2_LOW = 1.9082149292705877e-10;
 const LARGEST = 18_446_744_073_709_551_616;
 /** `2^(2^i)`, to scale a number towards 1 in few steps. */
 const POWERS: readonly number[] = [2, 4, 16, 256, 65_536, 4_294_967_296, LARGEST];
-/** The first term left out is below 2^-54 of the sum. */
+/** The series are long enough that the first omitted term is below 2^-54 of the sum. */
 const LN_TERMS = 23;
 const EXP_TERMS = 14;
 /**
- * About ln of the largest and the smallest normal double. Beyond them, `exp` is `Infinity` or 0.
+ * The approximate logarithms of the largest and the smallest normal double. Outside this range,
+ * `exp` returns `Infinity` or 0.
  */
 const EXP_MAX = 709.78;
 const EXP_MIN = -708.39;

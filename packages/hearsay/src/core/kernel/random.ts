@@ -1,14 +1,14 @@
 /**
- * Seeded randomness: the only kind that machines use.
+ * Seeded random numbers, which are the only source of randomness that the state machines use.
  * @module
  */
 import { invariant } from "./errors.ts";
 
 /** A seedable source of randomness. */
 export interface Rng {
-  /** Uniform integer in `[0, bound)`; `bound` must be in `1..2**32`. */
+  /** Returns a uniformly distributed integer in `[0, bound)`. `bound` must be in `1..2**32`. */
   below(bound: number): number;
-  /** Uniform in `[0, 1)`, with 32 bits of precision. */
+  /** Returns a uniformly distributed number in `[0, 1)`, with 32 bits of precision. */
   unit(): number;
   /** Returns a new generator that is independent of later draws from this generator. */
   fork(): Rng;
@@ -18,8 +18,8 @@ export interface Rng {
 export type SavedRng = readonly [a: number, b: number, c: number, counter: number];
 
 /**
- * Outputs discarded after seeding, so that similar seeds diverge. Changing it changes every seeded
- * run.
+ * The number of outputs that are discarded after seeding, so that similar seeds diverge. Changing
+ * this number changes every seeded run.
  */
 const WARM_UP_ROUNDS = 12;
 const TWO_32 = 4294967296;
@@ -34,7 +34,7 @@ export class Sfc32 implements Rng {
   #c: number;
   #counter = 1;
 
-  /** Seeds with up to 96 bits; the same words always give the same sequence. */
+  /** Seeds the generator with up to 96 bits. The same seeds always give the same sequence. */
   constructor(seed: number, seed2 = 0, seed3 = 0) {
     this.#a = seed | 0;
     this.#b = seed2 | 0;
@@ -45,8 +45,9 @@ export class Sfc32 implements Rng {
   below(bound: number): number {
     const isSound = bound >= 1 && bound <= TWO_32;
     if (!isSound) invariant(false, `below(${bound}): bound must be in 1..2**32`);
-    // Values above the last whole multiple of `bound` would favour small results: draw again. Engines divide numbers of more
-    // than 31 bits fast, and take remainders of them slowly; below 2**53 both are exact.
+    // Values above the last whole multiple of `bound` would bias the result toward small numbers,
+    // so they are drawn again. For numbers of more than 31 bits, division is fast and the remainder
+    // operator is slow. Both are exact below 2**53.
     const limit = Math.floor(TWO_32 / bound) * bound;
     let value = this.#next();
     while (value >= limit) value = this.#next();

@@ -3,19 +3,21 @@
  *
  *     machine ── saveState ──▶ plain data ──▶ file, test ──▶ restoreState ──▶ new machine
  *
- * State is whatever a machine keeps in ordinary fields, including TypeScript's `private` ones.
- * Wiring (options, ports, caches, references to other protocols) goes in `#private` fields, which
- * the copier cannot see and the new machine's constructor sets again. An object that is reachable
- * on several paths is saved once, and is a single object again after `restoreState`.
+ * State is whatever a machine keeps in ordinary fields, including TypeScript's `private` fields.
+ * Wiring (options, ports, caches, references to other protocols) belongs in `#private` fields,
+ * which `saveState` cannot see and which the new machine's constructor sets again. An object that
+ * is reachable on several paths is saved once, and is a single object again after `restoreState`.
  *
- * | in a field                                   | saved as                    | restored                          |
- * | -------------------------------------------- | --------------------------- | --------------------------------- |
- * | primitives, bytes, arrays, objects, Map, Set | a copy                      | as a copy                         |
- * | a part that the constructor creates          | `{ "@": "part", … }`        | into the new machine's part       |
- * | an instance of a `stateClass`                | `{ "@": "Fifo", … }`        | the same, or as a new instance    |
- * | another object with `save` and `restore`     | `{ "@": "plug-in", state }` | by that object's `restore`        |
- * | a function, or an object marked as `wiring`  | `{ "@": "wiring" }`         | as the new machine has it         |
- * | the nth object again                         | `{ "@": n }`                | as the same object                |
+ *     in a field                            saved as                    restored
+ *     ────────────────────────────────────  ──────────────────────────  ──────────────────────────
+ *     a primitive, bytes, an array,         a copy                      as a copy
+ *       a plain object, a Map or a Set
+ *     a part that the constructor creates   { "@": "part", … }          into the new machine's part
+ *     an instance of a `stateClass`         { "@": "Fifo", … }          like a part, or newly made
+ *     another object with save and restore  { "@": "plug-in", state }   by that object's `restore`
+ *     a function, or a `wiring` object      { "@": "wiring" }           as the new machine has it
+ *     a repeat of the nth object            { "@": n }                  as the same object
+ *
  * @see docs/internals/recording.md#saved-state
  * @module
  */
@@ -55,14 +57,15 @@ export function stateClass(name: string, { prototype }: { readonly prototype: ob
 
 /**
  * Marks an object as wiring, so that instances of a `stateClass` can refer to it. A part that the
- * constructor creates must also hold it in an ordinary field: `restoreState` takes it from there.
+ * constructor creates must also hold the object in an ordinary field, because `restoreState` takes
+ * the object from that field.
  */
 export function wiring<T extends object>(value: T): T {
   wired.add(value);
   return value;
 }
 
-/** The state of `machine` as plain data. The two share nothing. */
+/** Returns the state of `machine` as plain data. The result shares no objects with the machine. */
 export function saveState(machine: object): Saved {
   const numbers = new Map<object, number>();
 
@@ -84,7 +87,8 @@ export function saveState(machine: object): Saved {
       if (prototype !== null && !Object.hasOwn(value, TAG) && !Object.hasOwn(value, "__proto__")) {
         return saveFields(value, {});
       }
-      // The keys may be users' strings, such as the names of tags.
+      // Save the object as a list of entries, because its keys may be user-supplied strings, such
+      // as the names of tags.
       const entries = Object.entries(value).map(([key, field]) => [key, save(field)]);
       return { [TAG]: prototype === null ? "dictionary" : "entries", entries };
     }
@@ -108,8 +112,9 @@ export function saveState(machine: object): Saved {
 }
 
 /**
- * Gives `machine`, which is new and has the same options, the state that `saveState` returned.
- * @throws HearsayError `ERR_STATE` if the state is that of another kind of machine
+ * Restores a state that `saveState` returned into `machine`, which must be new and have the same
+ * options.
+ * @throws HearsayError `ERR_STATE` if the state belongs to a different kind of machine
  */
 export function restoreState(machine: object, saved: Saved): void {
   if (!isObject(saved)) throw mismatch("it is not an object");
@@ -168,7 +173,7 @@ export function restoreState(machine: object, saved: Saved): void {
     keep(counterpart);
     if (tag === "plug-in") (counterpart as PlugIn).restore(fields["state"]);
     else if (tag !== "wiring") {
-      // Plain data may be a constant that other machines share.
+      // Never overwrite plain data, because it may be a constant that other machines share.
       if (isPlainData(counterpart)) throw mismatch(`this machine has data in place of a ${tag}`);
       overwrite(fields, counterpart as Fields);
     }
@@ -180,7 +185,10 @@ export function restoreState(machine: object, saved: Saved): void {
     return object;
   }
 
-  /** Also sets the fields that are missing: a file omits those that are `undefined`. */
+  /**
+   * Overwrites all fields of `object`, including those that the saved state lacks, because a file
+   * omits fields that are `undefined`.
+   */
   function overwrite(fields: Fields, object: Fields): void {
     const unknown = Object.keys(fields).find((key) => key !== TAG && !Object.hasOwn(object, key));
     if (unknown !== undefined) throw mismatch(`this machine has no field ${unknown}`);

@@ -1,19 +1,21 @@
 /**
- * Duplicate detection: a sliding window over the broadcasts of each origin.
+ * Detects duplicates with a sliding window over the broadcasts of each origin.
  *
  *     number   … 7  8  9  10  11  12          highest = 12
  *     seen     … ■  ■  □   ■   ■   ■
  *                └──── window ────┘
  *
- * Broadcasts older than the window count as seen. So a window needs only `SEEN_WINDOW / 8` bytes.
+ * Broadcasts that are older than the window count as seen, so a window needs only `SEEN_WINDOW / 8`
+ * bytes.
  * @module
  */
 import { restoreState, saveState, stateClass } from "./saved.ts";
 import type { Saved } from "./saved.ts";
 import type { Instant } from "./time.ts";
 
-// 128 bytes for each origin. A broadcast is lost if a whole window of later ones arrives before it.
-/** Broadcasts of one origin that are remembered. */
+// The window takes 128 bytes for each origin. A broadcast is lost if a whole window of later
+// broadcasts arrives before it.
+/** The number of broadcasts that are remembered for each origin. */
 export const SEEN_WINDOW = 1024;
 
 const WORDS = SEEN_WINDOW / 32;
@@ -28,7 +30,10 @@ export class SeenWindow {
 
   readonly epoch: number;
   private highest = 0;
-  /** The first 32 bits, until a higher number arrives: most origins send only a few broadcasts. */
+  /**
+   * The first 32 bits of the window. `words` is allocated only when a higher number arrives,
+   * because most origins send only a few broadcasts.
+   */
   private firstWord = 0;
   private words: Uint32Array | undefined;
 
@@ -61,7 +66,7 @@ export class SeenWindow {
     return (word & (1 << (number & 31))) !== 0;
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): SavedSeenWindow {
     return saveState(this);
   }
@@ -87,9 +92,9 @@ export class SeenWindow {
   }
 }
 
-// Longer than any broadcast travels. An origin that is evicted earlier would count as new again,
-// and its broadcasts would circulate for ever.
-/** Ms of silence after which an origin may be evicted for another. */
+// This time is longer than any broadcast is in flight. An origin that was evicted earlier would
+// count as new again, and its broadcasts would circulate forever.
+/** The milliseconds of silence after which an origin may be evicted in favor of another origin. */
 export const ORIGIN_SILENT_MS = 60_000;
 
 /** Whether a message has been seen before. */
@@ -102,22 +107,32 @@ interface OriginRow {
   readonly origin: string;
   window: SeenWindow;
   /**
-   * The window of the previous run: after a quick restart, broadcasts of both runs are in flight.
+   * The window of the origin's previous process. After a quick restart, broadcasts from both
+   * processes are in flight.
    */
   former: SeenWindow | undefined;
   at: Instant;
 }
 
-/** The windows of a bounded number of origins. An origin that is long silent can be evicted. */
+/**
+ * The windows of a bounded number of origins. An origin that has been silent for a long time can be
+ * evicted.
+ */
 export class SeenOrigins {
   static {
     stateClass("SeenOrigins", this);
   }
 
   private readonly max: number;
-  /** Least recently seen first. Created when there is a second origin. */
+  /**
+   * All origins except `last`, starting with the least recently seen. The map is created when a
+   * second origin appears.
+   */
   private others: Map<string, OriginRow> | undefined;
-  /** The origin that was seen last. It often repeats, so it is found without a lookup. */
+  /**
+   * The most recently seen origin. It is kept separately to save a lookup, because consecutive
+   * broadcasts often have the same origin.
+   */
   private last: OriginRow | undefined;
   private evictions = 0;
 
@@ -160,7 +175,7 @@ export class SeenOrigins {
     return window.mark(number) ? "new" : "repeated";
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): SavedSeenOrigins {
     return saveState(this);
   }
@@ -190,7 +205,10 @@ export class SeenOrigins {
   }
 }
 
-/** The window of a run, made if it is new; `undefined` for a run before the last two. */
+/**
+ * Returns the window for the process with this epoch, and creates it if necessary. Returns
+ * `undefined` if the process is older than the origin's last two processes.
+ */
 function windowOf(row: OriginRow, epoch: number): SeenWindow | undefined {
   if (row.window.epoch < epoch) {
     row.former = row.window;

@@ -1,11 +1,11 @@
 /**
- * The contract of sessions: reliable, ordered delivery to each peer. Programs know it as
- * `node.channel`.
+ * The contract of sessions, which provide reliable, ordered delivery to each peer. Applications use
+ * sessions through `node.channel`.
  *
- * A session is with one process of a peer. It outlives connections, and uses a third member as a
- * relay while the direct link is broken. A posted message arrives once and in the order of its
- * flow, or the tenant gets `sessionDown`. The messages that have arrived by then are a prefix of
- * those posted. The next `post` begins a new session.
+ * A session connects to one process of a peer. It outlives connections, and uses a third member as
+ * a relay while the direct link is broken. A posted message arrives once and in the order of its
+ * flow, or the tenant receives `sessionDown`. The messages that have arrived by then are a prefix
+ * of the posted messages. The next `post` begins a new session.
  * @see docs/protocols/sessions.md
  * @module
  */
@@ -31,10 +31,15 @@ export interface SessionUse {
    * @default 512
    */
   readonly maxLinks?: number;
-  /** @deprecated Has no effect: a tenant that wants batches holds its messages itself. @internal */
+  /**
+   * @deprecated This option has no effect. A tenant that wants to batch messages must delay them
+   * itself.
+   * @internal
+   */
   readonly lingerMs?: number;
   /**
-   * The sender waits for no acknowledgement unless it flushes, so more messages may share one.
+   * Whether acknowledgements may be delayed longer, so that more messages share one
+   * acknowledgement. Set it if the sender waits for an acknowledgement only when it flushes.
    * @internal
    */
   readonly acksLate?: boolean;
@@ -54,11 +59,14 @@ export type SessionEnd =
    * declared this node dead.
    */
   | "replaced"
-  /** @deprecated No session ends for this reason: sessions outlive links. */
+  /** @deprecated No session ends for this reason, because sessions outlive links. */
   | "linkDown"
   /** A tenant kept posting long after `sessionFull`, or the node's limits allow no link at all. */
   | "overLimit"
-  /** @deprecated No session ends for this reason: a peer without sessions gets no link. */
+  /**
+   * @deprecated No session ends for this reason, because links to peers without sessions are
+   * rejected.
+   */
   | "incapable";
 
 /** What `handleSession` of a tenant receives. */

@@ -4,18 +4,28 @@
  */
 import { cutText } from "./cut-text.ts";
 
-/** Characters of a value that an error quotes in full. Of a longer value, it shows the beginning. */
+/**
+ * Characters of a value that an error quotes in full. If a value is longer, the error shows only
+ * its beginning.
+ */
 const MAX_QUOTED_CHARS = 200;
-/** Characters of an error message. A longer one loses its middle, because the remedy is at the end. */
+/**
+ * Characters of an error message. A longer message is shortened in the middle, because the remedy
+ * is at the end.
+ */
 const MAX_ERROR_CHARS = 8192;
 
-/** A string in JSON. A greedy pattern would overflow the stack on megabytes. */
+/**
+ * Matches a JSON string. The pattern is lazy, because a greedy pattern would overflow the stack on
+ * megabytes of input.
+ */
 const QUOTED = /(?<![^\s([])"(.*?(?<!\\)(?:\\\\)*)"/gs;
 
-/** The value, or its beginning if it is long. @internal */
+/** Returns the value, or only its beginning if the value is long. @internal */
 export function shortenedValue(value: string): string {
   if (typeof value !== "string" || value.length <= MAX_QUOTED_CHARS) return value;
-  // The cut may split a secret, which the agent's redaction would then not recognize.
+  // Truncation may split a secret, which the agent's redaction would then not recognize. A final
+  // word that contains a digit is therefore cut to 8 characters.
   const start = cutText(value, MAX_QUOTED_CHARS / 2).replace(/[\w+/=-]+$/u, (word) =>
     /\d/u.test(word) ? word.slice(0, 8) : word,
   );

@@ -1,9 +1,9 @@
 /**
- * A slab allocator: small byte arrays as views of one buffer.
+ * A slab allocator, which returns small byte arrays as views of one shared buffer.
  *
- * Allocating a buffer costs ten times as much as copying a short message. A view is handed out only
- * once. A buffer lives as long as any of its views, so use one slab for data with a similar
- * lifetime.
+ * Allocating a buffer costs ten times as much as copying a short message. Each region of the buffer
+ * is allocated only once. A buffer lives as long as any of its views, so use one slab for data with
+ * a similar lifetime.
  * @module
  */
 /** A larger slab allocates less often, but one live view pins more memory. */
@@ -11,8 +11,8 @@ const SLAB_BYTES = 16_384;
 /** Data above 1/16 of a slab gets its own buffer, so at most that much of a slab is wasted. */
 const PARTS = 16;
 
-// The size of one frame of a session.
-/** For slabs that hold a burst of messages. @internal */
+// This value equals the size of one session frame.
+/** The buffer size for slabs that hold a burst of messages. @internal */
 export const BURST_SLAB_BYTES: number = 64 << 10;
 
 export class Slab {

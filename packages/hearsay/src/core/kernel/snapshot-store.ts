@@ -1,15 +1,16 @@
 /**
- * The contract of a place for snapshots of maps: a directory, a bucket, a database.
+ * The contract of a store for map snapshots, such as a directory, a bucket or a database.
  *
  *     map ── every few seconds if it has changed, and at stop ──▶ write, or appendSegment
  *     map ◀── once, at the next start ─────────────────────────── read
  *     map ── closed by the program, and another node has it ────▶ delete
  *
- * `map` is the name of the map in the cluster: `flags`, and for other kinds `~or~carts`, `~set~tags`, `~sum~hits`.
+ * The parameter `map` is the name of the map in the cluster, such as `flags`. Other kinds of shared
+ * value have a prefix, as in `~or~carts`, `~set~tags` and `~sum~hits`.
  *
- * The node checks what it reads, so a store need not detect a damaged snapshot. A store should replace a snapshot as a
- * whole or not at all. The node reports an error of the store as trouble, and tries again at every interval. It never
- * replaces a snapshot that it could not read.
+ * The node verifies what it reads, so a store need not detect a damaged snapshot. A store should
+ * replace a snapshot atomically. If the store fails, the node emits a `trouble` event and retries
+ * at every interval. The node never replaces a snapshot that it could not read.
  * @module
  */
 
@@ -43,9 +44,11 @@ export interface SnapshotStore {
    */
   write(map: string, pieces: Iterable<Uint8Array>): Promise<void>;
   /**
-   * Appends the changes of a large map to its snapshot, and resolves with `true` when they are durable. Resolves with `false`, and writes
-   * nothing, unless the snapshot has exactly `length` bytes. A crash or an error may leave any prefix of the new bytes. Only used if
-   * `isExclusive` is true. @default each change rewrites the whole snapshot
+   * Appends the changes of a large map to its snapshot, and resolves with `true` when they are
+   * durable. Resolves with `false`, and writes nothing, unless the snapshot has exactly `length`
+   * bytes. A crash or an error may leave any prefix of the new bytes. Only used if `isExclusive` is
+   * true.
+   * @default each change rewrites the whole snapshot
    */
   appendSegment?(map: string, length: number, pieces: Iterable<Uint8Array>): Promise<boolean>;
   /** Lists the names of the maps that have a snapshot. */

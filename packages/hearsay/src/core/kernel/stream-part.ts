@@ -2,9 +2,9 @@
  * A part of a stream that is encoded only when its bytes are needed.
  *
  *     real sockets   part ─ encode ─▶ bytes ─▶ … ─▶ chunk of any size
- *     simulator      part ─────────────────────▶ chunk with the same part       its exact size is counted
+ *     simulator      part ────────────────────────▶ chunk with the same part
  *
- * The simulator saves the encoding, as it does for packets.
+ * The simulator skips the encoding, as it does for packets, but still counts the exact size.
  * @module
  */
 export interface StreamPart {

@@ -45,7 +45,11 @@ export interface Tenant<
   readonly wire: TenantWire<M>;
   /** When the tenant needs its next `timeout`, or `NEVER`. */
   readonly deadline: Instant;
-  /** With `wire.watchesProcesses`: what the hello of each link says of this node. @internal */
+  /**
+   * The identity that this node sends in the hello of each link. Used only with
+   * `wire.watchesProcesses`.
+   * @internal
+   */
   readonly identity?: ProcessIdentity;
   /** Which peers may receive the gossip of all tenants. */
   readonly audience?: Audience;
@@ -61,11 +65,21 @@ export interface Tenant<
   handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M, E>): void;
   /** Handles an event of a session, like `handle`. Required with `wire.sessions`. */
   handleSession?(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects<M, E>): void;
-  /** Whether the tenant delays messages that must not be overtaken by those of other tenants. @internal */
+  /**
+   * Whether the tenant delays messages that the messages of other tenants must not overtake.
+   * @internal
+   */
   readonly holdsMessages?: boolean;
-  /** With `holdsMessages`: another tenant has posted a message to this peer, which is not sent yet. @internal */
+  /**
+   * Called while `holdsMessages` is true, when another tenant has posted a message to this peer and
+   * that message has not been sent yet.
+   * @internal
+   */
   releaseMessages?(peer: PeerId, now: Instant, effects: SessionEffects<M>): void;
-  /** Handles an input of or for the directory, like `handle`. @internal */
+  /**
+   * Like `handle`, but for an input that comes from the directory or is addressed to it.
+   * @internal
+   */
   handleDirectory?(
     input: DirectoryInput,
     now: Instant,
@@ -86,8 +100,8 @@ export interface Audience {
   /** Whether any peer reads these channels. */
   hasReaders(channels: ChannelSet): boolean;
   /**
-   * Whether this peer may receive gossip. A peer that may be gone must not, because a node of
-   * another cluster may have taken its address.
+   * Whether this peer may receive gossip. A peer that may be gone must not receive any, because a
+   * node of another cluster may have taken its address.
    */
   hears(peer: PeerId): boolean;
   /**
@@ -131,8 +145,9 @@ export interface TenantWire<M extends Message = Message> {
   /** Required for a tenant that posts messages. See `SessionEffects`. */
   readonly sessions?: SessionUse;
   /**
-   * Marks the tenant that tracks which process each peer is. It uses links without a channel, and
-   * gets `linkDown` for the failed dials of sessions too. @internal
+   * Marks the tenant that tracks the process identity of each peer. This tenant uses links without
+   * having a channel, and also receives `linkDown` when a dial for a session fails.
+   * @internal
    */
   readonly watchesProcesses?: boolean;
   /** The limits of the tenant's gossip queue. @default the composition's option `queue` */
@@ -142,7 +157,11 @@ export interface TenantWire<M extends Message = Message> {
 /** Bytes of the id of a process. Longer ids are invalid (`tooLarge`). @internal */
 export const MAX_PROCESS_ID_BYTES = 256;
 
-/** A process, and the incarnation up to which membership's claims are its own. The id is empty until it is known. @internal */
+/**
+ * The ID of a process, and the highest incarnation for which claims in the membership protocol
+ * refer to that process. The ID is empty until it is known.
+ * @internal
+ */
 export interface ProcessIdentity {
   readonly process: string;
   readonly incarnation: number;
@@ -152,7 +171,7 @@ export interface ProcessIdentity {
 export interface QueueLimits {
   /**
    * The maximum number of queued messages. Beyond it, the message that was sent most often is
-   * dropped; ties go to the oldest, and then to the smallest (`dropped` in `stats().queues`).
+   * dropped; ties go to the smallest, and then to the oldest (`dropped` in `stats().queues`).
    */
   readonly maxMessages: number;
   /**
@@ -178,7 +197,10 @@ export type StreamFailure =
   /** No process listens at the address. No other reason is evidence that a peer has exited. */
   | "refused"
   | "reset"
-  /** The peer did not answer, or the network cannot reach it. The latter can be known at once. */
+  /**
+   * The peer did not answer, or it is unreachable on the network. An unreachable peer may be
+   * reported immediately.
+   */
   | "timedOut"
   | "overLimit"
   | "malformed"
@@ -212,8 +234,8 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
    */
   | { readonly type: "spent"; readonly key: string }
   /**
-   * Reports changes in whether any tenant has gossip queued, which is initially true. A tenant can
-   * stop its gossip timer while nothing is queued.
+   * Reports each change in whether any tenant has gossip queued. `waiting` counts as true until the
+   * first such input. A tenant can stop its gossip timer while nothing is queued.
    */
   | { readonly type: "news"; readonly waiting: boolean }
   | ExchangeInput
@@ -221,7 +243,11 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
   | {
       readonly type: "linkUp";
       readonly peer: PeerId;
-      /** What the two hellos carried, if the peer watches processes too. Only for a tenant with `watchesProcesses`. @internal */
+      /**
+       * The process identities from the two hellos, if the peer also watches processes. Only a
+       * tenant with `watchesProcesses` receives this field.
+       * @internal
+       */
       readonly identities?: { readonly sent: ProcessIdentity; readonly received: ProcessIdentity };
     }
   | { readonly type: "linkDown"; readonly peer: PeerId; readonly reason: StreamFailure | "closed" }
@@ -247,7 +273,10 @@ export type ExchangeInput =
   /** The stream has failed, and no further input about it follows. */
   | { readonly type: "failed"; readonly exchange: ExchangeId; readonly reason: StreamFailure };
 
-/** What a protocol asks of its node: messages, streams, links, events. */
+/**
+ * The effects that a protocol requests from its node: sending messages, using streams and links,
+ * and emitting events.
+ */
 export interface TenantEffects<M extends Message = Message, E extends NodeEvent = NodeEvent> {
   /** Sends a datagram with one or two messages. The node fills the rest with gossip. */
   send(peer: PeerId, message: M, second?: M): void;
@@ -273,7 +302,7 @@ export interface TenantEffects<M extends Message = Message, E extends NodeEvent 
   write(exchange: ExchangeId, bytes: Uint8Array): void;
   /** Sends a part, which must not change afterwards. */
   writePart(exchange: ExchangeId, part: StreamPart): void;
-  /** Sends all that was written, then closes this side. */
+  /** Sends all written data, and then closes this side of the stream. */
   finish(exchange: ExchangeId): void;
   /** Drops the stream immediately. No `failed` follows. */
   abort(exchange: ExchangeId): void;
@@ -297,7 +326,10 @@ export interface TenantEffects<M extends Message = Message, E extends NodeEvent 
   drop(reason: string): void;
 }
 
-/** The effects of a tenant that uses sessions: declare `handle` with this type. */
+/**
+ * The effects of a tenant that uses sessions. Such a tenant declares the `effects` parameter of
+ * `handle` with this type.
+ */
 export interface SessionEffects<
   M extends Message = Message,
   E extends NodeEvent = NodeEvent,
@@ -330,7 +362,11 @@ export interface DirectoryEffects<M extends Message = Message> extends SessionEf
   signalDirectory(input: DirectoryInput): void;
 }
 
-/** The effects of a tenant that knows about relays and packets. Only a node has them. @internal */
+/**
+ * Additional effects for a tenant that is aware of relays and packets. Only a real node provides
+ * them.
+ * @internal
+ */
 export interface RouteEffects {
   /**
    * Whether the session with the peer uses a relay. If so, datagrams and streams probably do not
@@ -342,14 +378,20 @@ export interface RouteEffects {
    * relays are tried immediately.
    */
   hurry?(peer: PeerId): void;
-  /** Since when a sign of progress from the peer is awaited. `NEVER` if it has acknowledged everything. */
+  /**
+   * Returns the time since which this node has been waiting for a sign of progress from the peer,
+   * or `NEVER` if the peer has acknowledged everything.
+   */
   silentSince?(peer: PeerId): Instant;
   /**
-   * When the oldest message began to arrive that is incomplete, still makes progress, and may start
-   * with these bytes. `NEVER` if there is no such message.
+   * Returns the time at which the oldest matching message began to arrive, or `NEVER` if there is
+   * none. A message matches if it is incomplete, is still arriving, and may start with `prefix`.
    */
   arrivingSince?(prefix: readonly number[]): Instant;
-  /** Whether a part of a message has arrived on the link of this peer, or on any link, and more is coming. */
+  /**
+   * Whether a part of a message has arrived on the link of this peer, or on any link, and more is
+   * coming.
+   */
   isReceiving?(peer?: PeerId): boolean;
   /** The time between the first and the last byte of the peer's latest message. */
   transferMs?(peer: PeerId): number;
@@ -357,12 +399,21 @@ export interface RouteEffects {
   postWithin?(peer: PeerId, message: Message, delayMs: number): void;
 }
 
-/** Adds the signals that the application's tenants never get, because they may switch over all of `NodeSignal`. @internal */
+/**
+ * `NodeSignal` plus the internal signals. Application-defined tenants never receive the internal
+ * signals, because they may have an exhaustive `switch` over `NodeSignal`.
+ * @internal
+ */
 export type InternalSignal =
   | NodeSignal
-  /** `peer` runs hearsay before 0.5, and has come or gone. `names` has all such peers that live. */
+  /**
+   * `peer` runs a version of hearsay before 0.5, and has joined or departed. `names` lists all live
+   * peers that run such a version.
+   */
   | { readonly type: "oldPeersChanged"; readonly peer: PeerId; readonly names: readonly string[] }
-  /** A state exchange with an address has failed, or has reached a node that uses another address. */
+  /**
+   * A state exchange with an address has failed, or has reached a node that uses another address.
+   */
   | {
       readonly type: "dialEnded";
       readonly peer: PeerId;
@@ -385,13 +436,16 @@ export type NodeSignal =
   /** This node has a new incarnation. `peer` is this node. */
   | { readonly type: "incarnationRaised"; readonly peer: PeerId }
   | { readonly type: "channelsLearnt"; readonly peer: PeerId }
-  /** The peer answered over TCP but not over UDP, or UDP works again. */
+  /**
+   * `packetsLost` means that the peer answered over TCP but not over UDP. `packetsPass` means that
+   * UDP works again.
+   */
   | { readonly type: "packetsLost"; readonly peer: PeerId }
   | { readonly type: "packetsPass"; readonly peer: PeerId }
   /**
-   * A state exchange with `peer` was merged. `application` is the peer's user state. `joining`
-   * means that this node started the exchange to join, and `healing` that it was looking for lost
-   * members or seeds.
+   * The state from an exchange with `peer` has been merged. `application` is the peer's user state.
+   * `joining` means that this node started the exchange in order to join. `healing` means that this
+   * node was looking for lost members or seeds.
    */
   | {
       readonly type: "stateMerged";
@@ -400,7 +454,10 @@ export type NodeSignal =
       readonly healing?: boolean;
       readonly application: Uint8Array | undefined;
     }
-  /** A member has answered a probe directly. Only with membership's option `probeEvents`. */
+  /**
+   * A member has answered a probe directly. This signal is sent only if the membership option
+   * `probeEvents` is set.
+   */
   | {
       readonly type: "probed";
       readonly peer: PeerId;
@@ -408,8 +465,9 @@ export type NodeSignal =
       readonly payload: Uint8Array | undefined;
     }
   /**
-   * Other nodes know an earlier process of this node whose start time is not older. This process
-   * now uses `epoch`, so that its messages count as newer. `peer` is this node.
+   * Other nodes know an earlier process of this node whose start time is not older than this
+   * process's start time. This process switches to `epoch`, so that its messages count as newer.
+   * `peer` is this node.
    */
   | { readonly type: "outdated"; readonly peer: PeerId; readonly epoch: number }
   /**
@@ -428,7 +486,10 @@ export type NodeSignal =
    * only available through a state exchange.
    */
   | { readonly type: "backlog"; readonly peer: PeerId; readonly isStale?: true }
-  /** The peer needs to know the member `name` now, and may not have heard of its join yet. */
+  /**
+   * The peer needs to know the member `name` immediately, and may not have received the gossip
+   * about that member's join yet.
+   */
   | { readonly type: "introduce"; readonly peer: PeerId; readonly name: string }
   /**
    * The unique ID of this node's process, with which other nodes can later prove that the process
@@ -445,9 +506,9 @@ export type NodeSignal =
       readonly type: "processExited";
       readonly peer: PeerId;
       readonly process: string;
-      /** With a `peer`: the last known incarnation of the process. */
+      /** The last known incarnation of the process. Set only if `peer` is known. */
       readonly incarnation?: number;
-      /** With a `peer`: whether the process left the cluster before it exited. */
+      /** Whether the process left the cluster before it exited. Set only if `peer` is known. */
       readonly hasLeft?: boolean;
     }
   /** The overlay of this name has added or removed the peer as a neighbour. */

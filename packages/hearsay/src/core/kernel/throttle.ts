@@ -1,6 +1,6 @@
 /**
- * A rate limiter: each key passes once an interval, and only so many keys pass. That also bounds
- * its memory.
+ * A rate limiter that lets each key pass at most once per interval. The number of keys that pass
+ * per interval is also limited, which bounds the memory use.
  * @module
  */
 import { LazyMap } from "./lazy-collections.ts";
@@ -17,12 +17,12 @@ export class Throttle {
     this.#maxKeys = maxKeys;
   }
 
-  /** Keys remembered. */
+  /** The number of keys that are remembered. */
   get size(): number {
     return this.passed.size;
   }
 
-  /** Whether `key` may pass now. If so, it is recorded. */
+  /** Returns whether `key` may pass now, and records the time if it may. */
   passes(key: string, now: Instant): boolean {
     for (const [oldest, at] of this.passed) {
       if (now - at < this.#intervalMs) break;
@@ -33,7 +33,7 @@ export class Throttle {
     return true;
   }
 
-  /** When each key was last let through. */
+  /** Returns the time at which each key last passed. */
   save(): ReadonlyMap<string, Instant> {
     return new Map(this.passed);
   }

@@ -1,5 +1,6 @@
 /**
- * What a function of the application has thrown, as plain data. It can be any value, also one whose getters throw.
+ * Converts a value that application code has thrown to plain data. Any value can be thrown,
+ * including an object whose getters throw.
  * @module
  */
 
@@ -10,7 +11,7 @@ export interface Thrown {
   readonly code: string | number | undefined;
 }
 
-/** Never throws. @internal */
+/** Returns the message, name and code of a thrown value. This function never throws. @internal */
 export function describeThrown(value: unknown): Thrown {
   const [message, name, code] = [read(value, "message"), read(value, "name"), read(value, "code")];
   return {

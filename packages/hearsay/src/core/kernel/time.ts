@@ -1,5 +1,6 @@
 /**
- * Time as the machines see it: a number that the host hands in, never a clock.
+ * Time for the state machines. The host passes the time in as a number, and a machine never reads a
+ * clock.
  * @module
  */
 import type { Brand } from "./brand.ts";

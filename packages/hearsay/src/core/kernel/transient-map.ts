@@ -1,7 +1,8 @@
 /**
- * A map for things in flight, of which there is often only one.
+ * A map for operations in flight, optimized for the common case of a single entry.
  *
- * V8 allocates a new hash table whenever a deletion empties a `Map`. So the oldest entry is kept in fields.
+ * V8 allocates a new hash table whenever a deletion empties a `Map`, so this class keeps the oldest
+ * entry in plain fields.
  * @module
  */
 import { LazyMap } from "./lazy-collections.ts";
@@ -40,7 +41,7 @@ export class TransientMap<K extends string | number, V extends object> {
     return value;
   }
 
-  /** A copy of the entries, the oldest first. */
+  /** Returns a copy of the entries, starting with the oldest. */
   entries(): [K, V][] {
     const others = [...(this.others ?? [])];
     return this.key === undefined ? others : [[this.key, this.value as V], ...others];

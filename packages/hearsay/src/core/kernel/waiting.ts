@@ -1,6 +1,7 @@
 /**
- * Waiting with a deadline and an `AbortSignal`. Such waits go through `waitFor`, except those of map
- * writes and requests, which share their timers because a timer for each call costs too much.
+ * Helpers for waiting with a deadline and an `AbortSignal`. All such waits use `waitFor`, except
+ * those of map writes and requests, which share timers because one timer per call would cost too
+ * much.
  * @module
  */
 import { LazySet } from "./lazy-collections.ts";
@@ -26,7 +27,7 @@ export interface AbortOptions {
   readonly signal?: AbortSignalLike | undefined;
 }
 
-/** Ends a wait. Only the first call counts. */
+/** The functions that end a wait. Only the first call has an effect. */
 export interface Waiter<T> {
   readonly resolve: (value: T) => void;
   readonly reject: (error: unknown) => void;
@@ -41,7 +42,7 @@ export interface PendingWait<T> extends Waiter<T> {
 /** When a wait times out, and with which result. */
 export interface WaitDeadline<T> {
   readonly clock: { wake(at: Instant, callback: () => void): () => void };
-  /** `NEVER` sets no timer. */
+  /** The time at which the wait times out. With `NEVER`, no timer is set. */
   readonly at: Instant;
   /** The result of a wait that has timed out. Throw to reject the wait. */
   readonly onTimeout: () => T;
@@ -53,7 +54,7 @@ export interface WaitLimits<T> extends AbortOptions {
 
 /**
  * Waits until `start` settles its waiter, the signal aborts, or the deadline passes. `start` may
- * return a function that cleans up, which runs however the wait ends. If the signal has already
+ * return a cleanup function, which runs regardless of how the wait ends. If the signal has already
  * aborted, `start` is not called.
  */
 export function waitFor<T>(
@@ -125,7 +126,8 @@ class Wait<T> implements PendingWait<T> {
 /** Settles as `promise` does, unless the signal aborts or the deadline passes first. */
 export function within<T>(promise: Promise<T>, options: WaitLimits<T>): Promise<T> {
   if (options.signal === undefined && options.deadline === undefined) return promise;
-  // If the signal has already aborted, nothing else handles a rejection of the promise.
+  // Prevent an unhandled rejection, because no other handler is attached to the promise if the
+  // signal has already aborted.
   promise.catch(() => {});
   return waitFor<T>(({ resolve, reject }) => void promise.then(resolve, reject), options);
 }
@@ -137,7 +139,8 @@ export function untilAborted<T>(promise: Promise<T>, { signal }: AbortOptions): 
 
 /**
  * Makes an abortable call. If the signal has already aborted, nothing is called.
- * @throws HearsayError `ERR_OPTION` if `options` is not an object, or `signal` is not an `AbortSignal`
+ * @throws HearsayError `ERR_OPTION` if `options` is not an object, or `signal` is not an
+ * `AbortSignal`
  */
 export function abortable<T>(call: () => Promise<T>, options: AbortOptions): Promise<T> {
   try {

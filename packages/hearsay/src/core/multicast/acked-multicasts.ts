@@ -1,14 +1,16 @@
 /**
- * Acknowledged multicast: a message goes down a multicast tree in sessions, and an acknowledgement comes back when all below
- * have it.
+ * Acknowledged multicast. A message travels down a multicast tree over sessions, and each node
+ * acknowledges it when all members of its subtree have received it. Each acknowledgement carries
+ * the findings of its subtree.
  *
  *     origin ── multicast ──▶ relay ── multicast ──▶ leaf
- *            ◀──── ack ─────        ◀──── ack ─────        each with the findings of its part
+ *            ◀──── ack ─────        ◀──── ack ─────
  *
- * A receiver whose acknowledgement is late is probed in its session. If that answer is late
- * too, the receiver is silent: it keeps its copy, and the next member takes over its part. So a
- * paused member delays a multicast by at most `SILENT_WITHIN_MS`, and later multicasts not at all. Receivers
- * must be idempotent: they can get a second copy.
+ * A receiver whose acknowledgement is late is probed over its session. If the response to the probe
+ * is also late, the receiver counts as silent. It still gets its own copy, but the next member
+ * takes over its subtree. A paused member therefore delays a multicast by at most
+ * `SILENT_WITHIN_MS`, and does not delay later multicasts at all. Receivers must be idempotent,
+ * because they can get a second copy.
  * @see Segall 1983, Distributed network protocols: propagation of information with feedback
  * @module
  */
@@ -17,19 +19,22 @@ import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
-/** The wait for an acknowledgement before its sender is probed, and the wait for the probe. */
+/**
+ * How long to wait for an acknowledgement before probing the receiver, and how long to wait for the
+ * response to the probe.
+ */
 interface MulticastTiming {
   readonly probeAfterMs: number;
   readonly probeMs: number;
 }
 
-/** A dial between continents fits. */
+/** These times are long enough for a dial between continents. */
 const DEFAULT_TIMING: MulticastTiming = { probeAfterMs: 250, probeMs: 500 };
 
 /** The longest time for which a multicast waits for a paused member. */
 export const SILENT_WITHIN_MS: number = DEFAULT_TIMING.probeAfterMs + DEFAULT_TIMING.probeMs;
 
-/** The ticket of the flushes that probe; a tenant's own tickets are above it. */
+/** The ticket of the flushes that serve as probes. A tenant's own tickets are greater. */
 export const PROBE_TICKET = 0;
 
 interface MulticastContext {
@@ -37,18 +42,27 @@ interface MulticastContext {
   readonly effects: Partial<Pick<SessionEffects, "flush">> & RouteEffects;
 }
 
-/** What multicasts ask of their tenant. `T` is the context of an input: its effects and the time. */
+/**
+ * The callbacks that multicasts need from their tenant. `T` is the context of an input, which has
+ * the effects and the time.
+ */
 export interface MulticastDependencies<P, F, T> {
   treeOf(payload: P): MulticastTree;
-  /** Posts a multicast. With the `id` 0, no acknowledgement is wanted. */
+  /** Posts a multicast. An `id` of 0 means that no acknowledgement is wanted. */
   send(peer: PeerId, id: number, reach: number, payload: P, context: T): void;
-  /** Posts an acknowledgement; or, with `NO_PEER`, a multicast of this node has ended. */
+  /**
+   * Posts an acknowledgement. If `peer` is `NO_PEER`, reports instead that a multicast which this
+   * node started has completed.
+   */
   ack(peer: PeerId, id: number, findings: readonly F[], context: T): void;
-  /** What the acknowledgement says of a member that has not answered. @default nothing */
+  /** Returns the findings to report for a member that has not responded. @default nothing */
   passedOver?(peer: PeerId, payload: P): readonly F[];
 }
 
-/** Where a multicast has come from: `NO_PEER` and any number of the tenant's, if it begins here. */
+/**
+ * The sender of a multicast. If this node starts the multicast, `peer` is `NO_PEER` and `id` is any
+ * number that the tenant chooses.
+ */
 export interface MulticastSource {
   readonly peer: PeerId;
   readonly id: number;
@@ -59,7 +73,7 @@ interface Multicast<P, F> {
   readonly source: MulticastSource;
   readonly payload: P;
   readonly findings: F[];
-  /** Acknowledgements that are missing, and one for this node until `finish`. */
+  /** The number of missing acknowledgements, plus one for this node until it calls `finish`. */
   awaited: number;
 }
 
@@ -79,7 +93,7 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
   readonly #dependencies: MulticastDependencies<P, F, T>;
   readonly #timing: MulticastTiming;
   private readonly multicasts = new LazyMap<number, Multicast<P, F>>();
-  /** Those that owe an acknowledgement, or are silent. */
+  /** The receivers that owe an acknowledgement or are silent. */
   private readonly receivers = new LazyMap<PeerId, Receiver>();
   private readonly timers = new Deadlines<PeerId>();
   private count = 0;
@@ -98,7 +112,7 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     return this.timers.next;
   }
 
-  /** Passes a multicast on. Returns its number for `finish`. */
+  /** Forwards a multicast to its subtrees. Returns the number to pass to `finish`. */
   begin(source: MulticastSource, payload: P, context: T): number {
     const number = ++this.count;
     const multicast: Multicast<P, F> = { source, payload, findings: [], awaited: 1 };
@@ -110,7 +124,7 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     return number;
   }
 
-  /** This node has handled the multicast itself. */
+  /** Reports that this node, or one of its subtrees, has handled the multicast. */
   finish(number: number, findings: readonly F[], context: T): void {
     const multicast = this.multicasts.get(number) as Multicast<P, F>;
     for (const finding of findings) multicast.findings.push(finding);
@@ -130,7 +144,7 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     this.finish(delegation.multicast, findings, context);
   }
 
-  /** Give it every input of sessions. */
+  /** Handles a session input. Call this method for every session input of the tenant. */
   onSession(input: SessionInput, context: T): void {
     const { peer } = input;
     const receiver = this.receivers.get(peer);
@@ -140,13 +154,13 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     }
     if (input.type !== "sessionDown") return;
     receiver.isProbed = false;
-    // A peer that has lost the session can be reached in a new one.
+    // A peer that has only lost the session is not silent, because a new session can reach it.
     receiver.isSilent = input.reason !== "replaced";
     this.#withdraw(peer, receiver, context);
     if (input.reason === "dead") this.receivers.delete(peer);
   }
 
-  /** The peer is no member any more, and no longer in any tree. */
+  /** Called when a peer has stopped being a member and has been removed from all trees. */
   onGone(peer: PeerId, context: T): void {
     const receiver = this.receivers.get(peer);
     if (receiver === undefined) return;
@@ -170,7 +184,7 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     }
   }
 
-  /** Gives a part to its first member that is not silent. */
+  /** Delegates a subtree to its first member that is not silent. */
   #delegate(
     number: number,
     multicast: Multicast<P, F>,
@@ -202,7 +216,7 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     return this.#dependencies.treeOf(multicast.payload).substitute(branch);
   }
 
-  /** This receiver's acknowledgements will not come, so its parts are delegated again. */
+  /** Delegates a receiver's subtrees again, because its acknowledgements will not arrive. */
   #withdraw(peer: PeerId, receiver: Receiver, context: T): void {
     const delegations = [...receiver.delegations.values()];
     const { isSilent } = receiver;
@@ -232,8 +246,10 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
   #probe(peer: PeerId, receiver: Receiver, { effects }: T): void {
     if (receiver.isProbed) return;
     receiver.isProbed = true;
-    // Or the multicast would pass over a member behind a broken link before its session finds a relay.
-    // Before the flush: a receiver that has acknowledged the multicast only waits for its own part.
+    // Without `hurry`, the multicast would skip a member behind a broken link before the session
+    // finds a relay. `hurry` comes before the flush so that it does nothing if the receiver's
+    // session has acknowledged the multicast, because such a receiver is only waiting for its own
+    // subtree.
     effects.hurry?.(peer);
     effects.flush?.(peer, PROBE_TICKET);
   }

@@ -1,5 +1,6 @@
 /**
- * One message to a group of members, with one copy for each and few connections for a node.
+ * Multicast sends a message to a group of members, so that each member gets one copy and each node
+ * needs few connections.
  * @module
  */
 export * from "./multicast-tree.ts";

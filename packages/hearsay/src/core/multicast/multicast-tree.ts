@@ -1,12 +1,15 @@
 /**
- * To whom a node sends a message for a group, and how far each of them must pass it on.
+ * Determines to which members a node sends a message for a group, and how far along the ring each
+ * of those members must forward it.
  *
- *     self   a   b c   d e f g            the members of this node's zone, by their distance on the ring
- *           [a] [b c] [d e f g]           a, b and d get it, each for the members up to the next of them
+ *     self   a   b c   d e f g       the members of this node's zone, by distance on the ring
+ *           [a] [b c] [d e f g]      a, b and d receive the message, each for one subtree
  *
- * The receivers are Chord's fingers: the first member beyond each power of two. So a node has about log n of them, the same for
- * all messages, and a member that comes or goes changes few. Parts are measured on the ring and not counted in members, so two
- * nodes that know different members still send no second copy. Each other zone gets one copy, at a gateway.
+ * The receivers are Chord's fingers, that is, the first member beyond each power of two. A node
+ * therefore has about log n receivers, which are the same for all messages, and few of them change
+ * when a member joins or leaves. Subtrees are ranges of the ring and not counts of members, so no
+ * member gets a second copy even if two nodes know different members. Every other zone gets one
+ * copy, which is sent to a gateway.
  * @see El-Ansary, Alima, Brand, Haridi 2003, Efficient broadcast in structured P2P networks
  * @module
  */
@@ -16,7 +19,7 @@ import { WHOLE_RING } from "./ring-place.ts";
 /** The reach of a message at its origin. */
 export const EVERY_ZONE: number = WHOLE_RING + 1;
 
-/** The reach of a message that its origin sends to each member itself. */
+/** The reach of a message that its origin sends directly to each member. */
 export const EACH_MEMBER: number = WHOLE_RING + 2;
 
 /**
@@ -43,7 +46,10 @@ interface Place {
   readonly distance: number;
 }
 
-/** A receiver, which passes the message on to the members of its zone that are less than `reach` ahead of it. */
+/**
+ * A receiver that forwards the message to those members of its zone that are less than `reach`
+ * ahead of it on the ring.
+ */
 export interface Branch extends Place {
   readonly reach: number;
 }
@@ -56,9 +62,12 @@ const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number =
 export class MulticastTree {
   readonly #places: MemberPlaces;
   readonly #zone: string;
-  /** All members, the nearest first. */
+  /** All members, sorted by increasing distance. */
   readonly #ring: Place[];
-  /** The same for each zone; `undefined` while all members are in the zone of this node. */
+  /**
+   * The members of each zone, in the same order. It is `undefined` while all members are in this
+   * node's zone.
+   */
   #zones: Map<string, Place[]> | undefined;
   #fromOrigin: readonly Branch[] | undefined;
 
@@ -71,7 +80,10 @@ export class MulticastTree {
     if (this.#ring.some(({ zone }) => zone !== this.#zone)) this.#divideIntoZones();
   }
 
-  /** Adds a member that the tree lacks. The result equals a new tree that lists this member last. */
+  /**
+   * Adds a member that is not in the tree yet. The result equals a new tree that is built with this
+   * member last in the list.
+   */
   add(peer: PeerId): void {
     const place = this.#placeOf(peer);
     if (place.zone !== this.#zone && this.#zones === undefined) this.#divideIntoZones();
@@ -94,7 +106,10 @@ export class MulticastTree {
     this.#fromOrigin = undefined;
   }
 
-  /** The receivers of a message that has come with this reach. Degraded and silent members are leaves. */
+  /**
+   * Returns the receivers of a message that has arrived with this reach. Degraded and silent
+   * members become leaves.
+   */
   branches(reach: number, isSilent?: (peer: PeerId) => boolean): readonly Branch[] {
     if (reach === 0) return NO_BRANCHES;
     if (reach === EACH_MEMBER) return this.#ring.map(leafOf);
@@ -109,9 +124,9 @@ export class MulticastTree {
   }
 
   /**
-   * Splits the members within `reach`, of any zone, into about `fanout` parts of equal size. This
-   * suits datagrams: there are no connections to save, and each hop can lose the message. The first
-   * part has a random size, so that different members forward each message.
+   * Splits the members within `reach`, in any zone, into about `fanout` subtrees of equal size.
+   * This suits datagrams, because there are no connections to save and each hop can lose the
+   * message. The first subtree has a random size, so that different members forward each message.
    */
   evenBranches(reach: number, fanout: number, rng: Rng): Branch[] {
     const end = indexAt(this.#ring, reach);
@@ -125,7 +140,10 @@ export class MulticastTree {
     return branches;
   }
 
-  /** The branch for the rest of a part whose receiver does not pass the message on. */
+  /**
+   * Returns the branch that covers the rest of a subtree whose receiver does not forward the
+   * message.
+   */
   substitute({ zone, distance, reach }: Branch): Branch | undefined {
     const ring = this.#ringOf(zone);
     const next = ring[indexAt(ring, distance + 1)];
@@ -134,8 +152,9 @@ export class MulticastTree {
   }
 
   /**
-   * Covers the same parts of the ring, but with the avoided receivers as leaves. An avoided receiver
-   * keeps the reach up to the next member, in case it knows members that this node does not.
+   * Returns branches that cover the same ranges of the ring, but have the avoided receivers as
+   * leaves. An avoided receiver keeps the reach up to the next member, in case it knows members
+   * that this node does not know.
    */
   #around(branches: readonly Branch[], isAvoided: (peer: PeerId) => boolean): readonly Branch[] {
     if (!branches.some(({ peer, reach }) => reach > 0 && isAvoided(peer))) return branches;
@@ -147,7 +166,7 @@ export class MulticastTree {
     });
   }
 
-  /** The next members on the ring, of any zone. */
+  /** Returns the next `count` members on the ring, in any zone. */
   successors(count: number): PeerId[] {
     return this.#ring.slice(0, count).map(({ peer }) => peer);
   }
@@ -198,7 +217,7 @@ export class MulticastTree {
       while (power <= place.distance) power *= 2;
       at = count > MAX_DIRECT_IN_PART ? indexAt(ring, power) : at + 1;
     }
-    // The farthest first: its part is the largest.
+    // Send to the farthest receiver first, because its subtree is the largest.
     return branchesUpTo(reach, fingers).toReversed();
   }
 }
@@ -214,12 +233,20 @@ function indexAt(ring: readonly Place[], distance: number): number {
   return low;
 }
 
-/** A directory that keeps the trees of large groups up to date, so that no change sorts a group again. @internal */
+/**
+ * A directory that maintains the trees of large groups incrementally, so that a change does not
+ * require sorting the group again.
+ * @internal
+ */
 export interface GroupDirectory extends DirectoryView {
   treeOf?(kind: DirectoryKind, name: string): MulticastTree;
 }
 
-/** The tree over the other members that have a name open. It is valid until those members or their zones change. @internal */
+/**
+ * The tree over the other members that have a name open. It is valid until those members or their
+ * zones change.
+ * @internal
+ */
 export function groupTree(
   directory: GroupDirectory,
   kind: DirectoryKind,
@@ -231,7 +258,10 @@ export function groupTree(
   );
 }
 
-/** Each receiver reaches up to the next receiver, and the last up to `end`. */
+/**
+ * Builds branches in which each receiver covers the ring up to the next receiver, and the last
+ * receiver covers it up to `end`.
+ */
 function branchesUpTo(end: number, receivers: readonly Place[]): Branch[] {
   return receivers.map(({ peer, zone, distance }, i) => {
     return { peer, zone, distance, reach: (receivers[i + 1]?.distance ?? end) - distance };

@@ -1,17 +1,24 @@
 /**
- * The ring of hashed names. The hash is part of the protocol: nodes with different ones would leave members out.
+ * The ring of hashed member names. The hash function is part of the protocol, because a multicast
+ * would miss members if nodes used different functions.
  * @module
  */
 
-/** Places on the ring: 48 bits, so that two of 500 members share one once in a billion clusters. */
+/**
+ * The number of positions on the ring. With 48 bits, only about one in a billion clusters of 500
+ * members has two members at the same position.
+ */
 export const WHOLE_RING = 0x1_0000_0000_0000;
 
-/** The place of a member on the ring. */
+/** Returns the position of a member on the ring. */
 export function ringPlaceOf(name: string): number {
   return (hashOf(name, 0x811c_9dc5) >>> 16) * 0x1_0000_0000 + hashOf(name, 0x9e37_79b9);
 }
 
-/** FNV-1a over UTF-16 units, then the end of MurmurHash3: names often differ in their last digit only. */
+/**
+ * Computes FNV-1a over the UTF-16 code units, and then applies the finalizer of MurmurHash3,
+ * because names often differ only in their last digit.
+ */
 function hashOf(name: string, seed: number): number {
   let hash = seed;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x0100_0193);

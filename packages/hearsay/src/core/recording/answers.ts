@@ -1,9 +1,9 @@
 /**
- * Records and replays the answers of an application's hooks, such as `admit`. They are inputs of
- * the machine, too.
+ * Records and replays the results of an application's hooks, such as `admit`, because these results
+ * are also inputs of the machine.
  *
- *     recorded   machine ── asks ──▶ application ── yes ──▶ written down ──▶ machine
- *     replayed   machine ── asks ──▶ the next of what was written down ──▶ machine
+ *     recording   machine ── calls ──▶ application ── result ──▶ recorded ──▶ machine
+ *     replay      machine ── calls ──▶ the next recorded result ──▶ machine
  *
  * @module
  */
@@ -38,7 +38,7 @@ export class Answers {
     this.#answers = [...answers];
   }
 
-  /** Replaces a hook in a replay: returns the next recorded answer. */
+  /** Stands in for a hook during a replay, and returns the next recorded answer. */
   readonly ask = (): boolean => {
     const answer = this.#answers.shift();
     invariant(answer !== undefined, "the machine makes a call that is not in the recording");

@@ -1,14 +1,14 @@
 /**
- * The file of a recording, or of a trace: one record a line, each with its checksum.
+ * The file format of recordings and traces. Each line holds a checksum and one record.
  *
- *     5c1d8e02 {"record":"head","version":1,"kind":"node", …}       what was recorded, and by which version
- *     9b60aa17 {"record":"state","at":812.25,"rng":[…], …}          the node as it stood
- *     c2f4001d {"record":"input","at":913.5,"input":{…},"out":[…]}  what came, and what the node did with it
+ *     5c1d8e02 {"record":"head","version":1,"kind":"node", …}       the kind and format version
+ *     9b60aa17 {"record":"state","at":812.25,"rng":[…], …}          the state of the node
+ *     c2f4001d {"record":"input","at":913.5,"input":{…},"out":[…]}  an input and its effects
  *     …
  *
- * A node's recording has one state and the inputs since. A trace of a simulated world has the
- * records of many nodes in time order, each with the node's name. The format is text, so usual
- * tools can search it. The checksum of each line locates damage.
+ * A node's recording has one state and all inputs after that state. A trace of a simulated world
+ * has the records of many nodes in chronological order, each with the node's name. The format is
+ * text, so standard tools can search it. The checksums show which line is damaged.
  * @see docs/recording.md
  * @module
  */
@@ -76,7 +76,10 @@ export type RecordedInput =
   | { readonly type: "opened" | "writable" | "ended"; readonly stream: StreamId }
   | { readonly type: "failed"; readonly stream: StreamId; readonly reason: StreamFailure };
 
-/** The length and CRC-32 of some bytes; with the option `payloads`, also the bytes. */
+/**
+ * The length and the CRC-32 of some bytes. With the option `payloads`, the bytes themselves are
+ * included.
+ */
 export interface BytesDigest {
   readonly size: number;
   readonly hash: string;
@@ -118,13 +121,16 @@ export interface InputRecord {
 /** A line of a recording. */
 export type RecordingRecord = HeadRecord | StateRecord | InputRecord;
 
-/** A line of the file, with its ending. Keys in its bytes are overwritten. */
+/**
+ * Formats a record as a line of the file, including the newline. Encryption keys in the record's
+ * bytes are overwritten.
+ */
 export function lineOf(record: RecordingRecord): string {
   const json = writeFiltered(record, withoutKeys);
   return `${checksumOf(json)} ${json}\n`;
 }
 
-/** Eight hexadecimal digits. */
+/** Returns the CRC-32 of a string as eight hexadecimal digits. */
 export function checksumOf(json: string): string {
   return crcOf(encodeUtf8(json));
 }

@@ -1,5 +1,5 @@
 /**
- * Recording and replay: a node's inputs written down, and run again to the same outputs.
+ * Records a node's inputs, and replays them to reproduce the same outputs.
  * @module
  */
 export { Answers } from "./answers.ts";

@@ -26,7 +26,7 @@ import {
 import { DecodeError } from "../kernel/index.ts";
 import type { Saved } from "../kernel/index.ts";
 
-/** "A", which is also valid base64. */
+/** The character "A", which is also valid in base64. */
 const FILLER = 0x41;
 
 const KEY = encodeUtf8("Key");
@@ -36,17 +36,21 @@ const BEFORE_KEY = [0x07, 0x81, 0xa3];
 const BEFORE_KEYS = [0xa4];
 const BEFORE_PRIMARY_KEY = [0xaa, ...encodeUtf8("Primary")];
 
-/** Keys of 16, 24 and 32 bytes in base64. */
+/** The lengths of keys of 16, 24 and 32 bytes when they are encoded in base64. */
 const BASE64_LENGTHS = new Set([24, 32, 44]);
 
-/** `bytes` without keys: a copy if there was a key, and otherwise the same array. */
+/**
+ * Returns a copy of `bytes` in which the keys are overwritten, or the same array if it contains no
+ * key.
+ */
 export function withoutKeys(bytes: Uint8Array): Uint8Array {
   return scan(bytes).filtered;
 }
 
 /**
- * A packet without keys. A compressed packet with a key becomes an uncompressed one with the same
- * messages, or `undefined` if they do not fit into one compound.
+ * Returns a packet with its keys overwritten. A compressed packet that contains a key becomes an
+ * uncompressed packet with the same messages. Returns `undefined` if those messages do not fit into
+ * one compound message.
  */
 export function packetWithoutKeys(packet: Uint8Array): Uint8Array | undefined {
   const messages: Uint8Array[] = [];
@@ -70,7 +74,10 @@ export function packetWithoutKeys(packet: Uint8Array): Uint8Array | undefined {
 
 /** Filters one direction of a stream, whose chunks can end anywhere. */
 export class StreamKeyFilter {
-  /** The end of the earlier chunks, as far as the next chunk can continue a field in it. */
+  /**
+   * The trailing bytes of the earlier chunks, which may hold the start of a field that the next
+   * chunk continues.
+   */
   #tail = NO_BYTES;
   #isInField = false;
   #isFirst = true;
@@ -78,12 +85,18 @@ export class StreamKeyFilter {
   #compressed: { inflater: StreamInflater; plain: StreamKeyFilter; isFirst: boolean } | undefined;
   #isWithheld = false;
 
-  /** Whether the receiver holds a part of a key that a filter could not find in a saved state. */
+  /**
+   * Whether the stream is in the middle of a key. The receiver then holds a part of the key, which
+   * the filter could not find in a saved state.
+   */
   get isInKey(): boolean {
     return this.#isInField || this.#isWithheld;
   }
 
-  /** `chunk` without keys; `undefined` for the rest of a compressed stream that contains a key. */
+  /**
+   * Returns `chunk` with its keys overwritten. Once a key is found in a compressed stream, returns
+   * `undefined` for the rest of that stream.
+   */
   filter(chunk: Uint8Array): Uint8Array | undefined {
     if (chunk.length === 0) return chunk;
     this.#inflate(chunk);
@@ -106,7 +119,7 @@ export class StreamKeyFilter {
     if (compressed === undefined || this.#isWithheld) return;
     try {
       compressed.inflater.push(chunk, (slice) => {
-        // State exchanges are large and carry no queries.
+        // Inspect only user messages, because state exchanges are large and carry no queries.
         if (compressed.isFirst && slice[0] !== TYPE_BYTE.user) this.#compressed = undefined;
         compressed.isFirst = false;
         if (compressed.plain.filter(slice) !== slice) this.#isWithheld = true;
@@ -119,8 +132,8 @@ export class StreamKeyFilter {
 }
 
 /**
- * Clears those parts of a saved state in which `withoutKeys` would miss a key: buffer space that
- * was read already, and lists of chunks.
+ * Clears the parts of a saved state in which `withoutKeys` would miss a key. These are buffer space
+ * that has already been read, and lists of chunks.
  */
 export function clearBuffers(saved: Saved): void {
   if (typeof saved !== "object" || saved === null || saved instanceof Uint8Array) return;

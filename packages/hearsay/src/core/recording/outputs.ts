@@ -27,7 +27,7 @@ export class Outputs implements NodeEffects {
     this.#taken = [];
   }
 
-  /** The effects since `begin`. */
+  /** Returns the effects that were recorded since `begin`. */
   take(): readonly RecordedOutput[] {
     return this.#taken;
   }
@@ -37,7 +37,10 @@ export class Outputs implements NodeEffects {
     return [...this.#received.values(), ...this.#written.values()].some((one) => one.isInKey);
   }
 
-  /** @internal A received chunk without keys; `undefined` if it must be left out. */
+  /**
+   * @internal Returns a received chunk with its keys overwritten, or `undefined` if the chunk must
+   * be omitted.
+   */
   filterChunk(stream: StreamId, bytes: Uint8Array): Uint8Array | undefined {
     return filterOf(this.#received, stream).filter(bytes);
   }
@@ -111,7 +114,10 @@ export class Outputs implements NodeEffects {
     this.#taken.push({ type: "write", stream, content: this.#digest(filtered) });
   }
 
-  /** The checksum covers the filtered bytes: it reveals nothing of a key, and a replay matches it. */
+  /**
+   * The checksum covers the filtered bytes, so that it reveals nothing about a key and a replay
+   * produces the same checksum.
+   */
   #digest(original: Uint8Array): BytesDigest {
     const bytes = withoutKeys(original);
     const [size, hash] = [bytes.length, crcOf(bytes)];

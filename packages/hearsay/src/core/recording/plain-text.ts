@@ -1,11 +1,14 @@
 /**
- * Plain data as one line of JSON, with tags for the values that JSON lacks.
+ * Serializes plain data as one line of JSON, with tags for the values that JSON cannot represent.
  *
- *     undefined       {"$":"undefined"}          Infinity, -Infinity, NaN, -0    {"$":"Infinity"} …
- *     Uint8Array      {"$bytes":"AQI="}          Map, Set                        {"$map":[[k,v]]}, {"$set":[v]}
- *     { $key: 1 }     {"$object":[["$key",1]]}
+ *     undefined                       {"$":"undefined"}
+ *     Infinity, -Infinity, NaN, -0    {"$":"Infinity"} …
+ *     Uint8Array                      {"$bytes":"AQI="}
+ *     Map, Set                        {"$map":[[k,v]]}, {"$set":[v]}
+ *     { $key: 1 }                     {"$object":[["$key",1]]}
  *
- * Fields that are `undefined` are left out. Objects of classes become what their fields are.
+ * Fields that are `undefined` are omitted. A class instance is written as a plain object with the
+ * same fields.
  * @see core/kernel/saved.ts
  * @module
  */
@@ -15,19 +18,19 @@ import type { Saved } from "../kernel/index.ts";
 type Fields = Readonly<Record<string, unknown>>;
 type BytesFilter = (bytes: Uint8Array) => Uint8Array;
 
-/** One line, without its ending. */
+/** Serializes plain data as one line of JSON, without a trailing newline. */
 export function writePlain(value: Saved): string {
   return writeFiltered(value, (bytes) => bytes);
 }
 
-/** As `writePlain`, with all bytes passed through `filter`. */
+/** Like `writePlain`, but passes every byte array through `filter`. */
 export function writeFiltered(value: Saved, filter: BytesFilter): string {
   return JSON.stringify(toJson(value, filter));
 }
 
 /**
- * What `writePlain` has written.
- * @throws SyntaxError when the text is not that
+ * Parses a string that `writePlain` has produced.
+ * @throws SyntaxError if the string is not in that format
  */
 export function readPlain(text: string): Saved {
   return fromJson(JSON.parse(text));

@@ -5,9 +5,9 @@
  *       ▲                  │ ▲           │
  *       └──── effects ─────┼─┴───────────┘
  *                          ▼
- *     sink    head · state · input · input · …     after `maxBytes`, anew from a fresh state
+ *     sink    head · state · input · input · …     starts over with a new state after `maxBytes`
  *
- * A host that does not record has no recorder, and no overhead.
+ * A host that does not record has no recorder, and therefore no overhead.
  * @module
  */
 import { NO_BYTES } from "../codec/index.ts";
@@ -101,7 +101,8 @@ export class Recorder {
 
   /** @throws HearsayError `ERR_STATE` if a tenant of the machine cannot be saved */
   constructor(node: RecordedNode, options: RecordingOptions) {
-    // Fails now, and not at the first input, if a tenant cannot be saved.
+    // Save once, so that a tenant that cannot be saved causes an error here and not at the first
+    // input.
     node.machine.save();
     this.#node = node;
     this.#sink = options.sink;
@@ -110,7 +111,10 @@ export class Recorder {
     this.#head = headOf("node", node.config, options.about);
   }
 
-  /** The machine uses the recorded source of randomness, not the host's. */
+  /**
+   * Handles and records one input. The machine uses the recorded source of randomness, not the
+   * host's.
+   */
   handle(input: NodeInput, now: Instant, _hosts: Rng, host: NodeEffects): void {
     if (this.#written > this.#maxBytes && !this.#outputs.isInKey) this.#begin(now);
     const { machine, answers, rng } = this.#node;
@@ -178,7 +182,10 @@ export function handled(
   return failure === undefined ? { record } : { record, failure };
 }
 
-/** The input as plain data. Packets and chunks need more than the key filter of `lineOf`. */
+/**
+ * Converts an input to plain data. Packets and chunks are filtered here, because the key filter of
+ * `lineOf` would miss keys that are compressed or split across chunks.
+ */
 function recordedInput(
   input: NodeInput,
   outputs: Outputs,

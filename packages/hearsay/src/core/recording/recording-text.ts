@@ -22,7 +22,9 @@ export interface Recording {
   readonly tornLine: number | undefined;
 }
 
-/** Characters of a line that an error message shows. Enough to find the line. */
+/**
+ * The number of characters of a line that an error message shows, which is enough to find the line.
+ */
 const SHOWN_CHARS = 40;
 
 /**

@@ -1,10 +1,11 @@
 /**
- * Replays a recording at full speed: the same machine, from the same state, with the same inputs.
+ * Replays a recording at full speed, by running the same machine from the same state with the same
+ * inputs.
  *
- *     state ──▶ fresh machine        input ──▶ machine ──▶ outputs  =?  those that were recorded
+ *     state ──▶ new machine        input ──▶ machine ──▶ outputs, compared with the recording
  *
- * A difference means that the code has changed, or that a machine is not pure. The replay continues
- * after it; later steps may differ as a result.
+ * A difference means that the code has changed or that a machine is not pure. The replay continues
+ * after a difference, so later steps may differ as a consequence.
  * @module
  */
 import type { NodeEffects, NodeInput, NodeMachine, PeerTable } from "../composition/index.ts";

@@ -1,10 +1,11 @@
 /**
- * The relay: forwards frames between two members whose own link is broken.
+ * The relay forwards frames between two members whose direct link is broken.
  *
  *     a ── forward to b ──▶ this node ── forwarded from a ──▶ b
  *       ◀── unreachable, dropped ──┘
  *
- * A relay stores no data, and may drop any frame: the two ends retransmit. It dials only members.
+ * A relay stores no data and may drop any frame, because the two ends retransmit. It dials only
+ * members.
  * @module
  */
 import { LazyMap, NO_PEER } from "../../kernel/index.ts";
@@ -26,7 +27,7 @@ export class Forwarder {
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #pool: LinkPool;
-  /** For each receiver: its senders, each with its latest unanswered ping. */
+  /** For each receiver, a map from each of its senders to that sender's latest unanswered ping. */
   private readonly senders = new LazyMap<PeerId, Map<PeerId, Uint8Array | undefined>>();
 
   constructor(peers: Peers, links: Links, pool: LinkPool) {
@@ -35,7 +36,10 @@ export class Forwarder {
     this.#pool = pool;
   }
 
-  /** `to` is the peer with this name, or `NO_PEER`. */
+  /**
+   * Forwards a frame to the member called `name`. `to` is that member's ID, or `NO_PEER` if there
+   * is no such member.
+   */
   forward(from: PeerId, name: string, to: PeerId, frame: Uint8Array): void {
     this.#pool.touch(from, true);
     if (to === NO_PEER || to === from) return this.#send(from, UNREACHABLE, name);
@@ -51,8 +55,9 @@ export class Forwarder {
   }
 
   /**
-   * The link to a peer has ended, perhaps because it crashed. Senders get `dropped`. For those with
-   * an unanswered ping, a new dial finds out whether the peer lives.
+   * Called when the link to a peer has ended, perhaps because the peer crashed. Senders are sent
+   * `dropped`, except those with an unanswered ping. For these senders, a new dial determines
+   * whether the peer is alive.
    */
   linkEnded(to: PeerId): void {
     for (const others of this.senders.values()) others.delete(to);

@@ -1,11 +1,12 @@
 /**
- * The links that sessions use, within the limits on links, and the frames that they write to them.
+ * Manages the links that sessions use, within the limits on the number of links, and writes the
+ * sessions' frames to them.
  *
- *     want ──there is room──▶ dialed ──▶ used ──idle for a minute, or its place is needed──▶ closed
- *       └───there is none──▶ waits for its turn
+ *     want ──a slot is free──▶ dialed ──▶ used ──idle for a minute, or slot needed──▶ closed
+ *       └────no slot is free─▶ waits for its turn
  *
- * Closing a link loses no message. So an idle link can be closed at once, and a busy one after its
- * time slice.
+ * Closing a link loses no messages. An idle link can therefore be closed immediately, and a busy
+ * link after its time slice.
  * @module
  */
 import {
@@ -27,21 +28,21 @@ import { FORWARD, frameSize, relayHeader, REST, SESSION_HEADER_BYTES } from "./w
 import { SESSION_PING, writeFrame } from "./wire.ts";
 import type { Header, Piece } from "./wire.ts";
 
-/** The holder id of the sessions. Tenants use their index. */
+/** The ID under which the sessions hold references to links. Tenants use their index as the ID. */
 export const SESSIONS = -2;
 
 /**
- * A link that has carried nothing for this time is closed, unless something is expected. Longer
- * saves dials, and keeps more sockets open.
+ * A link that has carried nothing for this long is closed, unless a tenant expects a message on it.
+ * A longer time would save dials but keep more sockets open.
  */
 export const IDLE_MS: number = MINUTE_MS;
 /**
- * How long a busy link stays open while others wait. Enough for a dial and some round trips between
- * continents.
+ * How long a busy link stays open while other peers wait for a link. The time is enough for a dial
+ * and several intercontinental round trips.
  */
 const TIME_SLICE_MS = 6 * ROUND_TRIP_MS;
 
-/** How much a session needs its link, least first. */
+/** How much a session needs its link, in ascending order. */
 const NEED = { none: 0, expecting: 1, busy: 2 } as const;
 
 function needOf(session: Session | undefined): number {
@@ -52,12 +53,12 @@ function needOf(session: Session | undefined): number {
 }
 
 interface UsedLink {
-  /** Whether it was dialed for sessions, and counts against their limit. */
+  /** Whether the link was dialed for sessions and therefore counts against their limit. */
   isHeld: boolean;
-  /** When it was dialed, and then when it came up. */
+  /** When the link came up or, until then, when it was dialed. */
   since: Instant;
   usedAt: Instant;
-  /** It counts as busy until then, because it carries relayed frames. */
+  /** The time until which the link counts as busy because it carries relayed frames. */
   relaysUntil: number;
 }
 
@@ -71,7 +72,7 @@ export class LinkPool {
   readonly #links: Links;
   readonly #call: NodeCall;
   private readonly sessions: ReadonlyMap<PeerId, Session>;
-  /** Each peer in here is retained once. */
+  /** The links in use. Each peer in this map is retained once in the peer table. */
   private readonly used = new LazyMap<PeerId, UsedLink>();
   private readonly waiting = new LazySet<PeerId>();
   private held = 0;
@@ -94,19 +95,19 @@ export class LinkPool {
     return this.used.size === 0;
   }
 
-  /** Whether the link to this peer has not been dialed for lack of room. */
+  /** Whether this peer is waiting for its link to be dialed because no slot is free. */
   isWaiting(peer: PeerId): boolean {
     return this.waiting.has(peer);
   }
 
-  /** Asks for a link. `serve` dials it. */
+  /** Requests a link to a peer. The link is dialed later, by `serve`. */
   want(peer: PeerId): void {
     if (this.#links.isUp(peer) || this.used.has(peer) || this.waiting.has(peer)) return;
     this.#peers.retain(peer);
     this.waiting.add(peer);
   }
 
-  /** A link that is up has carried a frame. */
+  /** Records that a link has carried a frame. The link must be up. */
   touch(peer: PeerId, isRelayed: boolean): void {
     const link = this.used.get(peer) ?? this.#add(peer);
     link.usedAt = this.#call.now;
@@ -125,7 +126,7 @@ export class LinkPool {
     this.sendAs(session.peer, route, headerOf(session, kind, count), pieces);
   }
 
-  /** Nothing is sent if the link of the route is not up. */
+  /** Sends a frame with the given header, or does nothing if the route's link is not up. */
   sendAs(peer: PeerId, route: PeerId, header: Header, pieces: readonly Piece[] = NO_PIECES): void {
     if (!this.#links.isUp(route)) return;
     const relayed = route === peer ? undefined : relayHeader(FORWARD, this.#peers.nameOf(peer));
@@ -144,7 +145,7 @@ export class LinkPool {
     const link = this.used.get(peer);
     if (link === undefined) return;
     link.since = link.usedAt = this.#call.now;
-    // The peer's dial has won.
+    // Both nodes dialed and the peer's dial won, so the link does not count against the limit.
     if (!this.#links.isDialed(peer)) this.#setHeld(link, false);
   }
 
@@ -157,7 +158,7 @@ export class LinkPool {
     this.#peers.release(peer);
   }
 
-  /** No session needs the link any more. */
+  /** Releases the link to a peer, because no session needs it any more. */
   forget(peer: PeerId): void {
     this.#stopWaiting(peer);
     if (this.used.has(peer)) this.#links.release(SESSIONS, peer);
@@ -207,8 +208,8 @@ export class LinkPool {
   }
 
   /**
-   * Closes the least needed link. With `isOfHeld`, it must be one that was dialed for sessions;
-   * otherwise any that only sessions use.
+   * Closes the least needed link. If `isOfHeld` is set, only links that were dialed for sessions
+   * are considered. Otherwise, all links that only sessions use are considered.
    */
   #closeOne(isOfHeld: boolean): boolean {
     const { now } = this.#call;

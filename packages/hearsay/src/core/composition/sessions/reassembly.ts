@@ -20,7 +20,7 @@ interface PartialMessage {
 }
 
 export class Reassembly {
-  /** By peer and flow. */
+  /** The incomplete messages, keyed by peer and then by flow. */
   private readonly parts = new Map<PeerId, Map<number, PartialMessage>>();
   private bytes = 0;
 
@@ -37,7 +37,7 @@ export class Reassembly {
     return this.parts.get(peer)?.get(flow)?.since ?? NEVER;
   }
 
-  /** The same for a message that may start with these bytes. */
+  /** Like `sinceOfFlow`, but for an incomplete message that may start with `prefix`. */
   sinceOfPrefix(peer: PeerId, prefix: readonly number[]): Instant {
     for (const { parts, since } of this.parts.get(peer)?.values() ?? []) {
       if (prefix.every((byte, i) => byte === (parts[0]?.[i] ?? byte))) return since;
@@ -60,7 +60,7 @@ export class Reassembly {
     return joined([...parts, bytes]);
   }
 
-  /** The session with this peer has ended. */
+  /** Discards a peer's incomplete messages when its session has ended. */
   forget(peer: PeerId): void {
     for (const { parts } of this.parts.get(peer)?.values() ?? []) this.#release(parts);
     this.parts.delete(peer);

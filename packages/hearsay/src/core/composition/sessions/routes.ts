@@ -1,17 +1,22 @@
 /**
  * Finds a route to the other end of each session that has something to send.
  *
- *     none ──ping on the peer's link──▶ pong ──▶ direct ──the link ends──▶ none
+ *     none ──ping on the direct link──▶ pong ──▶ direct ──the link ends──▶ none
  *       │                                          │ no acknowledgement for a second
- *       └─refused, or no pong for a second──▶ ping through three members ──▶ pong ──▶ relayed ──pong on the peer's link──▶ direct
- *                                                  └─refused, and they cannot reach it either──▶ the session ends
+ *       │                                          ▼
+ *       └─refused, or no pong for a second──▶ ping through three members
+ *                                                  │
+ *             ┌────────────────────────────────────┘
+ *             ├─pong──▶ relayed ──pong on the direct link──▶ direct
+ *             └─refused, and the members cannot reach the peer either──▶ the session ends
  *
- * A session sends its messages in pieces. A ping follows the pieces on its route, so its pong shows
- * exactly whether some were lost. Nothing is retransmitted on a timeout alone. Silence ends no
- * session: the failure detector does that.
+ * A session sends its messages in pieces. A ping follows the pieces on the same route, so the pong
+ * shows exactly whether any pieces were lost. A timeout alone never causes a retransmission.
+ * Silence never ends a session, because that is the job of the failure detector.
  *
- * In an overloaded cluster all peers are late, and each question to a relay makes them later still.
- * So a node whose late peers repeatedly turn out to be reachable waits longer before it asks relays.
+ * In an overloaded cluster, all peers respond late, and each request to a relay adds to the load. A
+ * node whose late peers repeatedly turn out to be reachable therefore waits longer before it asks
+ * relays.
  * @see RFC 4015, The Eifel response algorithm for TCP, which also lengthens a spurious timeout
  * @module
  */
@@ -34,16 +39,17 @@ import { isExpecting, isRelayed } from "./session.ts";
 import type { RouteSearch, Session } from "./session.ts";
 import { SESSION_PING } from "./wire.ts";
 
-/** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
+/**
+ * The silence after which other routes are tried. It equals TCP's initial retransmission timeout
+ * (RFC 6298).
+ */
 const STALL_MS = RESPONSE_MS;
 /**
  * Longest wait before a node asks for a relay. It is less than half of the default timeout of a
  * request.
  */
 const MAX_WAIT_MS = 4 * STALL_MS;
-/**
- * After this time without a false alarm, the wait is `STALL_MS` again.
- */
+/** After this time without a false alarm, the wait before asking relays returns to `STALL_MS`. */
 const CALM_MS = 5 * MAX_WAIT_MS;
 /**
  * Longest pause between two rounds of a search for a route. A longer pause would send less during a
@@ -51,27 +57,30 @@ const CALM_MS = 5 * MAX_WAIT_MS;
  */
 const MAX_ROUND_MS = 4 * STALL_MS;
 /**
- * Shortest time between two dials of one peer. Too short to notice, but a link that always breaks
- * costs at most 50 dials a second.
+ * The shortest time between two dials of the same peer. The delay is too short to notice, but it
+ * limits a link that always breaks to 50 dials per second.
  */
 const REDIAL_MS = 20;
 /**
- * Round trips before `hurry` asks relays. An answer needs one, and three if the link must be dialed
- * first. One more is the margin.
+ * The number of round trips that `hurry` waits before it asks relays. A response takes one round
+ * trip, or three if the link must be dialed first. One more is added as a margin.
  */
 const HURRY_ROUND_TRIPS = { linked: 2, dialing: 4 } as const;
 /** Relays that are asked in each round: memberlist's `IndirectChecks`. */
 const RELAYS = 3;
 /**
- * A node with so many links chooses its relays only among linked members. Otherwise a partition
- * would make it dial every member. Three times `RELAYS`.
+ * A node that has links to at least this many members chooses its relays only among them, because a
+ * partition would otherwise make it dial every member. The value is three times `RELAYS`.
  */
 const ENOUGH_LINKS = 9;
-/** Rounds for which `ENOUGH_LINKS` applies. About the time to detect a death. */
+/**
+ * The number of search rounds for which `ENOUGH_LINKS` applies. They take about as long as
+ * detecting that a member has died.
+ */
 const LINKED_ROUNDS = 10;
 /**
- * Checks in which only the relay answers, after which the direct link counts as broken. A busy peer
- * needs two for a dial.
+ * The direct link counts as broken after this number of checks in which only the relay has
+ * answered. A dial to a busy peer can take two checks.
  */
 const BROKEN_AFTER_CHECKS = 3;
 
@@ -86,7 +95,7 @@ export interface LinkBrokenEvent extends NodeEvent, BrokenLink {
   readonly type: "linkBroken";
 }
 
-/** What routes ask of the sessions. */
+/** The callbacks that the routes need from the sessions. */
 export interface RouteEvents {
   /** The session may be able to send, or may need a route. */
   wake(session: Session): void;
@@ -105,11 +114,11 @@ export class Routes {
   readonly #events: RouteEvents;
   private readonly sessions: ReadonlyMap<PeerId, Session>;
   private readonly timers = new Deadlines<PeerId>();
-  /** When the calls of `hurry` that came too early are repeated. */
+  /** The times at which to retry the calls of `hurry` that came too early. */
   private readonly hurried = new Deadlines<PeerId>();
   /** Sessions that use a relay, or have asked for one. */
   private readonly viaRelay = new LazySet<Session>();
-  /** The latest false alarm, and the wait that it has caused. */
+  /** The time of the latest false alarm, and the resulting wait before relays are asked. */
   private alarmAt = -Infinity;
   private alarmWaitMs = STALL_MS;
 
@@ -140,7 +149,7 @@ export class Routes {
     return [...this.viaRelay].filter(isBroken).map((session) => this.#brokenLink(session));
   }
 
-  /** The peer that a relayed frame names: one that is a member, or has a session or a link. */
+  /** Resolves the name in a relayed frame to a peer that is a member or has a session or a link. */
   peerNamed(name: string): PeerId {
     let known = NO_PEER;
     for (
@@ -190,14 +199,20 @@ export class Routes {
     if (this.timers.get(session.peer) === Infinity) this.#scheduleCheck(session, STALL_MS);
   }
 
-  /** The peer has acknowledged more. On another route, that does not show that this one works in both directions. */
+  /**
+   * Called when the peer has acknowledged more pieces. An acknowledgement that arrives on a
+   * different route does not prove that the session's route works in both directions.
+   */
   progress(session: Session, route: PeerId): void {
     session.progressAt = this.#call.now;
     if (session.route === route) this.hurried.delete(session.peer);
     if (session.search !== undefined && session.route === route) this.#found(session);
   }
 
-  /** A pong has arrived on a route. `isLacking`: pieces that were sent before the ping are lost. */
+  /**
+   * Called when a pong has arrived on a route. `isLacking` means that pieces that were sent before
+   * the ping have been lost.
+   */
   pong(session: Session, route: PeerId, isLacking: boolean): void {
     if (route === session.route) {
       if (isLacking) session.queue.rewind();
@@ -233,7 +248,7 @@ export class Routes {
     }
   }
 
-  /** The link to a peer has ended, or with a `failure` did not come up. */
+  /** Called when the link to a peer has ended or, if `failure` is given, did not come up. */
   linkDown(peer: PeerId, failure?: StreamFailure | "closed"): void {
     const session = this.sessions.get(peer);
     if (session?.route === peer) {
@@ -244,8 +259,8 @@ export class Routes {
   }
 
   /**
-   * A relay cannot forward frames of this session. `isUnreachable`: it cannot reach the peer
-   * either.
+   * Called when a relay cannot forward the frames of this session. `isUnreachable` means that the
+   * relay cannot reach the peer either.
    */
   relayFailed(session: Session, relay: PeerId, isUnreachable: boolean): void {
     const { search } = session;
@@ -315,7 +330,7 @@ export class Routes {
     this.#scheduleCheck(session, Math.min(STALL_MS * Math.max(1, search.round++), MAX_ROUND_MS));
   }
 
-  /** While a relay is in use: tests whether the direct link works again. */
+  /** Tests whether the direct link works again, while a relay is in use. */
   #tryDirect(session: Session): void {
     if (later(session.usedAt, IDLE_MS) <= this.#call.now) {
       session.relayedChecks = 0;
@@ -326,7 +341,8 @@ export class Routes {
       const event: LinkBrokenEvent = { type: "linkBroken", ...this.#brokenLink(session) };
       this.#call.host.notify(event);
     }
-    // The watchdog keeps a link while new connections fail too, but the relay shows that the peer runs.
+    // The watchdog keeps a silent link as long as new connections also fail. Here the relay proves
+    // that the peer is running, so the link can be dropped.
     const isBroken = counts && session.relayedChecks >= BROKEN_AFTER_CHECKS;
     if (isBroken && this.#links.isUp(session.peer)) this.#links.dropIfSilent(session.peer);
     session.hasRelayedPong = false;
@@ -356,7 +372,10 @@ export class Routes {
     else if (!wasRefused) this.#scheduleCheck(session, STALL_MS);
   }
 
-  /** Prefers members that already have a link: they answer soonest. */
+  /**
+   * Pings the peer through relays. Members that already have a link to this node are preferred,
+   * because they respond soonest.
+   */
   #askRelays(session: Session, search: RouteSearch): void {
     const others = this.members.all.filter(
       (peer) => peer !== session.peer && this.#peers.channelsOf(peer) !== 0,
@@ -398,7 +417,10 @@ export class Routes {
     return this.#call.now - this.alarmAt < CALM_MS ? this.alarmWaitMs : STALL_MS;
   }
 
-  /** Relays were asked, but the direct link works. Alarms within one wait have one cause, and a single cause changes nothing. */
+  /**
+   * Called when relays were asked although the direct link works. False alarms within one wait
+   * period are assumed to have the same cause, and the wait grows only from the second cause on.
+   */
   #onFalseAlarm(): void {
     const { now } = this.#call;
     const sinceMs = now - this.alarmAt;

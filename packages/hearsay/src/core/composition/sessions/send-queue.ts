@@ -1,11 +1,13 @@
 /**
- * What one end of a session has to send, until the other end has acknowledged it.
+ * Holds the messages that one end of a session has to send, until the other end has acknowledged
+ * them.
  *
  *     flow ─ message, message ─┐                  acknowledged │ in flight │ to send again
  *     flow ─ message ──────────┼─ take turns ─▶ pieces ────────┴───────────┴──▶ cursor
  *     flow ─ message, … ───────┘
  *
- * A piece gets its number when it is first sent. So a message that still waits has certainly not arrived, and can be taken back.
+ * A piece gets its sequence number when it is first sent. A message that is still queued has
+ * therefore certainly not arrived, and can be recalled.
  * @module
  */
 import { CONTROL_FLOW, stateClass } from "../../kernel/index.ts";
@@ -13,38 +15,41 @@ import { PIECE_HEADER_BYTES } from "./wire.ts";
 import type { Piece } from "./wire.ts";
 
 /**
- * Memory of a message beside its bytes. Our estimate of its objects; it also limits the number of
- * tiny messages.
+ * The estimated memory that the objects of a message take in addition to its bytes. Counting this
+ * overhead also limits the number of tiny messages.
  */
 export const BOOKKEEPING_BYTES = 128;
 /**
- * The send window: unacknowledged bytes at which a sender waits. 10 MB a second at a round trip of
- * 100 ms.
+ * The send window, which is the number of unacknowledged bytes at which a sender waits. It allows
+ * 10 MB per second at a round-trip time of 100 ms.
  */
 const WINDOW_BYTES: number = 1 << 20;
 /**
- * Flows of one tenant. A flow's number on the wire has 32 bits, and the top 8 are the tenant's
- * index.
+ * The number of flows per tenant. A flow number has 32 bits on the wire, and the top 8 bits are the
+ * tenant's index.
  */
 const FLOWS: number = 1 << 24;
 
-/** A flow that never empties frees its used slots when it has so many. */
+/** A flow that never becomes empty compacts its array after this many slots have been consumed. */
 const COMPACT_AT = 1024;
 
 const NO_BYTES = new Uint8Array(0);
 
-/** A message that has not been sent, or not wholly. */
+/** A message that has not been sent completely. */
 export interface Posted {
   readonly tenant: number;
   readonly ticket: number;
-  /** Its sequence number in the session. */
+  /** The message's sequence number in the session. */
   readonly order: number;
   /** The bytes that are not sent yet. */
   bytes: Uint8Array;
   isBegun: boolean;
 }
 
-/** A piece without bytes is the end of a flush, and has its ticket. */
+/**
+ * A piece that has been sent. An empty piece marks the end of a flush and carries the flush's
+ * ticket.
+ */
 export interface SentPiece extends Piece {
   readonly tenant: number;
   readonly ticket: number;
@@ -53,7 +58,7 @@ export interface SentPiece extends Piece {
 interface Flow {
   readonly number: number;
   first: Posted;
-  /** The messages behind `first`, from the index `head` on. Most flows have none. */
+  /** The messages after `first`, starting at the index `head`. Most flows have no such messages. */
   rest: (Posted | undefined)[] | undefined;
   head: number;
 }
@@ -61,7 +66,7 @@ interface Flow {
 interface Flush {
   readonly tenant: number;
   readonly ticket: number;
-  /** `order` of the last message before it. */
+  /** The `order` of the last message that was posted before the flush. */
   readonly order: number;
 }
 
@@ -78,7 +83,7 @@ export class SendQueue {
   private sentBytes = 0;
   private posted = 0;
   acknowledged = 0;
-  /** How many pieces come before the next one to send. */
+  /** The number of pieces that precede the next piece to send. */
   cursor = 0;
 
   /** Whether pieces wait for an acknowledgement. */
@@ -90,7 +95,7 @@ export class SendQueue {
     return this.sent.length === 0 && this.flows.length === 0 && this.flushes.length === 0;
   }
 
-  /** Whether `take` has something. */
+  /** Whether `take` has a piece to return. */
   get isReady(): boolean {
     if (this.cursor < this.acknowledged + this.sent.length) return true;
     return this.flows.length + this.flushes.length > 0 && this.sentBytes < WINDOW_BYTES;
@@ -122,7 +127,8 @@ export class SendQueue {
     if (posted?.ticket !== ticket || posted.isBegun) return undefined;
     if (posted === first) this.shift(flow);
     else {
-      // Moves the messages before it, which are few: the oldest requests time out first.
+      // Shift the preceding messages. There are few of them, because the oldest requests time out
+      // first.
       rest.copyWithin(head + 1, head, at - 1);
       takeFromRest(flow);
     }
@@ -138,7 +144,10 @@ export class SendQueue {
     return messages.flatMap((posted) => (posted?.ticket ? [posted.ticket] : []));
   }
 
-  /** The pieces of the next frame: at least one, and with their headers at most `room` bytes. Needs `isReady`. */
+  /**
+   * Returns the pieces for the next frame. There is at least one piece, and the pieces and their
+   * headers fit into the given number of bytes. Call this only if `isReady` is true.
+   */
   take(room: number): SentPiece[] {
     const pieces: SentPiece[] = [];
     let left = room;
@@ -152,7 +161,10 @@ export class SendQueue {
     return pieces;
   }
 
-  /** The peer has received `count` pieces in total. Returns the newly acknowledged ones. */
+  /**
+   * Records that the peer has received `count` pieces in total, and returns the newly acknowledged
+   * pieces.
+   */
   acknowledge(count: number): readonly SentPiece[] {
     const newlyAcked = count - this.acknowledged;
     if (newlyAcked <= 0 || newlyAcked > this.sent.length) return [];

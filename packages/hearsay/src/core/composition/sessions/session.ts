@@ -1,5 +1,5 @@
 /**
- * This node's end of one session. `sessions.ts` and `routes.ts` have the rules.
+ * The state of this node's end of one session. The logic is in `sessions.ts` and `routes.ts`.
  * @module
  */
 import { NO_PEER } from "../../kernel/index.ts";
@@ -8,9 +8,9 @@ import { SendQueue } from "./send-queue.ts";
 
 /** One tenant's use of a session. */
 export interface TenantQuota {
-  /** Its unacknowledged bytes. */
+  /** The tenant's unacknowledged bytes. */
   bytes: number;
-  /** It has got `sessionFull`, and not yet `sessionFree`. */
+  /** Whether the tenant has received `sessionFull` and has not yet received `sessionFree`. */
   isFull: boolean;
   isExpecting: boolean;
 }
@@ -24,7 +24,7 @@ export interface RouteSearch {
   isLate: boolean;
   /** Whether the peer's address has refused the latest dial. */
   isRefused: boolean;
-  /** Members that were asked to pass on a ping, and have not failed. */
+  /** The members that were asked to relay a ping and have not failed to do so. */
   relays: readonly PeerId[];
   /** Whether a relay has reported that it cannot reach the peer either. */
   isUnreachable: boolean;
@@ -32,29 +32,35 @@ export interface RouteSearch {
 
 export interface Session {
   readonly peer: PeerId;
-  /** The random id of this end. */
+  /** The random ID of this end. */
   readonly id: number;
-  /** The id of the other end; 0 until it is known. It never changes after that. */
+  /** The ID of the other end, or 0 while it is unknown. Once set, it never changes. */
   otherId: number;
   /** Number of received pieces. */
   received: number;
   /** Received bytes that are not acknowledged yet, and the route that they came on. */
   unackedBytes: number;
   ackRoute: PeerId;
-  /** The link that pieces are sent on: the peer's, or a relay's. `NO_PEER` while none is known to work. */
+  /**
+   * The link on which pieces are sent, which leads to the peer or to a relay. It is `NO_PEER` while
+   * no route is known to work.
+   */
   route: PeerId;
   search: RouteSearch | undefined;
-  /** When the peer's link was last asked for. */
+  /** When a link to the peer was last requested. */
   dialedAt: number;
-  /** When the peer last acknowledged something, or the wait for that began. */
+  /** When the peer last acknowledged a piece, or when the wait for an acknowledgement began. */
   progressAt: Instant;
   /** When a piece was last sent or received. */
   usedAt: Instant;
   /** The time between the first and the last byte of the latest received message. */
   transferMs: number;
-  /** The link has ended unannounced while something is expected: the peer may have crashed. */
+  /**
+   * Whether the link has ended without notice while a message is expected, so the peer may have
+   * crashed.
+   */
   isInDoubt: boolean;
-  /** One end has announced that it closes the link on purpose. */
+  /** Whether one end has announced that it is closing the link deliberately. */
   isClosedOnPurpose: boolean;
   /**
    * Whether a pong came through the relay since the last check, and in how many checks only the
@@ -62,10 +68,10 @@ export interface Session {
    */
   hasRelayedPong: boolean;
   relayedChecks: number;
-  /** Whether the next `Sessions.settle` will advance it. */
+  /** Whether the next `Sessions.settle` will advance this session. */
   isDue: boolean;
   readonly queue: SendQueue;
-  /** By tenant. */
+  /** The quotas, keyed by tenant index. */
   readonly quotas: Map<number, TenantQuota>;
 }
 

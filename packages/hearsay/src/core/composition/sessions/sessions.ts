@@ -1,16 +1,18 @@
 /**
- * Sessions: one reliable, ordered channel to each peer, for all tenants of a node. `core/kernel/session.ts` has their promises.
+ * Sessions provide one reliable, ordered channel to each peer, shared by all tenants of a node.
+ * Their guarantees are described in `core/kernel/session.ts`.
  *
- *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Forwarder) ─▶ Reassembly ─▶ tenant
- *                         ▲                                                                  │
- *                         └────────────────────── acknowledgement ───────────────────────────┘
+ *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Forwarder)
+ *                         ▲                                                         │
+ *                         └────────── acknowledgement ──────────┐                   │
+ *                                                 tenant ◀─ Reassembly ◀────────────┘
  *
- * Each end of a session has a random id, and accepts only frames that name it. A new process, or a
- * node that has ended the session, answers `reset`. So no piece is delivered twice. Data is sent
- * only when both ids are known.
+ * Each end of a session has a random ID and accepts only frames that are addressed to this ID. A
+ * new process, or a node that has ended the session, answers with `reset`, so no piece is delivered
+ * twice. Data is sent only when both IDs are known.
  *
- * Tenants and links can call at any time, so those calls only queue work. `settle` does it when the
- * node has handled its input.
+ * Tenants and links can call into this class at any time, so those calls only queue work. `settle`
+ * performs the work after the node has handled its input.
  * @see RFC 9293, 3.5.1, half-open connections
  * @see docs/protocols/sessions.md
  * @module
@@ -44,28 +46,29 @@ import { readRelayed, RESET, REST, SESSION_FRAME, SESSION_PING, SESSION_PONG } f
 import { UNREACHABLE, unwrap } from "./wire.ts";
 import type { Header } from "./wire.ts";
 
-/** Bytes of a data frame: what Node.js reads from a socket at once. */
+/** The maximum size of a data frame, which equals the size of one socket read in Node.js. */
 const FRAME_BYTES: number = 64 << 10;
 /**
- * A link with so many unsent bytes gets no more pieces. Half of `HIGH_WATER_BYTES`, so that
- * sessions alone do not congest it.
+ * No more pieces are written to a link that has this many unsent bytes. The value is half of
+ * `HIGH_WATER_BYTES`, so that sessions alone do not congest a link.
  */
 const LINK_BYTES: number = 128 << 10;
 /**
- * Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`).
- * The limit bounds the memory that non-members can take.
+ * Sessions in addition to one for each member. Further requests for a session get no response
+ * (`tooManySessions`). The limit bounds the memory that non-members can use.
  */
 const MAX_NON_MEMBER_SESSIONS = 1024;
 /**
- * Links that are dialed for sessions, unless a tenant sets a limit. Half of the default `maxLinks`,
- * which leaves room for links that peers dial.
+ * The maximum number of links that are dialed for sessions, unless a tenant sets its own limit. It
+ * is half of the default `maxLinks`, which leaves capacity for links that peers dial.
  */
 const DEFAULT_LINKS = 512;
 
 /**
- * Delayed acknowledgements: one waits so long for data to piggyback on, unless so many bytes have
- * arrived. A `flush` gets one at once. A tenth of `STALL_MS`, and an eighth of `WINDOW_BYTES`, so
- * that the sender never waits for it.
+ * An acknowledgement is delayed by up to `ACK_DELAY_MS` so that it can be piggybacked on data,
+ * unless `ACK_BYTES` have arrived. A `flush` is acknowledged immediately. The values are a tenth of
+ * `STALL_MS` and an eighth of `WINDOW_BYTES`, so that the sender never has to wait for a delayed
+ * acknowledgement.
  */
 const ACK_DELAY_MS = 100;
 const ACK_BYTES: number = 128 << 10;
@@ -80,13 +83,19 @@ const MAX_ACK_DELAY_MS = 250;
  */
 const MAX_EXCESS_BYTES: number = 128 << 20;
 
-/** Unacknowledged bytes that take half a second on a link of 256 kbit/s. */
+/**
+ * The number of unacknowledged bytes from which a transfer counts as bulk data. They take half a
+ * second on a link of 256 kbit/s.
+ */
 const BULK_BYTES: number = 16 << 10;
 
 const NO_COUNTS = { received: 0, count: 0 };
 
 export class Sessions {
-  /** The node reads the members and the broken links from the routes, and lets the pool make room. */
+  /**
+   * These fields are public because the node reads the members and the broken links from the
+   * routes, and asks the pool to close a link when capacity is needed.
+   */
   readonly routes: Routes;
   readonly pool: LinkPool;
   readonly #tenants: readonly Tenant[];
@@ -95,7 +104,7 @@ export class Sessions {
   readonly #call: NodeCall;
   readonly #inbox: Inbox;
   readonly #isUsed: boolean;
-  /** Bytes of the pieces in one frame. */
+  /** The maximum total size of the pieces in one frame. */
   readonly #room: number;
   /** Work for `settle`. It is empty between two inputs. */
   readonly #deferred: (() => void)[] = [];
@@ -105,7 +114,7 @@ export class Sessions {
   private readonly due: Session[] = [];
   /** Sessions that wait for a link to drain. */
   private readonly blocked = new LazySet<Session>();
-  /** Peers with a delayed acknowledgement or message, and when these are sent. */
+  /** The peers with a delayed acknowledgement or message, and the time at which these are sent. */
   private readonly delayed = new Set<PeerId>();
   private delayedUntil: Instant = NEVER;
   private sweepAt: Instant = NEVER;
@@ -236,13 +245,13 @@ export class Sessions {
     }
     if (signal.type !== "peerDown") return;
     this.routes.members.delete(peer);
-    // A member that leaves finishes its work first.
+    // A member that leaves gracefully finishes its work first, so its session stays open.
     if (signal.reason !== "left") this.#deferred.push(() => this.#onDeath(peer));
   }
 
   // Called by links.
 
-  /** A first ping, to go with the hello of a dial: it saves a round trip. */
+  /** Returns a first ping to send with the hello of an outgoing link, which saves a round trip. */
   opening(peer: PeerId): Uint8Array | undefined {
     const session = this.sessions.get(peer);
     return session && openingPing(session);
@@ -256,7 +265,10 @@ export class Sessions {
     this.#deferred.push(() => this.#onLink(input, wasUp));
   }
 
-  /** A frame of a session or of a relay has come on the link of this peer. @throws DecodeError */
+  /**
+   * Handles a session frame or a relay frame that has arrived on the link to this peer.
+   * @throws DecodeError
+   */
   receive(link: PeerId, bytes: Uint8Array): void {
     if (this.#deferred.length > 0) this.#runDeferred();
     if (!this.#links.isUp(link)) return this.#call.drop("noLink");
@@ -284,8 +296,8 @@ export class Sessions {
   }
 
   /**
-   * Does the deferred work, and sends what can be sent.
-   * @param mayWait another input follows at once
+   * Performs the deferred work and sends whatever can be sent.
+   * @param mayWait whether another input follows immediately, so that sending can be postponed
    */
   settle(mayWait: boolean): void {
     if (mayWait && this.#deferred.length === 0) return;
@@ -324,8 +336,8 @@ export class Sessions {
   #end(session: Session, reason: SessionEnd): void {
     const { peer, route } = session;
     if (this.sessions.get(peer) !== session) return;
-    // A paused process reads the reset right after the last pieces, so it does not start the work
-    // that they request.
+    // Send a reset. A paused peer then reads the reset right after the last pieces, and does not
+    // start the work that those pieces request.
     if (reason !== "replaced") {
       this.pool.send(session, route === NO_PEER ? peer : route, RESET);
     }
@@ -393,7 +405,7 @@ export class Sessions {
     this.routes.linkDown(peer);
   }
 
-  /** Closes idle links, and ends the sessions of peers that are no members and have gone. */
+  /** Closes idle links, and ends the sessions of non-members that have disconnected. */
   #sweep(): void {
     this.sweepAt = NEVER;
     this.pool.closeIdle();
@@ -444,7 +456,9 @@ export class Sessions {
     this.delayed.clear();
   }
 
-  /** The session of a frame. If there is none, the sender gets `reset` or a ping. */
+  /**
+   * Returns the session to which a frame belongs. If there is none, replies with `reset` or a ping.
+   */
   #sessionOf(peer: PeerId, route: PeerId, { kind, from, to }: Header): Session | undefined {
     const isOpening = to === 0 && kind === SESSION_PING;
     const session = this.sessions.get(peer) ?? (isOpening ? this.#accept(peer) : undefined);
@@ -454,8 +468,8 @@ export class Sessions {
     }
     if (kind === RESET) return undefined;
     if (to !== 0) this.pool.sendAs(peer, route, { kind: RESET, from: to, to: from, ...NO_COUNTS });
-    // An opening frame may be stale, so it ends no session: the answer to this ping decides. After
-    // a reset, the peer can accept this node's session.
+    // An opening frame may be stale, so it does not end the existing session. The response to this
+    // ping decides instead. After a reset, the peer can accept this node's session.
     if (session && (isOpening || session.otherId === 0)) {
       this.pool.send(session, route, SESSION_PING, session.queue.acknowledged);
     }
@@ -533,7 +547,9 @@ export class Sessions {
     return quota;
   }
 
-  /** Counts a message. Returns false if the tenant is far beyond its limit. */
+  /**
+   * Charges a message to the tenant's quota. Returns `false` if the tenant is far beyond its limit.
+   */
   #charge(session: Session, tenant: number, bytes: number): boolean {
     const quota = this.#quotaOf(session, tenant);
     const { fullBytes } = this.#useOf(tenant);
@@ -545,7 +561,7 @@ export class Sessions {
     return quota.bytes <= 2 * fullBytes + MAX_EXCESS_BYTES;
   }
 
-  /** Stops counting a message or a piece. */
+  /** Credits the bytes of a message or a piece back to the tenant's quota. */
   #refund(session: Session, tenant: number, bytes: number, isLast: boolean): void {
     const quota = this.#quotaOf(session, tenant);
     quota.bytes -= isLast ? BOOKKEEPING_BYTES + bytes : bytes;
@@ -561,7 +577,7 @@ export class Sessions {
     this.#call.deliverSession(tenant, { type: "flushed", peer, ticket, isAcknowledged: true });
   }
 
-  /** The session is over for this tenant. */
+  /** Ends the session for one tenant, and reports the tenant's unsent messages. */
   #closeFor(session: Session, tenant: number, reason: SessionEnd): void {
     session.quotas.delete(tenant);
     const unsent = session.queue.abandon(tenant);

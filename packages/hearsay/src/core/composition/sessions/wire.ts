@@ -1,20 +1,26 @@
 /**
- * Frames of sessions on a link. Numbers have 32 bits, big-endian; counts wrap.
+ * The wire format of session frames on a link. Numbers are 32-bit big-endian integers, and counts
+ * wrap around.
  *
- *     E4 kind from to received …      `from` and `to` name the two ends of the session; `received` counts the pieces that came
+ *     E4 kind from to received …    a frame of a session
  *
- *        1 ping    mark               `to` is 0 until the other end is known; `mark` counts the pieces sent ahead of it
- *        2 pong    mark               the answer, on the same route
- *        3 data    first piece …      piece: flow, length (top bit: the message goes on), bytes; no piece: an acknowledgement
- *        4 rest                       the link is closed on purpose
- *        5 reset                      the sender does not have the session `from`, so `to` must end
+ *        1 ping    mark             `mark` is the number of pieces sent before the ping
+ *        2 pong    mark             the response to a ping, on the same route
+ *        3 data    first piece …    a data frame without pieces is an acknowledgement
+ *        4 rest                     the link is being closed deliberately
+ *        5 reset                    the sender has no session `from`, so session `to` must end
  *
- *     E5 kind length name frame       through a third member; `length` has 8 bits
+ * `from` and `to` are the IDs of the two ends of the session. In a ping, `to` is 0 until the other
+ * end is known. `received` is the number of pieces that have arrived. A piece consists of its flow,
+ * its length and its bytes. The top bit of the length is set if the message continues in another
+ * piece.
  *
- *        1 forward                    to the relay: pass the frame on to `name`
- *        2 forwarded                  from the relay: `name` has sent the frame
- *        3 unreachable                from the relay: it gets no link to `name`
- *        4 dropped                    from the relay: its link to `name` has ended
+ *     E5 kind length name frame     a frame relayed by a third member; `length` has 8 bits
+ *
+ *        1 forward                  to the relay: forward the frame to `name`
+ *        2 forwarded                from the relay: `name` has sent the frame
+ *        3 unreachable              from the relay: it cannot open a link to `name`
+ *        4 dropped                  from the relay: its link to `name` has ended
  *
  * @module
  */
@@ -35,7 +41,8 @@ export const FORWARDED = 2;
 export const UNREACHABLE = 3;
 export const DROPPED = 4;
 
-// From the diagram above: two bytes and four numbers; two numbers for a piece.
+// A session header has two bytes and four numbers, and a piece header has two numbers. See the
+// diagram above.
 export const SESSION_HEADER_BYTES = 18;
 export const PIECE_HEADER_BYTES = 8;
 /** Bytes of a session's header, with the longest header of a relay: 3 bytes and a name. */
@@ -49,11 +56,14 @@ export interface Header {
   readonly from: number;
   readonly to: number;
   readonly received: number;
-  /** `mark` of a ping or pong; in data, how many pieces come before the first one. */
+  /**
+   * The `mark` of a ping or pong. In a data frame, the number of pieces that precede its first
+   * piece.
+   */
   readonly count: number;
 }
 
-/** A message, or a part of one. A piece without bytes asks for an acknowledgement at once. */
+/** A message or a part of a message. An empty piece requests an immediate acknowledgement. */
 export interface Piece {
   readonly flow: number;
   readonly bytes: Uint8Array;
@@ -104,7 +114,7 @@ export function readHeader(frame: Uint8Array): Header {
   };
 }
 
-/** The pieces of a data frame, as views of it. @throws DecodeError `truncated` */
+/** Returns the pieces of a data frame, as views into the frame. @throws DecodeError `truncated` */
 export function readPieces(frame: Uint8Array): Piece[] {
   const pieces: Piece[] = [];
   for (let at = SESSION_HEADER_BYTES; at < frame.length;) {
@@ -120,7 +130,10 @@ export function readPieces(frame: Uint8Array): Piece[] {
   return pieces;
 }
 
-/** Undoes the 32-bit wrap-around: the count nearest to `near` with these low bits. */
+/**
+ * Undoes the 32-bit wrap-around. Returns the count nearest to `near` whose low 32 bits equal
+ * `wrapped`.
+ */
 export function unwrap(wrapped: number, near: number): number {
   return near + ((wrapped - near) | 0);
 }
