@@ -1,5 +1,5 @@
 /**
- * `hearsay/anti-entropy`: replicas that find their differences and repair them.
+ * `hearsay/anti-entropy`: protocols that detect and repair the differences between replicas.
  * @module
  */
 

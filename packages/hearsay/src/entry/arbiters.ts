@@ -1,5 +1,6 @@
 /**
- * `hearsay/arbiters`: PostgreSQL or Kubernetes decides which side of a partition continues.
+ * `hearsay/arbiters`: arbiters that use PostgreSQL or Kubernetes to decide which side of a network
+ * partition keeps working.
  * @see docs/advanced/arbiters.md
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * `hearsay/broadcast`: protocols that deliver a message to all nodes: Plumtree, rumors, mail, flood, repair, order.
+ * `hearsay/broadcast`: protocols that deliver a message to all nodes (Plumtree, rumor mongering,
+ * direct mail and flooding), and layers that add repair and ordering.
  * @module
  */
 

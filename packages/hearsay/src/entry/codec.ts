@@ -1,5 +1,6 @@
 /**
- * `hearsay/codec`: memberlist's bytes: messages, packets, streams, encryption.
+ * `hearsay/codec`: the wire format of memberlist, including messages, packets, streams and
+ * encryption.
  * @module
  */
 

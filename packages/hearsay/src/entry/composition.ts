@@ -1,5 +1,6 @@
 /**
- * `hearsay/composition`: the node as one machine: protocols that share packets, links and streams.
+ * `hearsay/composition`: combines protocols into one state machine per node, in which they share
+ * packets, links and streams.
  * @module
  */
 

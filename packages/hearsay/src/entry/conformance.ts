@@ -1,5 +1,6 @@
 /**
- * `hearsay/conformance`: test suites for transports, samplers, lattices, arbiters, databases and protocols of your own.
+ * `hearsay/conformance`: test suites for transports, samplers, lattices, arbiters, databases and
+ * protocols of your own.
  * @module
  */
 

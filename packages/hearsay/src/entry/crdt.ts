@@ -1,5 +1,5 @@
 /**
- * `hearsay/crdt`: counters, sets, registers and maps that merge.
+ * `hearsay/crdt`: conflict-free replicated counters, sets, registers and maps.
  * @module
  */
 

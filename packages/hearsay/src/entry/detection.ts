@@ -1,5 +1,5 @@
 /**
- * `hearsay/detection`: failure detectors beside SWIM: phi accrual, heartbeats, GEMS.
+ * `hearsay/detection`: failure detectors that complement SWIM: phi accrual, heartbeats and GEMS.
  * @module
  */
 
@@ -63,7 +63,7 @@ export type {
   SuspicionReport,
 } from "../gossip/detection/index.ts";
 
-// Names that another module gives another meaning.
+// These aliases are deprecated because another module uses the same names for other types.
 export type {
   /** @deprecated Use `SuspicionReport`. */
   SuspicionReport as Suspicions,

@@ -1,5 +1,6 @@
 /**
- * The gossip toolkit: which instances are alive, messages to all of them, and shared state.
+ * The gossip toolkit. It tracks which instances are alive, broadcasts messages to them, and
+ * replicates shared state.
  *
  * @example
  * ```ts
@@ -9,7 +10,7 @@
  * node.on("join", ({ member }) => console.log(`${member.name} is here`));
  * await node.start();
  * ```
- * @primaryExport The reference shows here what other subpaths export, too.
+ * @primaryExport The API reference lists a name here if other subpaths also export it.
  * @module
  */
 import { makeProcessNode, sharedProcessNode } from "../node/platform/process-nodes.ts";
@@ -211,12 +212,13 @@ export function createNode<Metadata = unknown>(
 /**
  * Returns the default node of this process, which adapters use unless you pass them a node. It is
  * the first node that your program created with `discovery` or a `database`. If there is no such
- * node, `sharedNode` creates and starts the shared node. At a signal that your program handles,
- * only the shared node hands over its work and keeps serving until the process exits; see
- * docs/advanced/shutdown.md.
- * @param options of the new node, as for `createNode`; pass them before you create any adapter
+ * node, `sharedNode` creates and starts the shared node. When the process receives a signal that
+ * your program handles, only the shared node hands over its work and keeps serving until the
+ * process exits; see docs/advanced/shutdown.md.
+ * @param options The options of the new node, as for `createNode`. Pass them before you create any
+ * adapter.
  * @throws HearsayError as `createNode` does; `ERR_STATE` if the node already exists with other
- *   options
+ * options
  */
 export function sharedNode(options?: Partial<NodeOptions>): HearsayNode {
   return sharedProcessNode(options);

@@ -1,5 +1,6 @@
 /**
- * `hearsay/kernel`: time, randomness, ids, addresses, errors and the contract of a protocol.
+ * `hearsay/kernel`: time, randomness, ids, addresses, errors and the interface that a protocol
+ * implements.
  * @module
  */
 

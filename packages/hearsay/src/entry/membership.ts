@@ -1,5 +1,5 @@
 /**
- * `hearsay/membership`: the members of a cluster, by SWIM with Lifeguard, as a pure machine.
+ * `hearsay/membership`: cluster membership using SWIM with Lifeguard, as a pure state machine.
  * @module
  */
 

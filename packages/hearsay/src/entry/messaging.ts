@@ -1,5 +1,5 @@
 /**
- * `hearsay/messaging`: messages from one member to another and to all.
+ * `hearsay/messaging`: direct messages between members, and broadcasts to all members.
  * @module
  */
 

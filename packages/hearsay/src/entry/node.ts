@@ -1,5 +1,5 @@
 /**
- * `hearsay/node`: sockets, clock, entropy and DNS of Node.js.
+ * `hearsay/node`: the Node.js implementations of sockets, the clock, entropy and DNS.
  * @module
  */
 

@@ -1,5 +1,5 @@
 /**
- * `hearsay/recording`: inputs and outputs of a machine, stored and run again.
+ * `hearsay/recording`: records the inputs and outputs of a state machine, and replays them.
  * @module
  */
 
@@ -52,7 +52,7 @@ export {
   writePlain,
 } from "../core/recording/index.ts";
 
-// Names that another module gives another meaning.
+// This alias is deprecated because another module uses the same name for another type.
 export type {
   /** @deprecated Use `BytesDigest`. */
   BytesDigest as Digest,

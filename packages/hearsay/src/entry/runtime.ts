@@ -1,5 +1,5 @@
 /**
- * `hearsay/runtime`: a running node on a transport, a clock and randomness of your own.
+ * `hearsay/runtime`: runs a node with your own transport, clock and source of randomness.
  * @module
  */
 

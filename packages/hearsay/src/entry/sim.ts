@@ -1,5 +1,5 @@
 /**
- * `hearsay/sim`: a cluster in virtual time, from a seed.
+ * `hearsay/sim`: simulates a cluster in virtual time, deterministically for a given seed.
  * @module
  */
 
@@ -186,7 +186,7 @@ export type {
   TimeCommand,
 } from "../../../simulator/src/index.ts";
 
-// Names that another module gives another meaning.
+// This alias is deprecated because another module uses the same name for another type.
 export type {
   /** @deprecated Use `HeldSecrets`. */
   HeldSecrets as Holding,

@@ -1,5 +1,6 @@
 /**
- * `hearsay/state`: keys that each member owns, read by all.
+ * `hearsay/state`: per-member key-value state, which only its owner writes and every member can
+ * read.
  * @module
  */
 
@@ -49,7 +50,7 @@ export type {
   TargetPorts,
 } from "../gossip/scuttlebutt/protocol/index.ts";
 
-// Names that another module gives another meaning.
+// These aliases are deprecated because other modules use the same names for other types.
 export type {
   /** @deprecated Use `StateAck`. */
   StateAck as Ack,

@@ -2,8 +2,9 @@
  * Runs `Averaging` without a member list. The nodes that open an aggregate may not know each other,
  * so every other node takes part too, without a value and only while some node wants results.
  *
- * An aggregate that begins to run floods a `wake`. Its first epoch has no result, because nodes are
- * still joining. A node that has heard of no aggregate sends nothing and sets no timer.
+ * When an aggregate becomes active, the node floods a `wake` message. The first epoch has no
+ * result, because nodes are still joining the aggregate. A node that knows of no aggregate sends
+ * nothing and sets no timer.
  * @see docs/protocols/aggregation.md
  * @module
  */
@@ -34,7 +35,7 @@ import { AGGREGATE_WIRE, WALK_HOPS } from "./wire.ts";
 import type { AggregateMessage, Referral } from "./wire.ts";
 
 interface AggregateRelayOptions {
-  /** This node, with its name on the wire. */
+  /** This node's entry, with the name that it uses on the wire. */
   readonly self: PeerEntry;
   readonly peers: Peers;
   readonly view: PeerSampler;
@@ -47,13 +48,13 @@ export interface AggregateRelayEvent {
   readonly event:
     | Aggregated
     | ValueWanted
-    /** The node has no room to take part in an aggregate of other nodes. */
+    /** The node does not have the capacity to take part in an aggregate that other nodes opened. */
     | { readonly type: "aggregateSkipped"; readonly aggregate: string };
 }
 
 type Effects = TenantEffects<AggregateMessage>;
 
-/** The flood misses one node in e^8, which the exchanges then wake. */
+/** With this fan-out, the flood misses one node in e^8. The regular exchanges wake those nodes. */
 const WAKE_FANOUT = 8;
 
 export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand> {
@@ -62,7 +63,7 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
   readonly averaging: Averaging;
   readonly #options: AggregateRelayOptions;
   readonly #innerEffects: InterceptedEffects<AveragingMessage>;
-  /** Set for the current input. */
+  /** The arguments of the `handle` call in progress. */
   #context!: { readonly now: Instant; readonly rng: Rng; readonly effects: Effects };
   private readonly partners: ReferredPartners;
   /** The aggregates that the application has open. */
@@ -80,7 +81,10 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
     return this.averaging.deadline;
   }
 
-  /** The places that are taken. A sleeping aggregate of other nodes yields its place at any time. */
+  /**
+   * The number of aggregates that count against the limit. A sleeping aggregate that only other
+   * nodes opened does not count, because it can be evicted at any time.
+   */
   get used(): number {
     const { averaging, opened } = this;
     return averaging.aggregates.filter((name) => opened.has(name) || !averaging.isAsleep(name))
@@ -165,7 +169,10 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
     if (next !== undefined) effects.send(next, { type: "referral", peer: origin, hops });
   }
 
-  /** Adds an unknown aggregate, asleep and without a value. Returns false if there is no room. */
+  /**
+   * Adds the aggregate, asleep and without a value, if it is unknown. Returns false if the node is
+   * at capacity and cannot evict another aggregate.
+   */
   #hold(aggregate: string): boolean {
     const { averaging, opened } = this;
     const held = averaging.aggregates;

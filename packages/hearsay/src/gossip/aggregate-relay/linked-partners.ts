@@ -1,10 +1,11 @@
 /**
- * The partners of a node without UDP. Few links of the overlay leave a zone, or a group of nodes that
- * joined together, so neighbours alone would average too slowly. A new partner for each exchange would
- * cost a connection. The node therefore keeps a few partners, and replaces them slowly.
+ * The exchange partners of a node that cannot use UDP. Few overlay links leave a zone, or a group
+ * of nodes that joined together, so averaging with neighbours alone would converge too slowly.
+ * Choosing a new partner for each exchange would cost a new connection each time. The node
+ * therefore keeps a few partners, and replaces them slowly.
  *
- * Each partner is the end of a random walk. Walks also follow the links to partners, so each link
- * between two zones makes later walks more likely to cross.
+ * Each partner is the last node of a random walk. Walks also follow the links to partners, so each
+ * link between two zones makes later walks more likely to cross between those zones.
  * @see Law, Siu 2003, Distributed construction of random expander networks
  * @module
  */
@@ -13,9 +14,15 @@ import type { Instant, Rng } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
 
 const PARTNERS = 4;
-/** The view gets as many exchanges as this number of partners, which keeps new nodes connected. */
+/**
+ * The weight of the partial view when a peer is chosen, where each partner has a weight of 1.
+ * Exchanges with peers from the view keep new nodes connected.
+ */
 const VIEW_SHARES = 1;
-/** A full set of partners is renewed too, because partners from a partition are all on one side. */
+/**
+ * The interval at which a partner is replaced when the set is full. Without replacement, partners
+ * that were chosen during a partition would all stay on one side of it.
+ */
 const RENEW_MS = 10_000;
 const SILENCE_MS = 2 * RESPONSE_MS;
 
@@ -26,7 +33,7 @@ interface Partner {
 }
 
 export class LinkedPartners {
-  /** The oldest first. */
+  /** The current partners, ordered from oldest to newest. */
   private partners: Partner[] = [];
   private walkedAt = -Infinity;
   private datagramAt = -Infinity;
@@ -48,7 +55,9 @@ export class LinkedPartners {
     if (this.partners.push({ entry, askedAt: undefined }) > PARTNERS) this.partners.shift();
   }
 
-  /** UDP works, so referrals provide the partners. */
+  /**
+   * Drops all partners, because a datagram shows that UDP works and referrals can provide partners.
+   */
   onDatagram(now: Instant): void {
     this.partners.length = 0;
     this.datagramAt = now;
@@ -61,7 +70,7 @@ export class LinkedPartners {
     }
   }
 
-  /** Returns whether a walk is due, and counts the walk as started. */
+  /** Returns whether a random walk is due. If so, records that the walk has started. */
   takeWalk(now: Instant): boolean {
     const pauseMs = this.partners.length < PARTNERS ? RESPONSE_MS : RENEW_MS;
     if (now - this.walkedAt < pauseMs || now - this.datagramAt < SILENCE_MS) return false;

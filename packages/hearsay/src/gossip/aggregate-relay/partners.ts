@@ -3,8 +3,9 @@
  * view can be small, fixed, and biased towards nearby nodes.
  *
  * So a node answers each request with a referral to its previous requester. As in Cyclon, a request
- * uses up one reference and creates one to the requester. Every live node is therefore chosen equally
- * often, crashed nodes drop out, and each exchange between two distant groups leads to two more.
+ * uses up one reference and creates one to the requester. Every live node is therefore chosen
+ * equally often, crashed nodes drop out, and each exchange between two distant groups leads to two
+ * more.
  * @see Voulgaris, Gavidia, van Steen 2005, CYCLON
  * @module
  */
@@ -15,11 +16,17 @@ import { entryOf } from "../overlay/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
 import { LinkedPartners } from "./linked-partners.ts";
 
-/** The newest referrals wait, because their nodes have just averaged with this node's partner. */
+/**
+ * The number of most recent referrals that are not used yet, because the nodes that they name have
+ * just averaged with this node's partner.
+ */
 const WAITING_REFERRALS = 2;
 /** Some partners come from the view, which is how new nodes and healed partitions are found. */
 const VIEW_ONE_IN = 8;
-/** The last hops of a walk use the view. Otherwise a popular partner would attract ever more walks. */
+/**
+ * The number of final hops of a random walk that use the view. Otherwise a popular partner would
+ * attract more and more walks.
+ */
 const VIEW_HOPS = 4;
 
 export class ReferredPartners implements PeerSampler {
@@ -28,7 +35,7 @@ export class ReferredPartners implements PeerSampler {
   readonly #now: () => Instant;
   readonly #view: PeerSampler;
   private readonly referrals: PeerEntry[] = [];
-  /** Recent partners stay in the table of peers, so that their answers have the same `PeerId`. */
+  /** Recent partners are kept in the peer table, so that their responses have the same `PeerId`. */
   private readonly retained: PeerId[] = [];
   private lastRequester: PeerEntry | undefined;
 
@@ -56,7 +63,7 @@ export class ReferredPartners implements PeerSampler {
     return [this.retain(entry)];
   }
 
-  /** Returns the receiver of a random walk, or `undefined` if the node has no peer. */
+  /** Returns the next hop of a random walk, or `undefined` if the node has no peer. */
   nextHop(hops: number, rng: Rng): PeerId | undefined {
     const linked = hops > VIEW_HOPS ? this.linked.nextHop(rng) : undefined;
     return linked === undefined ? this.#view.sample(1, NO_PEER, rng)[0] : this.retain(linked);

@@ -1,8 +1,9 @@
 /**
- * The messages of `AggregateRelay`. They travel in datagrams, inside the envelope of `NamedSenders`.
+ * The messages of `AggregateRelay`. They are sent in datagrams, inside the envelope of
+ * `NamedSenders`.
  *
  *     08 63 e2 sender · 08 67 01 to 04                  as in aggregation/protocol/wire.ts
- *     08 63 e2 sender · 08 63 30 [aggregate]            wake       the aggregate has begun to run
+ *     08 63 e2 sender · 08 63 30 [aggregate]            wake       the aggregate has become active
  *     08 63 e2 sender · 08 63 31 [[name, address]]      referral   the sender's previous requester
  *     08 63 e2 sender · 08 63 31 [[name, address], hops]           a random walk of the named node
  * @module
@@ -17,7 +18,10 @@ import { Addressed, NamedSenders } from "../broadcast/index.ts";
 import { PEER_ENTRY } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 
-/** No letter is free, so gossip nodes use that of a baseline that needs a member list. */
+/**
+ * All channel letters are taken, so gossip nodes reuse the channel of the `coordinated` baseline
+ * protocol, which needs a member list.
+ */
 const AGGREGATE_CHANNEL: Channel = registeredChannel("coordinated");
 
 interface Wake {
@@ -25,15 +29,16 @@ interface Wake {
   readonly aggregate: string;
 }
 
-/** Hops of a random walk that looks for a partner. A message with more is invalid. */
+/** The length of a random walk that looks for a partner. A message with more hops is invalid. */
 export const WALK_HOPS = 32;
 
 export interface Referral {
   readonly type: "referral";
   readonly peer: PeerEntry;
   /**
-   * Only in a random walk that `peer` has started: the remaining hops. With 0, the last node of the
-   * walk answers `peer`. A node of 0.6 skips this field, which ends the walk.
+   * The remaining hops of a random walk that `peer` started; absent in a plain referral. The value
+   * 0 marks the reply to `peer` from the last node of the walk. A node of version 0.6 ignores this
+   * field, which ends the walk.
    */
   readonly hops?: number | undefined;
 }
@@ -57,8 +62,9 @@ export const AGGREGATE_WIRE: TenantWire<AggregateMessage> = {
 };
 
 /**
- * Names the sender and the receiver of the relay's datagrams. The result claims only the envelopes,
- * because a program can run `Averaging` among its own tenants.
+ * Wraps the relay so that its datagrams carry the names of the sender and the receiver. The
+ * returned tenant registers only the envelope messages, because a program can also run `Averaging`
+ * as one of its own tenants.
  */
 export function enveloped(relay: Tenant, naming: AddressedOptions): Tenant {
   const named: Tenant = new Addressed(new NamedSenders(relay, naming), naming);

@@ -3,8 +3,8 @@
  *
  *     08 id e3 [hash of the receiver's name] · the protocol's message
  *
- * A view can hold the address of a peer that has exited, and a node of another application may have
- * that address now. That node drops the rest of the packet, so the two clusters stay apart.
+ * A view can hold the address of a peer that has exited, and a node of another application may be
+ * using that address. Such a node drops the rest of the packet, so the two clusters stay separate.
  * @module
  */
 import { channelMessage, uint32 } from "../../core/codec/index.ts";
@@ -34,7 +34,7 @@ interface Addressee extends Message {
   readonly hash: number;
 }
 
-/** The bytes that the hash of the receiver adds to a packet. */
+/** The number of bytes that the hash of the receiver's name adds to a packet. */
 export const ADDRESSEE_BYTES = 11;
 
 export class Addressed<C extends Command> implements Tenant<Message, C> {
@@ -44,7 +44,7 @@ export class Addressed<C extends Command> implements Tenant<Message, C> {
   readonly #options: AddressedOptions;
   readonly #hash: number;
   readonly #addressing: AddressingEffects;
-  /** Set for the current input. */
+  /** The effects of the `handle` call in progress. */
   #effects: TenantEffects | undefined;
   #requester: Address | undefined;
 
@@ -83,7 +83,8 @@ export class Addressed<C extends Command> implements Tenant<Message, C> {
     const { peers, datagramBytes } = this.#options;
     // A reply is for whichever process sent the request, even if it has a new name.
     if (peers.addressOf(peer) === this.#requester) return undefined;
-    // Options can make a message fill the packet, and the message matters more.
+    // With some options, a message can fill the whole packet. Omit the addressee then, because the
+    // message matters more.
     const bytes =
       this.wire.messages.find(({ type }) => type === message.type)?.sizeOf(message) ?? 0;
     if (bytes + ADDRESSEE_BYTES > datagramBytes) return undefined;

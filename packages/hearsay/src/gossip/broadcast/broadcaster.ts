@@ -8,8 +8,8 @@ import type { FetchedPublication, PublicationId, PublishCommand } from "./public
 export interface Broadcaster<M extends Message = Message> extends Tenant<M, PublishCommand> {
   /**
    * Accepts a publication that arrived outside the protocol, for example by repair. A new
-   * publication is delivered and spread; any other is dropped and counted. Returns whether the
-   * publication has been delivered, now or earlier.
+   * publication is delivered and forwarded; any other publication is dropped and counted. Returns
+   * whether the publication has been delivered, now or earlier.
    */
   takeUp(
     publication: FetchedPublication,
@@ -19,12 +19,12 @@ export interface Broadcaster<M extends Message = Message> extends Tenant<M, Publ
   ): boolean;
   /**
    * Reports that another node has this publication. If this node published it before a restart,
-   * numbering continues after it.
+   * this node's sequence numbers continue after that publication's number.
    */
   resume?(id: PublicationId): void;
   /**
-   * Gives the protocol a test for publications that were certainly never delivered here. They count
-   * as new, however old their numbers are.
+   * Gives the protocol a predicate for publications that have certainly never been delivered on
+   * this node. Such publications count as new, however old their sequence numbers are.
    * @default a publication counts as seen once `SEEN_WINDOW` later publications have been seen
    */
   consult?(isUndelivered: (id: PublicationId) => boolean): void;

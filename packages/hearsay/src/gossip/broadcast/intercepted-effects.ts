@@ -1,8 +1,9 @@
 /**
- * Effects that divert the events of an inner protocol to its wrapper, and forward all other effects.
+ * Effects that divert the events of an inner protocol to its wrapper, and forward all other
+ * effects.
  *
- *     inner protocol ── notify ──────────▶ the wrapper's `onEvent`, which may delay or drop the event
- *                    ── other effects ───▶ the node
+ *     inner protocol ── notify ─────────▶ the wrapper's `onEvent`, which may delay or drop events
+ *                    ── other effects ──▶ the node
  * @module
  */
 import type {
@@ -19,14 +20,14 @@ import type {
 
 export class InterceptedEffects<M extends Message> implements TenantEffects<M> {
   readonly #onEvent: (event: NodeEvent) => void;
-  /** Set for the current input. */
+  /** The effects of the input that is being handled. */
   #effects: (TenantEffects<M> & RouteEffects) | undefined;
 
   constructor(onEvent: (event: NodeEvent) => void) {
     this.#onEvent = onEvent;
   }
 
-  /** Reuses this object for the next input. */
+  /** Sets the effects to forward to, so that this object can be reused for the next input. */
   to(effects: TenantEffects<M>): this {
     this.#effects = effects;
     return this;

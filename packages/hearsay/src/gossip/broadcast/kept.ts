@@ -22,11 +22,11 @@ export class KeptPublications<P extends Kept> {
   readonly #maxCount: number;
   readonly #maxBytes: number;
   /**
-   * In order of arrival. Allocated on first use, because most nodes of a large experiment never
-   * store a publication.
+   * The publications in order of arrival. The queue is allocated on first use, because most nodes
+   * of a large experiment never store a publication.
    */
   private order: Fifo<KeptPublication<P>> | undefined;
-  /** By origin and number. */
+  /** The publications, indexed by origin and then by sequence number. */
   private byOrigin: Map<string, Map<number, KeptPublication<P>>> | undefined;
   private bytes = 0;
 
@@ -63,7 +63,7 @@ export class KeptPublications<P extends Kept> {
   #forget(byOrigin: Map<string, Map<number, KeptPublication<P>>>, kept: KeptPublication<P>): void {
     const { origin, number } = kept.publication;
     const byNumber = byOrigin.get(origin);
-    // A later boot of the origin may have used the number again.
+    // The origin may have reused the sequence number after a restart.
     if (byNumber?.get(number) !== kept) return;
     byNumber.delete(number);
     if (byNumber.size === 0) byOrigin.delete(origin);

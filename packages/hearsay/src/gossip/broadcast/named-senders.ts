@@ -31,8 +31,8 @@ interface Named extends Message {
 }
 
 /**
- * Datagrams whose senders stay in the table of peers, so that a conversation keeps its `PeerId`.
- * Beyond the limit, the oldest sender is released.
+ * The number of recent datagrams whose senders are kept in the peer table, so that a sender keeps
+ * its `PeerId` during a conversation. Beyond the limit, the oldest sender is released.
  */
 const MAX_RETAINED_SENDERS = 64;
 
@@ -44,7 +44,7 @@ export class NamedSenders implements Tenant<Message, PublishCommand> {
   private readonly senders: PeerId[] = [];
   readonly #peers: Peers;
   readonly #naming: NamingEffects;
-  /** Set for the current input. */
+  /** The effects of the `handle` call in progress. */
   #effects: TenantEffects | undefined;
 
   constructor(inner: Tenant<Message, PublishCommand>, { name, peers }: NamedSendersOptions) {

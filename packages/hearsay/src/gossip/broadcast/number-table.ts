@@ -1,9 +1,9 @@
 /**
  * A table of one origin's publications, indexed by sequence number.
  *
- * The numbers are consecutive, so they index a ring buffer, which is faster than a `Map` at thousands
- * of messages a second. If the numbers are far apart, as with a faulty sender, the table switches to
- * a `Map`.
+ * The numbers are consecutive, so they index a ring buffer, which is faster than a `Map` at
+ * thousands of messages a second. If the numbers are far apart, as with a faulty sender, the table
+ * switches to a `Map`.
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
@@ -11,9 +11,12 @@ interface Numbered {
   readonly number: number;
 }
 
-/** A small power of two. */
+/** The initial size of the ring buffer, which must be a power of two. */
 const MIN_SLOTS = 64;
-/** With more slots for each entry, a `Map` takes over. It bounds the wasted memory. */
+/**
+ * If the ring buffer would need more slots than this per entry, the table switches to a `Map`. This
+ * bounds the wasted memory.
+ */
 const SPARSE_SLOTS = 8;
 
 export class NumberTable<T extends Numbered> {
@@ -21,7 +24,7 @@ export class NumberTable<T extends Numbered> {
     stateClass("NumberTable", this);
   }
 
-  /** Its length is a power of two. */
+  /** The ring buffer, whose length is a power of two. */
   private slots: (T | undefined)[] = [];
   private sparse: Map<number, T> | undefined;
   size = 0;
@@ -48,7 +51,7 @@ export class NumberTable<T extends Numbered> {
     } else this.sparse.delete(number);
   }
 
-  /** All entries, in no particular order. */
+  /** Returns all entries, in no particular order. */
   values(): T[] {
     if (this.sparse !== undefined) return [...this.sparse.values()];
     return this.slots.filter((entry) => entry !== undefined);

@@ -1,29 +1,30 @@
 /**
- * Packs the payloads of a batch into one array, each after its length. Relays and logs handle a batch
- * as a whole, and only subscribers unpack it.
+ * Packs the payloads of a batch into one array, each prefixed with its length. Relays and logs
+ * handle a batch as a whole, and only subscribers unpack it.
  *
- * A length below 128 takes one byte. Other lengths take three bytes, big-endian, with the top bit set.
+ * A length below 128 takes one byte. Other lengths take three bytes, big-endian, with the top bit
+ * set.
  * @module
  */
 
 /**
- * Messages in one batch. A batch with more is invalid (`outOfRange`). The limit bounds the work for
- * one message on the wire.
+ * The number of messages in one batch. A batch with more messages is invalid (`outOfRange`). The
+ * limit bounds the work that one wire message can cause.
  */
 export const MAX_RUN_MESSAGES = 1024;
 
-/** `MAX_PAYLOAD_BYTES` of broadcast, with three bytes for the length. */
+/** The maximum size of a batch: `MAX_PAYLOAD_BYTES`, plus three bytes for the length prefix. */
 export const LONGEST_RUN_BYTES: number = (1 << 20) + 3;
 
 /** The top bit of a length's first byte. It says that two more bytes follow. */
 const LONG = 0x80;
 
-/** The bytes that a payload of this length takes in a batch. */
+/** Returns the number of bytes that a payload of this length takes in a batch. */
 export function packedSize(length: number): number {
   return length + (length < LONG ? 1 : 3);
 }
 
-/** Writes a payload, and returns where it ends. */
+/** Writes a payload with its length prefix, and returns the offset after it. */
 export function packPayload(payload: Uint8Array, target: Uint8Array, offset: number): number {
   const { length } = payload;
   let at = offset;

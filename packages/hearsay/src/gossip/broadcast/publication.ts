@@ -2,10 +2,10 @@
  * The types and wire fields that all broadcast protocols share.
  *
  *     command  publish { topic, payload }      ──▶  the protocol on the publishing node
- *     event    delivered { topic, … payload }  ◀──  the protocol on every node, including the publisher
+ *     event    delivered { topic, … payload }  ◀──  the protocol on every node, publisher included
  *
- * A publication's id consists of its origin (the publisher), the origin's start time, and a sequence
- * number. The id reveals duplicates, and gaps in the numbers reveal missing publications.
+ * A publication's id consists of its origin (the publisher), the origin's start time, and a
+ * sequence number. The id reveals duplicates, and gaps in the numbers reveal missing publications.
  * @module
  */
 import { bytes, int, optional, text, uint16, uint32, traceField } from "../../core/codec/index.ts";
@@ -60,7 +60,7 @@ export interface Delivered extends NodeEvent, Traced {
   readonly origin: string;
   readonly epoch: number;
   readonly number: number;
-  /** May be part of a larger buffer. */
+  /** The payload, which may be a view into a larger buffer. */
   readonly payload: Uint8Array;
   /** The number of links that the publication has crossed; 0 at its origin. */
   readonly hops: number;
@@ -68,15 +68,20 @@ export interface Delivered extends NodeEvent, Traced {
   readonly ageMs?: number;
 }
 
-// Each message carries the name.
-/** Bytes of a topic's name. Longer ones are refused, or invalid in a message (`tooLarge`). */
+// The name is kept short because every message carries it.
+/**
+ * The length of a topic's name in bytes. A longer name is refused, and a received message that
+ * contains one is invalid (`tooLarge`).
+ */
 export const MAX_TOPIC_BYTES = 128;
 /**
- * Bytes of a message on a topic, as much as a frame of a link holds. Larger ones are refused, or
- * invalid if received (`tooLarge`).
+ * The size of a message on a topic in bytes, which equals the capacity of one link frame. A larger
+ * message is refused when published, and invalid when received (`tooLarge`).
  */
 export const MAX_PAYLOAD_BYTES: number = 1 << 20;
-/** Counted hops. No useful overlay has more. The field on the wire has 16 bits. */
+/**
+ * The highest hop count. No useful overlay needs more hops, and the field on the wire has 16 bits.
+ */
 export const MAX_HOPS = 65_535;
 
 export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
@@ -85,7 +90,9 @@ export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
   number: uint32(),
 };
 
-/** One slab for all stored payloads: they are freed in about the order in which they came. */
+/**
+ * All stored payloads share one slab, because they are freed in roughly the order of their arrival.
+ */
 export const PAYLOADS: Slab = /* @__PURE__ */ new Slab();
 
 export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: number }> = {
@@ -95,7 +102,7 @@ export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: numb
   payload: bytes(MAX_PAYLOAD_BYTES, PAYLOADS),
 };
 
-/** The trace is last, so that it can be omitted. @internal */
+/** The publication fields with a trace, which comes last so that it can be omitted. @internal */
 export const TRACED_PUBLICATION_FIELDS: RecordTable<
   Publication & Traced & { readonly hops: number }
 > = {
@@ -103,12 +110,17 @@ export const TRACED_PUBLICATION_FIELDS: RecordTable<
   trace: traceField(),
 };
 
-/** The greatest stamp. It leaves 12 bits of a safe integer to order publishers with equal stamps. */
+/**
+ * The greatest stamp. It leaves 12 bits of a safe integer to order publishers with equal stamps.
+ */
 export const GREATEST_STAMP = 0x1ff_ffff_fffe;
 
 export const STAMP: Field<number | undefined> = optional(int(1, GREATEST_STAMP));
 
-/** A publication's key in a `Map`. The number is first, because keys differ there. */
+/**
+ * Returns a publication's key in a `Map`. The sequence number comes first, because that is where
+ * keys usually differ.
+ */
 export function keyOf({ origin, epoch, number }: PublicationId): string {
   return `${number} ${epoch} ${origin}`;
 }
@@ -127,7 +139,11 @@ export function delivered(
   return withTraceOf(publication, ageMs === undefined ? event : { ageMs, ...event });
 }
 
-/** Without a trace, `target` keeps its shape, and takes no more memory. @internal */
+/**
+ * Adds the trace to a copy of `target`. Without a trace, returns `target` itself, which keeps its
+ * object shape and takes no extra memory.
+ * @internal
+ */
 export function withTraceOf<T extends object>({ trace }: Traced, target: T): T & Traced {
   return trace === undefined ? target : { trace, ...target };
 }
@@ -142,20 +158,24 @@ export function isLargePayload(payload: Uint8Array | undefined): boolean {
 /** The estimated memory of a stored publication without its payload. */
 const OVERHEAD_BYTES = 200;
 
-/** The bytes that a stored publication counts toward a memory limit. */
+/** Returns the number of bytes that a stored publication counts toward a memory limit. */
 export function storedSizeOf(payload: Uint8Array | undefined): number {
   return OVERHEAD_BYTES + (payload?.length ?? 0);
 }
 
 /**
- * Rounded down: a message that was published after a topic was opened must not seem older. The field on
- * the wire has 32 bits, which a message in a quiet log exceeds after 49 days.
+ * Returns a publication's age in milliseconds. The age is rounded down, because a message that was
+ * published after a topic was opened must not seem to predate that. The age is also capped at the
+ * 32 bits of its wire field, which a message in an idle log exceeds after 49 days.
  */
 export function ageSince(publishedAt: Instant, now: Instant): number {
   return Math.min(0xffff_ffff, Math.max(0, Math.floor(now - publishedAt)));
 }
 
-/** An option that counts up to what a counter on the wire can hold, or has no limit. */
+/**
+ * Defines an option that accepts a count that fits in a counter on the wire, or `Infinity` for no
+ * limit.
+ */
 export function countOrInfinity(byDefault: number): OptionRow<number> {
   const { expected, parse } = option.integer<number>(1, 1_000_000, byDefault);
   return option.parsed<number>(

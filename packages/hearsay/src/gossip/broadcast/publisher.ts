@@ -20,9 +20,12 @@ export interface PublisherOptions {
 
 /** Numbers publications and detects duplicates in place of the protocol. @internal */
 export interface Sequencer {
-  /** The id and the stamp of the publication that the protocol is about to be given. */
+  /** Returns the id and the stamp of the next publication that will be passed to the protocol. */
   next(): PublicationId & Stamped;
-  /** Classifies an arrival. The sequencer records a new publication when the protocol delivers it. */
+  /**
+   * Classifies a received publication. The sequencer records a new publication only when the
+   * protocol delivers it.
+   */
   see(publication: PublicationId & Stamped, now: Instant): Sighting;
   has(origin: string, epoch: number, number: number): boolean;
 }
@@ -32,10 +35,16 @@ export class Publisher {
   readonly #name: string;
   private epoch: number;
   readonly #maxOrigins: number;
-  /** Allocated on first use, because most nodes of a large experiment never see a publication. */
+  /**
+   * The sequence numbers seen from each origin. It is allocated on first use, because most nodes of
+   * a large experiment never see a publication.
+   */
   private seen: SeenOrigins | undefined;
   private published = 0;
-  /** Overrides the windows of seen numbers, which count all older numbers as seen. */
+  /**
+   * A predicate that overrides the sliding windows of seen numbers, which treat every number below
+   * the window as seen.
+   */
   isUndelivered: ((id: PublicationId) => boolean) | undefined;
 
   constructor({ name, epoch, maxOrigins }: PublisherOptions) {
@@ -54,7 +63,7 @@ export class Publisher {
     return this.#sequencer?.next() ?? { origin: this.#name, epoch, number: published + 1 };
   }
 
-  /** Numbers a publication, and remembers it. */
+  /** Assigns the next sequence number to a publication, and marks the publication as seen. */
   publish({ topic, payload }: PublishCommand, now: Instant): Publication & Stamped {
     if (this.#sequencer !== undefined) {
       const { origin, epoch, number, stamp } = this.#sequencer.next();
@@ -96,7 +105,7 @@ export class Publisher {
     return this.has(origin, epoch, number);
   }
 
-  /** Like `hasSeen`, without an object for the id. */
+  /** Like `hasSeen`, but does not need an object for the id. */
   has(origin: string, epoch: number, number: number): boolean {
     if (this.#sequencer !== undefined) return this.#sequencer.has(origin, epoch, number);
     if (this.seen?.has(origin, epoch, number) !== true) return false;

@@ -23,10 +23,10 @@ export interface PublishRefused extends NodeEvent {
   readonly bytes: number;
 }
 
-/** Room in a frame for two names, a topic and some numbers. */
+/** The bytes of a frame that are reserved for two names, a topic and some numbers. */
 const FRAME_MARGIN_BYTES = 512;
 
-/** The largest payload on a link whose frames hold `frameBytes`. */
+/** Returns the maximum payload size on a link whose frames hold `frameBytes`. */
 export function maxLinkedPayload(frameBytes: number = MAX_PAYLOAD_BYTES): number {
   return Math.min(MAX_PAYLOAD_BYTES, frameBytes - FRAME_MARGIN_BYTES);
 }

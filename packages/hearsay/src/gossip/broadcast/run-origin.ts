@@ -1,8 +1,9 @@
 /**
- * Publisher names that are unique to one run of a node, from its start to its exit.
+ * Publisher names that are unique to one lifetime of a node, from its start to its exit.
  *
  * A restarted node numbers its publications from 1 again, so they look like duplicates unless its
- * epoch is higher. A clock cannot guarantee that, and only membership can correct an epoch.
+ * epoch is higher. A clock cannot guarantee a higher epoch, and only the membership protocol can
+ * correct an epoch.
  * @module
  */
 import type { Rng } from "../../core/kernel/index.ts";
@@ -10,8 +11,8 @@ import type { Rng } from "../../core/kernel/index.ts";
 const RUN_DIGITS = 8;
 
 /**
- * Returns a `name` for a broadcast protocol that no earlier run of the node has used, so that any
- * `epoch` will do. The result is 9 bytes longer than `name`.
+ * Returns a `name` for a broadcast protocol that the node has not used before any earlier restart,
+ * so that any `epoch` is safe to use. The result is 9 bytes longer than `name`.
  */
 export function originOfRun(name: string, rng: Rng): string {
   const digits = Array.from({ length: RUN_DIGITS }, () => rng.below(36).toString(36));

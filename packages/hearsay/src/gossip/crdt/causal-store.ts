@@ -2,17 +2,20 @@
  * The store behind observed-remove sets and multi-value registers. Each key has one row for each
  * concurrent write.
  *
- *     mine  {a1, a2, b1}  seen a1-2 b1       theirs  {a1, b2}  seen a1-2 b1-2
- *     joined  a1  in both                    a2, b1  seen by them, and gone: removed
- *             b2  not seen by me: added
+ *     local   rows {a1, a2, b1}   seen a1-2 b1
+ *     remote  rows {a1, b2}       seen a1-2 b1-2
+ *
+ *     joined  a1       kept, because both replicas have it
+ *             a2, b1   removed, because the remote replica has seen them and has no rows for them
+ *             b2       added, because the local replica has not seen it
  *
  * A removal leaves no tombstone: a dot that has been seen and has no row counts as removed, so
  * removed rows never reappear.
  *
- * A context that contains a dot must also contain every dot that this write removed. Otherwise two
- * replicas could have equal contexts and different values. No replica remembers which dots a row
- * replaced, so a delta that replaces such a row reports all removed dots. Removed dots are
- * adjacent, so they need few ranges.
+ * A causal context that contains a write's dot must also contain every dot that the write removed.
+ * Otherwise two replicas could have equal contexts and different values. No replica remembers which
+ * dots a row replaced. So if a delta replaces a row that had itself replaced other rows, the delta
+ * reports all removed dots. Removed dots are adjacent, so they need few ranges.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -21,20 +24,20 @@ import { DeltaStore } from "./delta-store.ts";
 import { DotSet } from "./dots.ts";
 
 /**
- * Concurrent values of one key, enough for one from each node of a large cluster. More are refused
- * (`tooManyEntries`).
+ * The number of concurrent values of one key, which is enough for one value from each node of a
+ * large cluster. Further values are refused (`tooManyEntries`).
  */
 const MAX_SIBLINGS = 1024;
 
-/** What `keys()` of a `Map` returns; compilers before TypeScript 5.6 do not know `MapIterator`. */
+/** The return type of `Map.keys()`. Compilers before TypeScript 5.6 do not know `MapIterator`. */
 export type KeyIterator = ReturnType<Map<string, unknown>["keys"]>;
 
 export abstract class CausalStore<V> extends DeltaStore<V> {
   readonly #rows = new Map<string, readonly Row<V>[]>();
-  /** The row of each live dot, so that a removal finds it. */
+  /** The row of each live dot, so that a removal can find the row by its dot. */
   readonly #live = new Map<string, Map<number, Row<V>>>();
   #liveCount = 0;
-  /** Dots that were seen and have no row. */
+  /** The dots that have been seen and have no row. */
   readonly #gone = new DotSet();
 
   protected get entryCount(): number {
@@ -61,7 +64,10 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
     for (const siblings of this.#rows.values()) yield* siblings;
   }
 
-  /** All but the rows that both have. */
+  /**
+   * The context of a complete delta has all seen dots, except those of rows that both replicas
+   * have.
+   */
   protected override told(theirs: DotSet): DotSet {
     const told = this.seen.minus(theirs);
     told.addAll(this.#gone);
@@ -78,7 +84,7 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
     return claimed.minus(DotSet.of(refused));
   }
 
-  /** Puts one row in the place of all that is known here. */
+  /** Replaces all rows that this replica has for the key with one new row. */
   protected replace(key: string, value: V): Delta<V> {
     const siblings = this.siblings(key);
     return this.mutate(key, siblings.length === 0 ? 0 : 1, value, this.#superseded(siblings));
@@ -113,7 +119,7 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
     this.#gone.addAll(told.minus(DotSet.of([...fresh, ...kept])));
     for (const row of fresh) {
       const numbers = this.#live.get(row.replica) ?? new Map<number, Row<V>>();
-      // Only a liar uses a dot twice.
+      // Only a faulty or malicious replica uses a dot twice.
       if (numbers.has(row.number)) continue;
       this.#live.set(row.replica, numbers.set(row.number, row));
       this.#rows.set(row.key, [...this.siblings(row.key), row].sort(byDot));
@@ -124,7 +130,10 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
     return [...changed];
   }
 
-  /** The rows whose dots are in a set, found by the shorter way. */
+  /**
+   * Returns the rows whose dots are in the set. It iterates over the rows or over the set,
+   * whichever is smaller.
+   */
   #among(told: DotSet): Row<V>[] {
     if (told.size > this.#liveCount) {
       return [...this.rows()].filter((row) => told.has(row.replica, row.number));
@@ -144,7 +153,7 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
   }
 }
 
-/** The same order at every replica. */
+/** Sorts rows in the same order on every replica. */
 function byDot(a: Row<unknown>, b: Row<unknown>): number {
   if (a.replica !== b.replica) return a.replica < b.replica ? -1 : 1;
   return a.number - b.number;

@@ -14,11 +14,11 @@ import type { AbsorbedSum, Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { runsOf } from "./dots.ts";
 import { OrderedStore } from "./ordered-store.ts";
 
-/** Greatest sum of a counter: the greatest safe integer. */
+/** The greatest sum of a counter, which is the greatest safe integer. */
 const MAX_SUM = Number.MAX_SAFE_INTEGER;
 
 abstract class Counter extends OrderedStore<number> {
-  /** Exact also while it is greater than any safe integer. */
+  /** The total is a bigint, so that it stays exact even while it exceeds the safe integers. */
   #sum = 0n;
 
   /** The sum of all known additions of all replicas. */
@@ -26,7 +26,7 @@ abstract class Counter extends OrderedStore<number> {
     return Number(this.#sum);
   }
 
-  /** What one replica has added. */
+  /** Returns the sum that the given replica has added. */
   of(replica: string): number {
     return this.row(replica)?.value ?? 0;
   }
@@ -35,21 +35,25 @@ abstract class Counter extends OrderedStore<number> {
     this.#sum += BigInt(row?.value ?? 0) - BigInt(known?.value ?? 0);
   }
 
-  /** Each replica writes its own sum alone. */
+  /** Refuses a row unless it is the sum of the replica that wrote it. */
   protected override refusal(row: Row<number>): RefusalReason | undefined {
     const { key, replica, number, order, value } = row;
     const isOwn = key === replica && order === number && Number.isSafeInteger(value);
     return isOwn ? undefined : "illFormed";
   }
 
-  /** @throws HearsayError `ERR_STATE` when the sum of this replica would be no safe integer. */
+  /** @throws HearsayError `ERR_STATE` if this replica's sum would no longer be a safe integer */
   protected add(amount: number): Delta<number> {
     const { replica } = this;
-    // A sum that was lost with a state must not be less than one that others have.
+    // The order is the write's sequence number, so the new sum wins over any earlier sum that other
+    // replicas still have, even if this replica has lost that row.
     return this.write(replica, this.seen.highest(replica) + 1, this.#sumWith(replica, amount));
   }
 
-  /** Adds to a sum under another name, which only this replica writes. @throws HearsayError `ERR_STATE` */
+  /**
+   * Adds to a sum that is stored under another name, and that only this replica writes.
+   * @throws HearsayError `ERR_STATE`
+   */
   protected addTo(name: string, amount: number): Delta<number> {
     const known = this.row(name);
     const row = sumRow(name, (known?.number ?? 0) + 1, this.#sumWith(name, amount));
@@ -99,9 +103,10 @@ export class PNCounter extends Counter {
   }
 
   /**
-   * Returns these rows, plus the tombstones of the sums that they have absorbed. Versions before
-   * 0.2 added the sum of a leaving node to their own, and snapshots can still hold such rows. A
-   * replica that missed the transfer would otherwise count the sum twice.
+   * Returns the given rows, plus the tombstones of the sums that those rows have absorbed. In
+   * versions before 0.2, a node added the sum of a leaving node to its own sum, and snapshots can
+   * still hold such rows. Without the tombstone, a replica that missed the transfer would count the
+   * sum twice.
    */
   withImplied(rows: readonly Row<number>[]): readonly Row<number>[] {
     const emptied = rows.flatMap(({ absorbed = [] }) => absorbed).map(emptiedRow);
@@ -109,14 +114,14 @@ export class PNCounter extends Counter {
   }
 
   /**
-   * Removes the tombstones of sums that were emptied before this time, and returns their number.
+   * Removes the tombstones of sums that were emptied before `beforeMs`, and returns their number.
    */
   forget(beforeMs: number): number {
     const keys = Array.from(this.rows(), ({ key }) => key);
     return this.forgetWhere(keys, (row) => this.isForgotten(row, beforeMs));
   }
 
-  /** Whether a sum was emptied before this time. */
+  /** Whether the row is the tombstone of a sum that was emptied before `beforeMs`. */
   isForgotten({ value, arrived }: Row<number>, beforeMs: number): boolean {
     return value === 0 && arrived !== undefined && arrived < beforeMs;
   }
@@ -126,23 +131,26 @@ export class PNCounter extends Counter {
     return !this.holds(key) && this.seen.has(replica, number);
   }
 
-  /** Creates a new tombstone for such a sum, for replicas that still have the sum. */
+  /**
+   * Creates a new tombstone for a sum for which `wasDeleted` is true, so that replicas that still
+   * have the sum remove it.
+   */
   deleteAgain({ replica }: Row<number>, nowMs: number): void {
     this.put(emptiedRow({ replica, number: this.seen.highest(replica) + 1, arrived: nowMs }));
   }
 
-  /** Emptied sums are never forgotten early. */
+  /** Returns 0, because the tombstones of emptied sums are never garbage-collected early. */
   middleDeletionMs(): number {
     return 0;
   }
 }
 
-/** The row of a sum after the given number of additions. */
+/** Returns the row of a sum after the given number of additions. */
 export function sumRow(name: string, number: number, value: number): Row<number> {
   return { key: name, replica: name, number, order: number, value };
 }
 
-/** The row of a sum that was emptied. */
+/** Returns the tombstone of a sum that was emptied. */
 export function emptiedRow({ replica, number, arrived }: AbsorbedSum): Row<number> {
   return { ...sumRow(replica, number, 0), arrived };
 }

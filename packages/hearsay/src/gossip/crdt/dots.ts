@@ -16,14 +16,16 @@ import { RunList, subtractRuns } from "./run-list.ts";
 /** Identifies one mutation across all replicas. */
 export interface Dot {
   readonly replica: string;
-  /** Counts the replica's mutations from 1. */
+  /** The sequence number of the mutation on its replica, starting at 1. */
   readonly number: number;
 }
 
 /** A dot set as plain data, with replicas sorted by UTF-16 code units. */
 export type DotRuns = readonly (readonly [replica: string, runs: readonly number[]])[];
 
-/** The context of a write to one key, as plain data. It has one or two dots. */
+/**
+ * Returns the causal context of a write to one key, as plain data. The context has one or two dots.
+ */
 export function runsOf(dot: Dot, other?: Dot): DotRuns {
   const runs = [dot.replica, [dot.number, dot.number]] as const;
   if (other === undefined) return [runs];
@@ -35,21 +37,21 @@ export function runsOf(dot: Dot, other?: Dot): DotRuns {
   return [[dot.replica, last - first < 2 ? [first, last] : [first, first, last, last]]];
 }
 
-/** A set of writes, each known by its replica and number, stored as ranges. */
+/** A set of writes, each identified by its replica and sequence number, stored as ranges. */
 export class DotSet {
   readonly #lists = new Map<string, RunList>();
   #runCount = 0;
-  /** The replica behind all others, if that is known. */
+  /** The last replica in the iteration order of `#lists`, if it is known. */
   #last: string | undefined;
 
-  /** Makes a set of ranges. */
+  /** Creates a set from ranges. */
   static from(runs: DotRuns): DotSet {
     const set = new DotSet();
     set.addRuns(runs);
     return set;
   }
 
-  /** Makes a set of single dots. */
+  /** Creates a set from individual dots. */
   static of(dots: Iterable<Dot>): DotSet {
     const set = new DotSet();
     for (const { replica, number } of dots) set.add(replica, number);
@@ -61,7 +63,7 @@ export class DotSet {
     return this.#lists.size;
   }
 
-  /** Ranges that the set consists of. */
+  /** The number of ranges that the set consists of. */
   get runCount(): number {
     return this.#runCount;
   }
@@ -77,7 +79,9 @@ export class DotSet {
     return size;
   }
 
-  /** The highest number of a replica, or 0. */
+  /**
+   * Returns the highest sequence number of a replica, or 0 if the set has no dot of that replica.
+   */
   highest(replica: string): number {
     return this.#lists.get(replica)?.highest ?? 0;
   }
@@ -117,12 +121,12 @@ export class DotSet {
     for (const [replica, { runs }] of other.#lists) this.#union(replica, runs);
   }
 
-  /** Adds all dots of plain data. */
+  /** Adds all dots of a set that is given as plain data. */
   addRuns(runs: DotRuns): void {
     for (const [replica, numbers] of runs) if (numbers.length > 0) this.#union(replica, numbers);
   }
 
-  /** The dots of this set that the other one does not have. */
+  /** Returns the dots of this set that are not in `other`. */
   minus(other: DotSet): DotSet {
     const rest = new DotSet();
     for (const [replica, { runs }] of this.#lists) {
@@ -132,7 +136,7 @@ export class DotSet {
     return rest;
   }
 
-  /** The dots that both sets have. */
+  /** Returns the dots that are in both sets. */
   intersection(other: DotSet): DotSet {
     return this.minus(this.minus(other));
   }
@@ -147,13 +151,14 @@ export class DotSet {
     }
   }
 
-  /** A copy as plain data. */
+  /** Returns a copy of the set as plain data. */
   toRuns(): DotRuns {
     return this.inOrder().toSorted(([a], [b]) => (a < b ? -1 : 1));
   }
 
   /**
-   * The set as plain data, with replicas in the order of `renew`: the most recent writer is last.
+   * Returns the set as plain data, with replicas in the order of `renew`, so that the most recent
+   * writer is last.
    */
   inOrder(): DotRuns {
     return [...this.#lists].map(([replica, { runs }]) => [replica, [...runs]] as const);

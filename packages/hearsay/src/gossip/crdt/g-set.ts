@@ -7,7 +7,7 @@ import type { Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { OrderedStore } from "./ordered-store.ts";
 
 export class GSet extends OrderedStore<true> {
-  /** Number of elements. */
+  /** The number of elements. */
   get size(): number {
     return this.entryCount;
   }
@@ -17,7 +17,7 @@ export class GSet extends OrderedStore<true> {
     return this.holds(element);
   }
 
-  /** All elements. */
+  /** Returns an iterator over all elements. */
   *values(): IterableIterator<string> {
     for (const { key } of this.rows()) yield key;
   }

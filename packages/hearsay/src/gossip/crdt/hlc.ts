@@ -2,24 +2,28 @@
  * The hybrid logical clock of Kulkarni, Demirbas, Madappa, Avva and Leone (2014): timestamps
  * ("stamps") that respect causality and stay close to the wall clock.
  *
- *     stamp    ┌────────── ms since 1970: 42 bits ──────────┬─ count: 11 bits ─┐      one safe integer
+ *     stamp    ┌────────── ms since 1970: 42 bits ──────────┬─ count: 11 bits ─┐  one safe integer
  *
- *     tick     max(last + 1, wall)                     own: greater than all that were seen
- *     observe  last = max(last, theirs)                received: unless it is too far ahead of the wall clock
+ *     tick     last = max(last + 1, wall)   a local stamp is greater than all stamps seen so far
+ *     observe  last = max(last, received)   unless the stamp is too far ahead of the wall clock
  *
  * The count overflows into the next millisecond after 2,048 stamps. If the wall clock goes back,
- * stamps keep increasing by their count until it has caught up. A stamp that is more than
- * `maxDriftMs` ahead of both the wall clock and all seen stamps is refused and does not advance the
- * clock, so one replica with a wrong clock cannot move the clocks of the others.
+ * stamps keep increasing by their count until the wall clock has caught up. A stamp that is more
+ * than `maxDriftMs` ahead of both the wall clock and all seen stamps is refused and does not
+ * advance the clock, so one replica with a wrong clock cannot move the clocks of the other
+ * replicas.
  * @module
  */
 import { checkInteger, MINUTE_MS, option, optionTable } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import type { DeletedKeys } from "./row-table.ts";
 
-/** Stamps of one millisecond. A safe integer has 11 bits beside the 42 of the time. */
+/**
+ * The number of stamps per millisecond. A safe integer has 11 bits left after the 42 bits of the
+ * time.
+ */
 const STAMPS_PER_MS = 2048;
-/** The year 2109, where the bits end. */
+/** The greatest time that fits in 42 bits, which is in the year 2109. */
 const LAST_MS = 4_398_046_511_103;
 
 /**
@@ -27,31 +31,35 @@ const LAST_MS = 4_398_046_511_103;
  */
 export const LAST_STAMP: number = stampOf(4_102_444_800_000);
 
-/** Times of a row besides its stamp, in ms since 1970. */
+/** The times that a row has in addition to its stamp, in ms since 1970. */
 export interface RowTimes {
-  /** When the row arrived at this replica, if its stamp does not show when it was written. */
+  /**
+   * The time at which the row arrived at this replica, if its stamp does not show when it was
+   * written.
+   */
   readonly arrived?: number | undefined;
-  /** When the row's value expires. */
+  /** The time at which the row's value expires. */
   readonly expires?: number | undefined;
 }
 
 /** The stamp and the times of a row. */
 export interface AgedRow extends RowTimes {
-  /** A stamp. */
+  /** The row's stamp from the hybrid logical clock. */
   readonly order: number;
 }
 
 /** Options of `HybridClock`. */
 export interface HybridClockOptions {
   /**
-   * How far another node's stamp may be ahead of the wall clock. Choose more than the clock skew in
-   * the cluster, and less than you are willing to wait after a clock was wrong.
+   * How far another node's stamp may be ahead of the wall clock, in milliseconds. Choose more than
+   * the clock skew in the cluster, and less than the time you are willing to wait for recovery
+   * after a clock was wrong.
    * @default 60000
    */
   readonly maxDriftMs?: number;
 }
 
-/** Clocks with NTP differ by far less than a minute. */
+/** The default is generous, because clocks that use NTP differ by far less than a minute. */
 export const HYBRID_CLOCK_OPTIONS: OptionTable<Required<HybridClockOptions>> = optionTable({
   maxDriftMs: option.integer<number>(0, LAST_MS, MINUTE_MS),
 });
@@ -70,8 +78,8 @@ export function stampMs(stamp: number): number {
 }
 
 /**
- * The highest stamp of these rows. Stamps in the future are ignored, so that they do not advance
- * the clock.
+ * Returns the highest stamp of these rows. Stamps in the future are ignored, so that they do not
+ * advance the clock.
  */
 export function latestStamp(rows: readonly AgedRow[]): number {
   return rows.reduce((last, { order, arrived }) => {
@@ -79,16 +87,19 @@ export function latestStamp(rows: readonly AgedRow[]): number {
   }, 0);
 }
 
-/** The times of a row that has them. */
+/** Returns the given times as `RowTimes`, or `undefined` if neither time is set. */
 export function timesOf(arrived?: number, expires?: number): RowTimes | undefined {
   if (arrived === undefined) return expires === undefined ? undefined : { expires };
   return expires === undefined ? { arrived } : { arrived, expires };
 }
 
-/** Keys that are looked at to find a middle age. The median is then right within a few percent. */
+/**
+ * The number of keys that are sampled to estimate the median age. The estimate is then accurate to
+ * within a few percent.
+ */
 const SAMPLES = 1000;
 
-/** The median age of these keys, estimated from a sample; 0 if there are no keys. */
+/** Returns the median age of these keys, estimated from a sample, or 0 if there are no keys. */
 export function middleAge(keys: DeletedKeys, ageOf: (key: string) => number | undefined): number {
   const ages: number[] = [];
   const step = Math.max(1, Math.floor(keys.size / SAMPLES));
@@ -99,7 +110,7 @@ export function middleAge(keys: DeletedKeys, ageOf: (key: string) => number | un
   return ages.sort((a, b) => a - b)[ages.length >> 1] ?? 0;
 }
 
-/** The count of a stamp among those of the same millisecond. */
+/** Returns the logical count of a stamp, which orders the stamps of the same millisecond. */
 export function stampCount(stamp: number): number {
   return stamp % STAMPS_PER_MS;
 }
@@ -115,12 +126,12 @@ export class HybridClock {
     this.maxDriftMs = HYBRID_CLOCK_OPTIONS.resolve({ maxDriftMs }).maxDriftMs;
   }
 
-  /** The greatest stamp made or observed. */
+  /** The greatest stamp that this clock has created or observed. */
   get last(): number {
     return this.#last;
   }
 
-  /** Stamps that were too far ahead. */
+  /** The number of stamps that were refused because they were too far ahead. */
   get refused(): number {
     return this.#refused;
   }
@@ -134,8 +145,8 @@ export class HybridClock {
   }
 
   /**
-   * A new stamp, greater than any before.
-   * @throws HearsayError `ERR_OPTION` `wallMs` is not a time in this century.
+   * Returns a new stamp that is greater than all earlier stamps.
+   * @throws HearsayError `ERR_OPTION` if `wallMs` is negative or beyond the year 2109
    */
   tick(wallMs: number): number {
     const ms = Math.floor(wallMs);
@@ -152,7 +163,7 @@ export class HybridClock {
     return this.#after(this.tick(wallMs), replaced, wallMs);
   }
 
-  /** What `tickAfter` would return. The clock stays as it is. */
+  /** Returns what `tickAfter` would return, without advancing the clock. */
   peekAfter(replaced: number, wallMs: number): Pick<AgedRow, "order" | "arrived"> {
     return this.#after(Math.max(this.#last + 1, stampOf(Math.floor(wallMs))), replaced, wallMs);
   }
@@ -174,20 +185,21 @@ export class HybridClock {
   }
 
   /**
-   * The time from which a row's age counts, in ms since 1970: its write time, or its expiry time if
-   * that is later. If the stamp is still too far ahead of the wall clock, the row's arrival time is
-   * used instead.
+   * Returns the time from which a row's age is measured, in ms since 1970: its write time, or its
+   * expiry time if that is later. If the stamp is still too far ahead of the wall clock, the row's
+   * arrival time is used instead.
    */
   ageOf({ order, arrived = 0, expires = 0 }: AgedRow, wallMs: number): number {
     const written = stampMs(order);
-    // A writer whose clock is behind takes its own stamp for one from the future, and notes too early a time.
+    // A writer whose clock is behind mistakes its own stamp for a future one, and records an
+    // arrival time that is too early. So use `arrived` alone only while the stamp is still ahead.
     const isAhead = arrived > 0 && written > wallMs + this.maxDriftMs;
     return Math.max(isAhead ? arrived : Math.max(written, arrived), expires);
   }
 
   /**
-   * Whether a stamp was made since `sinceMs`. A stamp that is too far ahead of the wall clock can
-   * be of any age.
+   * Whether a stamp was created at or after `sinceMs`. A stamp that is too far ahead of the wall
+   * clock does not count as recent, because it can be of any age.
    */
   isRecent(stamp: number, sinceMs: number, wallMs: number): boolean {
     const written = stampMs(stamp);
@@ -199,7 +211,7 @@ export class HybridClock {
     return this.#last;
   }
 
-  /** Continues after the latest saved stamp. */
+  /** Restores the clock, so that it continues after the saved stamp. */
   restore(last: number): void {
     this.#last = Math.max(this.#last, last);
   }

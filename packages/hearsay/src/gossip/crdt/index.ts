@@ -1,6 +1,6 @@
 /**
- * Replicated values that merge: counters, sets, registers and maps. Pure state; your protocol
- * carries the deltas.
+ * Conflict-free replicated data types: counters, sets, registers and maps. They only hold state, so
+ * your protocol must transport the deltas.
  * @see docs/protocols/crdts.md
  * @module
  */

@@ -3,8 +3,9 @@
  *
  *     record   slot 4 │ key length 2 │ bytes per character 1 │ value length 2 │ key │ value
  *
- * A record is never overwritten, so a view of a value stays valid for as long as its reader keeps it. Space is reclaimed by copying the
- * live records out of a chunk and leaving the chunk to the garbage collector.
+ * A record is never overwritten, so a view of a value stays valid for as long as its reader keeps
+ * it. Space is reclaimed by copying the live records out of a chunk and leaving the chunk to the
+ * garbage collector.
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
@@ -13,19 +14,29 @@ import { stateClass } from "../../core/kernel/index.ts";
 export interface Chunk {
   readonly bytes: Uint8Array;
   used: number;
-  /** Bytes of the records that were released. */
+  /** The total size of the released records, in bytes. */
   garbage: number;
 }
 
 const HEADER_BYTES = 9;
 const NO_VALUE = 0xffff;
 const [SMALLEST_CHUNK, LARGEST_CHUNK] = [256, 64 << 10];
-/** Compaction starts when the garbage exceeds this share of the live bytes. The weights of rows include it. @internal */
+/**
+ * Compaction starts when the garbage exceeds this fraction of the live bytes. The memory estimates
+ * of rows include this overhead.
+ * @internal
+ */
 export const GARBAGE_SHARE: number = 1 / 4;
-/** A small table is not compacted for less garbage than this. */
+/**
+ * The bytes of garbage that are always tolerated, so that a small table is not compacted
+ * constantly.
+ */
 const TOLERATED_GARBAGE = 2048;
 
-/** An array for each length of a short key, so that decoding it allocates only the string. */
+/**
+ * A reusable array for each length of a short key, so that decoding a key allocates only the
+ * string.
+ */
 const SCRATCH_CODES: readonly number[][] = /* @__PURE__ */ Array.from({ length: 65 }, () => []);
 
 /** @internal */
@@ -35,12 +46,12 @@ export class KeyArena {
   }
 
   readonly chunks: (Chunk | undefined)[] = [];
-  /** The chunk that receives new records; -1 if there is none. */
+  /** The index of the chunk that receives new records, or -1 if there is none. */
   current = -1;
   private live = 0;
   private garbage = 0;
   private readonly freeChunks: number[] = [];
-  /** Where the search for a sparse chunk continues. */
+  /** The index at which the search for a sparse chunk continues. */
   private cursor = 0;
 
   /** Appends a record to the `current` chunk, and returns its offset. */
@@ -79,7 +90,10 @@ export class KeyArena {
     return this.garbage > GARBAGE_SHARE * this.live + TOLERATED_GARBAGE;
   }
 
-  /** Empties one sparse chunk, and reports the new offset of each of its records in the `current` chunk. Requires `needsCompaction`. */
+  /**
+   * Moves the live records of one sparse chunk to the `current` chunk, and reports each new offset
+   * to `moved`. Call it only if `needsCompaction` is true.
+   */
   compact(moved: (slot: number, start: number) => void): void {
     const index = this.findSparse();
     const { bytes, used, garbage } = this.chunks[index] as Chunk;
@@ -96,7 +110,10 @@ export class KeyArena {
     this.drop(index);
   }
 
-  /** Some chunk has at least the average share of garbage. */
+  /**
+   * Returns the index of a sparse chunk. The loop terminates, because some chunk has at least the
+   * average fraction of garbage.
+   */
   private findSparse(): number {
     for (;;) {
       const chunk = this.chunks[this.cursor];
@@ -116,7 +133,8 @@ export class KeyArena {
   private reserve(size: number): number {
     let chunk = this.current < 0 ? undefined : this.chunks[this.current];
     if (chunk === undefined || chunk.used + size > chunk.bytes.length) {
-      // A whole number of such records, so that records of one size leave no gap at the end.
+      // Size the chunk as a multiple of this record, so that records of equal size leave no gap at
+      // its end.
       const wanted = Math.min(LARGEST_CHUNK, Math.max(SMALLEST_CHUNK, 4 * size, this.live / 8));
       chunk = { bytes: new Uint8Array(size * Math.ceil(wanted / size)), used: 0, garbage: 0 };
       this.current = this.freeChunks.pop() ?? this.chunks.length;

@@ -1,24 +1,27 @@
 /**
- * Finds the keys with a prefix: a B-tree of two levels whose leaves are not sorted.
+ * An index that finds the keys with a given prefix. It is a two-level B-tree whose leaves are not
+ * sorted.
  *
- *     bounds    ""          "user:17"     "user:52"       sorted; the least key that each leaf may hold
- *     leaves    [entries]   [entries]     [entries]       in any order
+ *     bounds    ""          "user:17"     "user:52"     sorted; the lower bound of each leaf's keys
+ *     leaves    [entries]   [entries]     [entries]     the entries of a leaf are in any order
  *     entry     code │ slot
  *
- * An insertion is a binary search and an append. The code abbreviates the key, so that splits and listings rarely read keys that they
- * do not need. In a large table, each such read would wait for memory twice.
- * @see Graefe and Larson 2001, B-tree Indexes and CPU Caches ("poor man's normalized keys"); docs/protocols/maps.md#packed-rows
+ * An insertion is a binary search and an append. An entry's code is an integer abbreviation of its
+ * key, so that splits and listings rarely read keys that they do not need. In a large table, each
+ * such read would cost two cache misses.
+ * @see Graefe and Larson 2001, B-tree Indexes and CPU Caches ("poor man's normalized keys");
+ * docs/protocols/maps.md#packed-rows
  * @module
  */
 
-/** The keys, by slot. @internal */
+/** Gives access to the key in each slot. @internal */
 export interface SlotKeys {
-  /** A key, or its first `length` characters. */
+  /** Returns the key in a slot, or only its first `length` characters. */
   keyAt(slot: number, length?: number): string;
 }
 
 interface Leaf {
-  /** A prefix of most keys. The codes have the characters after it. */
+  /** A prefix that most keys of the leaf share. The codes encode the characters that follow it. */
   readonly stem: string;
   readonly entries: Int32Array;
   count: number;
@@ -29,7 +32,10 @@ export const LEAF_KEYS = 512;
 
 /** A code has four digits of seven bits, and so is a small integer in V8. */
 const [DIGITS, DIGIT_BITS] = [4, 7];
-/** The digit of any character from `~` on, and of all characters after it. Digit 0 is the end of the key. */
+/**
+ * The digit that stands for any character from `~` upward, and for all characters that follow such
+ * a character in the key. Digit 0 marks the end of the key.
+ */
 const INEXACT = 0x7f;
 /** The codes of keys that do not start with the stem. */
 const [BEFORE_STEM, AFTER_STEM] = [-1, 0x0fff_ffff];
@@ -39,7 +45,10 @@ export class KeyRanges {
   readonly #keys: SlotKeys;
   readonly #bounds: string[] = [""];
   readonly #leaves: Leaf[] = [newLeaf("")];
-  /** The result of the last search, because keys often arrive nearly in order. */
+  /**
+   * The leaf that the last search found. It is tried first, because keys often arrive nearly
+   * sorted.
+   */
   #last = 0;
 
   constructor(keys: SlotKeys) {
@@ -64,7 +73,10 @@ export class KeyRanges {
     this.#mergeIfSparse(at - 1);
   }
 
-  /** The slots of all keys with a prefix and of a few others, or `undefined` if there are more than `most`. */
+  /**
+   * Returns the slots of all keys with the prefix, and possibly of a few other keys. Returns
+   * `undefined` if there are more than `most` slots.
+   */
   near(prefix: string, most: number): number[] | undefined {
     const found: number[] = [];
     let at = this.#find(prefix);
@@ -81,7 +93,7 @@ export class KeyRanges {
     return found;
   }
 
-  /** The last leaf whose bound is not greater than the key. */
+  /** Returns the index of the last leaf whose bound is not greater than the key. */
   #find(key: string): number {
     const bounds = this.#bounds;
     const last = this.#last;
@@ -99,7 +111,7 @@ export class KeyRanges {
     return (this.#last = low);
   }
 
-  /** Returns false if the median code does not divide the keys well. */
+  /** Splits a leaf at its median code. Returns false if that code does not divide the keys well. */
   #splitByCodes(at: number, leaf: Leaf): boolean {
     const { stem, entries } = leaf;
     const codes = new Int32Array(LEAF_KEYS);
@@ -120,7 +132,7 @@ export class KeyRanges {
     return true;
   }
 
-  /** Also gives each half a new stem. */
+  /** Splits a leaf at its median key, and gives each half a new stem. */
   #splitByKeys(at: number, leaf: Leaf): void {
     const sorted = this.#keysOf(leaf).sort((a, b) => (a.key < b.key ? -1 : 1));
     const right = sorted.splice(LEAF_KEYS / 2);
@@ -158,7 +170,10 @@ function newLeaf(stem: string): Leaf {
   return { stem, entries: new Int32Array(2 * LEAF_KEYS), count: 0 };
 }
 
-/** The stem is a character shorter than it could be, so that it also fits the neighbours of these keys. */
+/**
+ * Builds a leaf from sorted keys. The stem is one character shorter than their common prefix, so
+ * that it also fits keys that sort near them.
+ */
 function leafOf(sorted: readonly SlotKey[]): Leaf {
   const first = (sorted[0] as SlotKey).key;
   const last = (sorted.at(-1) as SlotKey).key;
@@ -174,7 +189,9 @@ function append(leaf: Leaf, code: number, slot: number): void {
   leaf.entries[2 * leaf.count++ + 1] = slot;
 }
 
-/** A greater key never has a smaller code. */
+/**
+ * Returns the code of a key. The encoding preserves order: a greater key never has a smaller code.
+ */
 function codeOf(key: string, stem: string): number {
   if (!key.startsWith(stem)) return key < stem ? BEFORE_STEM : AFTER_STEM;
   let code = 0;

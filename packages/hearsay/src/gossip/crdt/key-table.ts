@@ -1,12 +1,14 @@
 /**
- * A hash table from strings to bytes that has no JavaScript object per key, so the garbage collector has nothing to trace or move.
+ * A hash table from strings to bytes that has no JavaScript object per key, so the garbage
+ * collector has nothing to trace or move.
  *
  *     key ──hash──▶ bucket ──chain──▶ slot ──▶ record in the `KeyArena`
  *                                      ├─ previous, next: the order of insertion
  *                                      └─ the owner's `NumberColumn`s
  *
- * A key keeps its slot, a positive integer, until it is deleted. The table grows by linear hashing (Litwin 1980): each new slot splits
- * two buckets, so no insertion rehashes the table. Iteration behaves like that of a `Map`.
+ * A key keeps its slot, a positive integer, until it is deleted. The table grows by linear hashing
+ * (Litwin 1980): each new slot splits two buckets, so no insertion rehashes the table. Iteration
+ * behaves like that of a `Map`.
  * @see docs/protocols/maps.md#packed-rows
  * @module
  */
@@ -30,23 +32,37 @@ const FIELDS = 7;
 /** With short chains, a missing key rarely costs a second cache miss. */
 const BUCKETS_PER_SLOT = 2;
 
-/** A smaller table stays in the processor's cache. */
+/** A table with fewer keys than this fits in the CPU cache. */
 const CACHED_KEYS = 4096;
-/** Sorting a found key into the order of insertion costs as much as skipping this many keys. */
+/**
+ * Sorting one search result into insertion order costs as much as skipping this many keys in a
+ * scan.
+ */
 const SCAN_FACTOR = 16;
 
 const PAGE_BITS = 10;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
-/** Larger values keep their own array: its overhead is then less than the garbage that compaction tolerates. @internal */
+/**
+ * A value larger than this is stored in its own array, because the array's overhead is then less
+ * than the garbage that compaction tolerates.
+ * @internal
+ */
 export const PACKED_VALUE_BYTES = 1024;
 
-/** What only reads use. It is not state: a replay makes no reads. */
+/**
+ * The cache and the index that only reads use. They are not part of the saved state, because a
+ * replay performs no reads.
+ */
 interface ReadAids {
   readonly cache: ValueCache;
   ranges: KeyRanges | undefined;
 }
 
-/** A place in the order of insertion. While one of the keys stays there, no scan is needed to find the serial number. @internal */
+/**
+ * A position in the insertion order. As long as one of the two keys stays in place, the position is
+ * found without scanning for the serial number.
+ * @internal
+ */
 export interface KeyPlace {
   readonly key: string;
   readonly previousKey: string | undefined;
@@ -60,39 +76,49 @@ export class KeyTable {
   }
 
   size = 0;
-  /** Keeps outsiders from choosing keys that collide. It may change only while the table is empty. */
+  /**
+   * The hash seed, which keeps attackers from choosing keys that collide. It may change only while
+   * the table is empty.
+   */
   seed: number;
   /** Slot 0 means "none", and is the head of the circular list of all keys. */
   private readonly pages: Int32Array[] = [new Int32Array(2 * FIELDS)];
-  /** Slots in use or free. */
+  /** The number of allocated slots, including free slots. */
   private slotCount = 1;
   /** The first slot of each bucket. */
   private buckets: (Int32Array | undefined)[] = [new Int32Array(2)];
   private bucketCount = 1;
-  /** Free slots are linked by `CHAIN`. */
+  /** The head of the list of free slots, which are linked through their `CHAIN` field. */
   private firstFree = 0;
-  /** Each insertion has the next serial number, by which an iterator finds its place after deletions. */
+  /**
+   * The serial number of each slot. Each insertion gets the next number, which lets an iterator
+   * find its position after deletions.
+   */
   private readonly serials = new NumberColumn();
   private lastSerial = 0;
   private readonly arena = new KeyArena();
   private readonly largeValues = new Map<number, Uint8Array>();
-  /** Not enumerable, so that `saveState` skips it. */
+  /** The property is not enumerable, so that `saveState` skips it. */
   declare private aids: ReadAids | undefined;
 
   constructor(seed = 0) {
     this.seed = seed | 0;
   }
 
-  /** Gives an empty table the buckets for this many keys, so that inserting them splits none. */
+  /**
+   * Preallocates the buckets for this many keys in an empty table, so that inserting the keys
+   * splits no bucket.
+   */
   reserve(keys: number): void {
     const wanted = BUCKETS_PER_SLOT * keys;
     if (this.size > 0 || wanted <= Math.max(this.bucketCount, PAGE_MASK)) return;
-    // The pages are allocated when they are used, because 2,000 allocations would block the event loop.
+    // The pages are allocated on first use, because 2,000 allocations at once would block the event
+    // loop.
     this.buckets = Array.from({ length: (wanted >>> PAGE_BITS) + 1 }, () => undefined);
     this.bucketCount = wanted;
   }
 
-  /** The slot of a key, or 0. */
+  /** Returns the slot of a key, or 0 if the key is not in the table. */
   find(key: string): number {
     return this.findHashed(key, this.hashOf(key));
   }
@@ -102,8 +128,9 @@ export class KeyTable {
   }
 
   /**
-   * Makes the lookups of these keys faster. A lookup in a large table waits for memory twice, but in these short loops the processor
-   * waits for many keys at once.
+   * Loads the buckets and slots of these keys into the CPU cache, to speed up their lookups. A
+   * lookup in a large table costs two cache misses, but in these short loops the CPU overlaps the
+   * misses of many keys.
    */
   prefetch(rows: readonly { readonly key: string }[]): void {
     if (this.size < CACHED_KEYS) return;
@@ -119,7 +146,7 @@ export class KeyTable {
     return this.setFound(key, value, hash, this.findHashed(key, hash));
   }
 
-  /** As `set`, with the results of `hashOf` and `findHashed`. */
+  /** Like `set`, but takes the results of `hashOf` and `findHashed` from the caller. */
   setFound(key: string, value: Uint8Array | undefined, hash: number, known: number): number {
     const slot = known === 0 ? this.insert(hash) : known;
     if (known !== 0) {
@@ -135,7 +162,7 @@ export class KeyTable {
     return slot;
   }
 
-  /** Returns the slot that the key had, or 0. */
+  /** Deletes a key. Returns the slot that the key had, or 0 if the key was not in the table. */
   delete(key: string): number {
     const slot = this.find(key);
     if (slot === 0) return 0;
@@ -153,7 +180,7 @@ export class KeyTable {
     return slot;
   }
 
-  /** A key, or its first `length` characters. */
+  /** Returns the key in a slot, or only its first `length` characters. */
   keyAt(slot: number, length?: number): string {
     return keyAt(this.bytesOf(slot), this.field(slot, OFFSET), length);
   }
@@ -162,18 +189,21 @@ export class KeyTable {
     return hasValueAt(this.bytesOf(slot), this.field(slot, OFFSET)) || this.largeValues.has(slot);
   }
 
-  /** The length of the value, if there is one. */
+  /** Returns the length of a slot's value, or `undefined` if the slot has no value. */
   lengthAt(slot: number): number | undefined {
     const packed = valueLengthAt(this.bytesOf(slot), this.field(slot, OFFSET));
     return packed ?? this.largeValues.get(slot)?.length;
   }
 
-  /** The bytes never change. They may be a view that keeps other records alive. */
+  /**
+   * Returns a slot's value. The bytes never change, but they may be a view that keeps other records
+   * in memory.
+   */
   valueAt(slot: number): Uint8Array | undefined {
     return valueAt(this.bytesOf(slot), this.field(slot, OFFSET)) ?? this.largeValues.get(slot);
   }
 
-  /** As `valueAt`, for the application's reads, which are cached. */
+  /** Like `valueAt`, but looks up a key and caches the value. It serves the application's reads. */
   read(key: string): Uint8Array | undefined {
     const { cache } = this.aids ?? this.createAids();
     const cached = cache.get(key);
@@ -185,7 +215,7 @@ export class KeyTable {
       : cache.offer(key, value);
   }
 
-  /** An integer of 32 bits that the owner keeps with a key; 0 for a new key. */
+  /** Returns the 32-bit integer that the table's owner stores with a key. It is 0 for a new key. */
   tagAt(slot: number): number {
     return this.field(slot, TAG);
   }
@@ -194,17 +224,20 @@ export class KeyTable {
     this.setField(slot, TAG, tag);
   }
 
-  /** The keys with a prefix that have a value. */
+  /** Yields the keys that have the prefix and a value. */
   *keys(prefix: string): IterableIterator<string> {
     for (const slot of this.slots(prefix)) if (this.hasValueAt(slot)) yield this.keyAt(slot);
   }
 
-  /** The slots of the keys with a prefix, in the order of insertion, including keys that are inserted meanwhile. */
+  /**
+   * Yields the slots of the keys with the prefix in insertion order, including keys that are
+   * inserted during the iteration.
+   */
   *slots(prefix = ""): IterableIterator<number> {
     const found = this.search(prefix);
     let visited = found === undefined ? 0 : this.lastSerial;
     for (const slot of found ?? []) if (this.serialOf(slot) <= visited) yield slot;
-    // The last visited slot that still had its key afterwards.
+    // The anchor is the last visited slot that still held its key after the visit.
     let anchor = this.lastUpTo(visited);
     let anchorSerial = this.serialOf(anchor);
     for (;;) {
@@ -224,8 +257,8 @@ export class KeyTable {
   }
 
   /**
-   * Visits slots in the order of insertion until `visit` returns false. Returns the place of that slot, or `undefined` at the end. The
-   * table may change between two calls.
+   * Visits slots in insertion order until `visit` returns false. Returns the position of the slot
+   * at which it stopped, or `undefined` at the end. The table may change between two calls.
    */
   walk(from: KeyPlace | undefined, visit: (slot: number) => boolean): KeyPlace | undefined {
     let slot = from === undefined ? this.field(0, NEXT) : this.slotFrom(from);
@@ -236,7 +269,10 @@ export class KeyTable {
     return { key: this.keyAt(slot), previousKey, serial: this.serialOf(slot) };
   }
 
-  /** The serial numbers that deletions have left unused, each run as the number of keys before it and its length. */
+  /**
+   * Returns the gaps that deletions have left in the serial numbers. Each gap is given as the
+   * number of keys before it, and its length.
+   */
   saveGaps(): [rank: number, length: number][] {
     const gaps: [number, number][] = [];
     let [rank, previous] = [0, 0];
@@ -250,7 +286,10 @@ export class KeyTable {
     return gaps;
   }
 
-  /** Makes the places of a saved table valid in this table, which has the same keys in the same order. */
+  /**
+   * Restores the gaps, so that positions from a saved table are valid in this table. This table
+   * must have the same keys in the same order.
+   */
   restoreGaps(saved: readonly [rank: number, length: number][]): void {
     const gaps = new Map(saved);
     let [rank, serial] = [0, 0];
@@ -265,7 +304,10 @@ export class KeyTable {
     return commonLengthAt(this.bytesOf(slot), this.field(slot, OFFSET), prefix) === prefix.length;
   }
 
-  /** The slots of the keys with a prefix, in the order of insertion. `undefined` if visiting all keys is cheaper. */
+  /**
+   * Returns the slots of the keys with the prefix in insertion order, or `undefined` if scanning
+   * all keys is cheaper.
+   */
   private search(prefix: string): number[] | undefined {
     if (prefix === "" || this.size < LEAF_KEYS) return undefined;
     const most = LEAF_KEYS + this.size / SCAN_FACTOR;
@@ -281,7 +323,10 @@ export class KeyTable {
     else if (this.size >= LEAF_KEYS) this.createRanges();
   }
 
-  /** Called when the table outgrows one leaf, and after `restoreState`. */
+  /**
+   * Builds the prefix index. It is called when the table outgrows one leaf, and after
+   * `restoreState`.
+   */
   private createRanges(): KeyRanges {
     const ranges = new KeyRanges(this);
     for (const slot of this.slots()) ranges.add(slot, this.keyAt(slot));
@@ -294,12 +339,12 @@ export class KeyTable {
     return value;
   }
 
-  /** `Infinity` for a free slot, and for slot 0. */
+  /** Returns a slot's serial number, or `Infinity` for a free slot and for slot 0. */
   private serialOf(slot: number): number {
     return this.serials.get(slot) ?? Infinity;
   }
 
-  /** The first slot at or after a place, or 0. */
+  /** Returns the first slot at or after a position, or 0 if there is none. */
   private slotFrom({ key, previousKey, serial }: KeyPlace): number {
     const slot = this.find(key);
     if (this.serialOf(slot) === serial) return slot;
@@ -307,7 +352,7 @@ export class KeyTable {
     return this.field(this.serialOf(previous) < serial ? previous : this.lastUpTo(serial), NEXT);
   }
 
-  /** The last slot whose serial number is at most this one, or 0. */
+  /** Returns the last slot whose serial number is at most `serial`, or 0 if there is none. */
   private lastUpTo(serial: number): number {
     if (this.serialOf(this.field(0, NEXT)) > serial) return 0;
     let slot = this.field(0, PREVIOUS);
@@ -345,7 +390,10 @@ export class KeyTable {
     return slot;
   }
 
-  /** For the application, a key without a value is deleted, and setting it again is an insertion. */
+  /**
+   * Moves a key to the end of the insertion order. To the application, a key without a value is
+   * deleted, so setting it again is an insertion.
+   */
   private moveToEnd(slot: number): void {
     this.unlink(slot);
     this.link(slot);
@@ -372,7 +420,7 @@ export class KeyTable {
     return this.slotCount++;
   }
 
-  /** The new bucket takes half of the keys of an older bucket. */
+  /** Adds a bucket, which takes over half of the keys of an older bucket. */
   private addBucket(): void {
     makeRoom(this.buckets, this.bucketCount, 1);
     const older = this.bucketOf(this.bucketCount);
@@ -419,7 +467,7 @@ export class KeyTable {
     if (this.largeValues.size > 0) this.largeValues.delete(slot);
   }
 
-  /** One chunk for each write frees far more than a write adds. */
+  /** Compacts at most one chunk per write, which frees far more space than a write adds. */
   private compact(): void {
     if (this.arena.needsCompaction) this.arena.compact((slot, start) => this.place(slot, start));
   }
@@ -438,7 +486,10 @@ export class KeyTable {
   }
 }
 
-/** Makes room for the next entry. The first page starts small, because most maps are small. */
+/**
+ * Ensures that a page has capacity for the next entry. The first page starts small, because most
+ * maps are small.
+ */
 function makeRoom(pages: (Int32Array | undefined)[], entry: number, fields: number): void {
   const page = pages[entry >>> PAGE_BITS];
   if (page !== undefined && page.length > (entry & PAGE_MASK) * fields) return;
@@ -447,12 +498,15 @@ function makeRoom(pages: (Int32Array | undefined)[], entry: number, fields: numb
   pages[entry >>> PAGE_BITS] = larger;
 }
 
-/** A view would keep its whole buffer alive. */
+/** Copies the value if it is a view, because a view would keep its whole buffer in memory. */
 function ownArray(value: Uint8Array): Uint8Array {
   return value.length === value.buffer.byteLength ? value : new Uint8Array(value);
 }
 
-/** Also makes a seed from a string that outsiders do not know. @internal */
+/**
+ * Hashes a string. It is also used to derive a seed from a string that attackers do not know.
+ * @internal
+ */
 export function seededHash(text: string, seed = 0): number {
   let hash = seed;
   for (let i = 0; i < text.length; i++) {

@@ -1,5 +1,5 @@
 /**
- * What one replicated value may hold.
+ * The limits on the size of one replicated value.
  * @module
  */
 import { checkNames, option, optionTable } from "../../core/kernel/index.ts";
@@ -14,14 +14,14 @@ export interface CrdtLimits {
    */
   readonly maxEntries: number;
   /**
-   * Bytes of the longest key, element or replica name, in UTF-8. A longer string is rejected with
-   * `ERR_OPTION`, or as `tooLarge` if it is received.
+   * The maximum length of a key, element or replica name, in UTF-8 bytes. A longer string is
+   * rejected with `ERR_OPTION`, or as `tooLarge` if it is received.
    * @default 1024
    */
   readonly maxKeyBytes: number;
   /**
-   * Bytes of the largest encoded value. A larger value is rejected with `ERR_MESSAGE_TOO_LARGE`, or
-   * as `tooLarge` if it is received.
+   * The maximum size of an encoded value in bytes. A larger value is rejected with
+   * `ERR_MESSAGE_TOO_LARGE`, or as `tooLarge` if it is received.
    * @default 65536
    */
   readonly maxValueBytes: number;
@@ -46,7 +46,10 @@ export interface CrdtLimits {
   readonly maxDeltaRows: number;
 }
 
-/** The defaults are far above ordinary use, so that they only bound the memory that a faulty peer can take. */
+/**
+ * The defaults are far above ordinary use, so that they only bound the memory that a faulty peer
+ * can take.
+ */
 export const CRDT_OPTIONS: OptionTable<CrdtLimits> = optionTable<CrdtLimits>(
   {
     maxEntries: option.integer(1, 1 << 30, 1_048_576),
@@ -65,16 +68,17 @@ export const CRDT_DEFAULTS: CrdtLimits = CRDT_OPTIONS.defaults;
 /**
  * How far a replica's sequence number or a version may be ahead of the known value. Greater numbers
  * are refused (`leap`), so that a faulty node cannot exhaust the numbers. Even a replica that was
- * away for a long time has missed fewer writes, and 2³² leaves room for two million such jumps.
+ * offline for a long time has missed fewer than 2³² writes, and the safe integers allow two million
+ * jumps of that size.
  */
 export const MAX_LEAP = 4_294_967_296;
 
 /**
- * Fills in defaults and checks the rules.
+ * Validates the limits and fills in the defaults.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveCrdtLimits(limits: Partial<CrdtLimits> = {}): CrdtLimits {
-  // The error for an unknown limit names it without the group.
+  // Check the names separately, so that the error for an unknown limit omits the group prefix.
   checkNames(limits ?? {}, CRDT_DEFAULTS);
   return CRDT_OPTIONS.resolve(limits);
 }

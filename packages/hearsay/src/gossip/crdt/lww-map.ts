@@ -31,7 +31,10 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
-  /** `wallMs` is the local wall clock. Rows that are further ahead of it than clocks may differ are merged, and counted as `ahead`. */
+  /**
+   * Merges a delta. `wallMs` is the local wall clock. A row that is further ahead than the allowed
+   * clock skew is refused (`clockAhead`) until the clock has caught up.
+   */
   override merge(delta: Delta<V>, wallMs: number): MergeOutcome {
     return super.merge(delta, wallMs);
   }
@@ -60,8 +63,8 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
   }
 
   /**
-   * The row that a write would make; without a value, a deletion. Nothing changes. Give it a replica and a number of your own,
-   * and merge it.
+   * Returns the row that a write would create, without changing the state. Without a value, the row
+   * is a tombstone. Assign your own replica and sequence number before you merge the row.
    * @throws HearsayError as `set` does
    */
   draft(key: string, value: V | undefined, wallMs: number, expires?: number): Row<V> {
@@ -81,10 +84,13 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     return this.deletedKeys();
   }
 
-  /** Forgets deletions from before this time, at most those of `keys`; returns how many. */
+  /**
+   * Garbage-collects the tombstones from before `beforeMs`, and returns their number. If you pass
+   * `keys`, only those keys are examined.
+   */
   forget(beforeMs: number, nowMs: number, keys: Iterable<string> = this.deletedKeys()): number {
     const forgotten = this.forgetWhere(keys, (row) => this.isForgotten(row, beforeMs, nowMs));
-    // `merge` refuses a delta whose floor lies in the future.
+    // Cap the floor, because `merge` refuses a delta whose floor is in the future.
     this.floor = Math.min(this.floor, this.clock.last);
     return forgotten;
   }
@@ -97,29 +103,39 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     });
   }
 
-  /** Whether a row is a deletion from before this time, which all replicas have forgotten. */
+  /**
+   * Whether a row is a tombstone from before `beforeMs`, which all replicas have garbage-collected.
+   */
   isForgotten(row: Row<V>, beforeMs: number, nowMs: number): boolean {
     return row.value === undefined && this.clock.ageOf(row, nowMs) < beforeMs;
   }
 
   /**
-   * Whether a row was deleted here, and the deletion is forgotten: it is older than `beforeMs`, it was seen, and neither it
-   * nor a later one is here. An earlier one can be: another node had kept it for longer, and it was deleted again.
+   * Whether a row was deleted on this replica and its tombstone was garbage-collected: the row is
+   * older than `beforeMs`, it was seen, and neither the row nor a later row is stored. An earlier
+   * row can be stored, if another node kept that row for longer and it was deleted again.
    */
   wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean {
     if (this.clock.isRecent(row.order, beforeMs, nowMs)) return false;
-    // The same write without its expiry time is here if its value has expired too early.
+    // If the value expired too early, this replica stores the same write without its expiry time.
+    // That does not count as a deletion.
     const known = this.row(row.key);
     if (known?.replica === row.replica && known.number === row.number) return false;
     return !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
-  /** Deletes a row that `wasDeleted`. This cancels the row and nothing later, and is remembered as if it were made at `nowMs`. */
+  /**
+   * Deletes a row for which `wasDeleted` is true. The deletion removes this row but no later row,
+   * and is remembered as if it were made at `nowMs`.
+   */
   deleteAgain(row: Row<V>, nowMs: number): void {
     this.mutate(row.key, row.order + 1, undefined, DotSet.of([row]), true, { arrived: nowMs });
   }
 
-  /** Leaves a tombstone, also where nothing is known: what others have set until now is to go as well. */
+  /**
+   * Writes a tombstone even if the key is unknown here, because it must also remove the values that
+   * other replicas have set until now.
+   */
   protected erase(key: string, wallMs: number): Delta<V> {
     this.checkKey("key", key);
     return this.#write(key, undefined, wallMs);
@@ -127,12 +143,12 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
 }
 
 export class LWWMap<V> extends LastWriterWins<V> {
-  /** Number of keys. */
+  /** The number of keys that have a value. */
   get size(): number {
     return this.entryCount - this.tombstones;
   }
 
-  /** The value of a key; `undefined` if there is none. */
+  /** Returns the value of a key, or `undefined` if the key has no value. */
   get(key: string): V | undefined {
     return this.row(key)?.value;
   }
@@ -142,25 +158,32 @@ export class LWWMap<V> extends LastWriterWins<V> {
     return this.get(key) !== undefined;
   }
 
-  /** When a key was last written or deleted, as a stamp, if that is remembered. */
+  /**
+   * Returns the stamp of a key's last write or deletion, or `undefined` if no row is stored for the
+   * key.
+   */
   stampOf(key: string): number | undefined {
     return this.row(key)?.order;
   }
 
-  /** All keys with their values. */
+  /** Returns an iterator over all keys and their values. */
   *entries(): IterableIterator<[key: string, value: V]> {
     for (const { key, value } of this.rows()) if (value !== undefined) yield [key, value];
   }
 
   /**
-   * `expires` is the time at which the value expires, in ms since 1970: see `expire`.
+   * Sets the value of a key. `expires` is the time at which the value expires, in ms since 1970;
+   * see `expire`.
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`
    */
   set(key: string, value: V, wallMs: number, expires?: number): Delta<V> {
     return this.put(key, value, wallMs, expires);
   }
 
-  /** @internal Writes with a stamp from elsewhere. Returns false if there is no room for the key. */
+  /**
+   * @internal Writes with a stamp that the caller supplies. Returns false if the key would exceed
+   * `maxEntries`.
+   */
   writeStamped(
     key: string,
     stamp: number,
@@ -180,9 +203,9 @@ export class LWWMap<V> extends LastWriterWins<V> {
   }
 }
 
-/** One value; the latest write wins. */
+/** A register that holds a single value. The latest write wins. */
 export class LWWRegister<V> extends LastWriterWins<V> {
-  /** The value; `undefined` if there is none. */
+  /** Returns the value, or `undefined` if the register is empty. */
   get(): V | undefined {
     return this.row("")?.value;
   }

@@ -1,5 +1,6 @@
 /**
- * One optional number for each slot of a `KeyTable`, in pages. Growth never copies more than a page, and a page without numbers takes no memory.
+ * One optional number for each slot of a `KeyTable`, in pages. Growth never copies more than a
+ * page, and a page without numbers takes no memory.
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
@@ -13,7 +14,7 @@ export class NumberColumn {
     stateClass("NumberColumn", this);
   }
 
-  /** Holds `Infinity` where a slot has no number. */
+  /** The pages hold `Infinity` for a slot that has no number. */
   private readonly pages: (Float64Array | undefined)[] = [];
 
   get(slot: number): number | undefined {
@@ -28,7 +29,10 @@ export class NumberColumn {
     else if (number !== undefined) this.grow(slot)[at] = number;
   }
 
-  /** The first page starts small, because most maps are small. */
+  /**
+   * Allocates or enlarges the page of a slot. The first page starts small, because most maps are
+   * small.
+   */
   private grow(slot: number): Float64Array {
     const index = slot >>> PAGE_BITS;
     const page = new Float64Array(Math.min(PAGE_MASK + 1, Math.max(8, 2 * slot))).fill(Infinity);

@@ -1,21 +1,22 @@
 /**
- * The observed-remove map: concurrent writes of a key all stay, and a write replaces only values
- * that its writer had seen.
+ * The observed-remove map. It keeps all concurrent writes of a key, and a write replaces only the
+ * values that its writer had seen.
  *
- *     ann  sets x = 1                     a1        after ―
- *     bob  has seen it, deletes x         b1  gone  after a1            takes away a1
- *     cee  has seen a1, sets x = 2        c1        after a1            takes away a1, knows nothing of b1: stays
- *     dan  has seen both, sets x = 3      d1        after a1 b1 c1      takes away both
+ *          action                         dot   after      effect
+ *     ann  sets x = 1                     a1    ―
+ *     bob  has seen a1, deletes x         b1    a1         removes a1
+ *     cee  has seen a1, sets x = 2        c1    a1         removes a1; is concurrent with b1
+ *     dan  has seen b1, c1, sets x = 3    d1    a1 b1 c1   removes b1 and c1
  *
- * Each write lists what its writer had seen of that key, as the greatest number of each replica: a
- * dotted version vector (Preguiça, Baquero, Almeida, Fonte and Gonçalves 2012). The write replaces
- * exactly those writes. A delta therefore needs no information about other keys, is only as large
- * as its rows, and can arrive in any order. A deletion is a row without a value, until all replicas
- * have seen it.
+ * Each write lists the writes of that key that its writer had seen, as the greatest sequence number
+ * of each replica. This is a dotted version vector (Preguiça, Baquero, Almeida, Fonte and Gonçalves
+ * 2012). The write replaces exactly those writes. A delta therefore needs no information about
+ * other keys, is only as large as its rows, and can arrive in any order. A deletion is stored as a
+ * row without a value, until all replicas have seen it.
  *
- * The clock only orders the concurrent values of a key, and guards against false claims: a writer
- * that has seen a write has a later stamp, so a row never replaces rows with later stamps, whatever
- * it claims to have seen.
+ * The clock only orders the concurrent values of a key, and guards against false claims. A writer
+ * that has seen a write always has a later stamp, so a row never replaces rows with later stamps,
+ * whatever it claims to have seen.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -50,7 +51,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   readonly clock: HybridClock;
   readonly #guard: ValueGuard<V>;
   readonly #table: SiblingTable<V>;
-  /** Rows of each key in the delta that is being merged. */
+  /** The number of rows for each key in the delta that is being merged. */
   readonly #arriving = new Map<string, number>();
 
   constructor(options: LWWOptions<V>) {
@@ -60,7 +61,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
-  /** Keys that have a value. */
+  /** The number of keys that have a value. */
   get size(): number {
     return this.#table.rows.size - this.#table.deleted;
   }
@@ -87,7 +88,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     });
   }
 
-  /** All keys. */
+  /** Returns an iterator over all keys that have a value. */
   *keys(): IterableIterator<string> {
     for (const [key, siblings] of this.#table.rows) if (!isGone(siblings)) yield key;
   }
@@ -106,7 +107,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.#table.rows.values();
   }
 
-  /** Keys with more than one value. */
+  /** Returns an iterator over the keys that have more than one value. */
   contested(): IterableIterator<string> {
     return this.#table.contested.values();
   }
@@ -135,7 +136,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * Removes the known values of a key; concurrent ones stay.
+   * Removes the values of the key that this replica has seen. Concurrent values are kept.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   delete(key: string, wallMs: number, forgottenMs?: number): Delta<Sibling<V>> {
@@ -163,8 +164,8 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * `wallMs` is the local wall clock. A row that is further ahead than the allowed clock skew is
-   * refused until the clock has caught up.
+   * Merges a delta. `wallMs` is the local wall clock. A row that is further ahead than the allowed
+   * clock skew is refused until the clock has caught up.
    */
   override merge(delta: Delta<Sibling<V>>, wallMs: number): MergeOutcome {
     this.#arriving.clear();
@@ -195,7 +196,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.siblings(row.key).some((other) => !this.isDeletion(other) && takesAway(row, other));
   }
 
-  /** The rows that a row would remove. */
+  /** Returns the stored rows that the given row would remove. */
   replacedBy(row: SiblingRow<V>): readonly SiblingRow<V>[] {
     return this.siblings(row.key).filter((other) => takesAway(row, other));
   }
@@ -206,8 +207,8 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * Garbage-collects tombstones and causal metadata from before this time. It examines `keys`, or
-   * all keys, and returns the number of removed tombstones.
+   * Garbage-collects tombstones and causal metadata from before `beforeMs`. It examines `keys`, or
+   * all keys by default, and returns the number of removed tombstones.
    */
   forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number {
     if (this.#table.prunable.size === 0 || beforeMs <= this.#table.oldestMs) return 0;
@@ -222,7 +223,9 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     });
   }
 
-  /** Whether a row is a deletion from before this time, which all replicas have forgotten. */
+  /**
+   * Whether a row is a tombstone from before `beforeMs`, which all replicas have garbage-collected.
+   */
   isForgotten(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
     return row.value?.value === undefined && this.clock.ageOf(row, nowMs) < beforeMs;
   }
@@ -238,7 +241,10 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return true;
   }
 
-  /** @internal Removes a row of this map as if it had never been here, except that its write stays seen. */
+  /**
+   * @internal Removes a row as if it had never been stored, except that its write still counts as
+   * seen.
+   */
   discard(row: SiblingRow<V>): void {
     this.#table.put(
       row.key,
@@ -246,7 +252,9 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     );
   }
 
-  /** @internal Replaces a stored tombstone with a copy that has other times. */
+  /**
+   * @internal Replaces a stored tombstone with a copy that has different arrival or expiry times.
+   */
   reviseTombstone(known: SiblingRow<V>, row: SiblingRow<V>): void {
     this.#table.put(
       row.key,
@@ -284,7 +292,10 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     this.clock.restore(latestStamp(saved.rows));
   }
 
-  /** Rows with the stamp `before` or a later one stay. */
+  /**
+   * Garbage-collects the tombstones and metadata that all replicas have seen, except for rows whose
+   * stamp is `before` or later.
+   */
   override prune(stable: DotRuns, before: number = Infinity): number {
     if (this.#table.prunable.size === 0 || before <= stampOf(this.#table.oldestMs)) return 0;
     const dots = DotSet.from(stable);
@@ -335,7 +346,10 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return undefined;
   }
 
-  /** This type forgets nothing that others have to know. */
+  /**
+   * The floor must be 0, because other replicas never need to know what this type has
+   * garbage-collected.
+   */
   protected override floorRefusal(floor: number): RefusalReason | undefined {
     return floor === 0 ? undefined : "illFormed";
   }
@@ -361,13 +375,13 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   ): Delta<Sibling<V>> {
     const siblings = this.siblings(key);
     const after = this.#replaced(key, wallMs, forgottenMs);
-    // Siblings begin with the latest.
+    // The siblings are sorted latest first.
     const { order, arrived } = this.clock.tickAfter(siblings[0]?.order ?? 0, wallMs);
     const times = timesOf(arrived, expires);
     return this.mutate(key, order, { after, value }, DotSet.of(siblings), true, times);
   }
 
-  /** The writes that the next one of a key names. */
+  /** Returns the writes that the next write of the key lists as replaced. */
   #replaced(key: string, wallMs: number, forgottenMs: number | undefined): ReplacedWrite[] {
     const siblings = this.siblings(key);
     const isRecent = (ms: number): boolean =>

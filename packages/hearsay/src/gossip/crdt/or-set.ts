@@ -2,8 +2,8 @@
  * A set whose elements can be removed: the observed-remove set without tombstones of Bieniusa et
  * al. (2012).
  *
- * A removal removes the additions that its replica has seen. Others stay: a concurrent addition
- * wins over a removal.
+ * A removal cancels only the additions that its replica has seen, so a concurrent addition wins
+ * over a removal.
  * @module
  */
 import { CausalStore } from "./causal-store.ts";
@@ -12,7 +12,7 @@ import { NO_DELTA } from "./delta-crdt.ts";
 import type { Delta } from "./delta-crdt.ts";
 
 export class ORSet extends CausalStore<true> {
-  /** Number of elements. */
+  /** The number of elements. */
   get size(): number {
     return this.entryCount;
   }
@@ -22,14 +22,14 @@ export class ORSet extends CausalStore<true> {
     return this.holds(element);
   }
 
-  /** All elements. */
+  /** Returns an iterator over all elements. */
   values(): KeyIterator {
     return this.keys();
   }
 
   /**
-   * Adds an element, also if it is present: it then survives removals by replicas that have not
-   * seen this addition.
+   * Adds an element, even if it is already present. The element then survives removals by replicas
+   * that have not seen this addition.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   add(element: string): Delta<true> {
@@ -37,7 +37,7 @@ export class ORSet extends CausalStore<true> {
     return this.replace(element, true);
   }
 
-  /** Removes the known additions of an element. */
+  /** Removes an element by cancelling the additions that this replica has seen. */
   delete(element: string): Delta<true> {
     return this.holds(element) ? this.remove(element) : NO_DELTA;
   }

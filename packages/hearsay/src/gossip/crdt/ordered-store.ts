@@ -2,13 +2,13 @@
  * The store behind counters, grow-only sets and last-writer-wins types. Each key keeps only its
  * greatest row.
  *
- *     order, then replica, then number       a total order, the same everywhere; the order of a
- *                                            last-writer-wins row is its time (`hlc.ts`)
+ * Rows are compared by `order`, then by `replica`, and then by `number`, which gives the same total
+ * order on every replica. The `order` of a last-writer-wins row is its timestamp (`hlc.ts`).
  *
  * A row replaces all smaller rows, regardless of causality, so a delta needs only the dots that the
- * other replica lacks. A deleted key stays as a tombstone until all replicas have seen it. No
- * replica can then write a smaller row, and the tombstone is removed. `floor` tells replicas that
- * join later the highest order that was removed.
+ * other replica lacks. A deleted key stays as a tombstone until all replicas have seen the
+ * deletion. No replica can then write a smaller row, and the tombstone is removed. `floor` tells
+ * replicas that join later the highest order that was removed.
  * @module
  */
 import { addsExpiry, mayOutlive } from "./delta-crdt.ts";
@@ -21,7 +21,7 @@ import type { DeletedKeys, RowTable } from "./row-table.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
   readonly #rows: RowTable<V>;
-  /** Keys whose row has no value. */
+  /** The keys whose row is a tombstone. */
   readonly #deleted: DeletedKeys;
 
   constructor(options: CrdtOptions) {
@@ -35,7 +35,9 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.#rows;
   }
 
-  /** @internal Called by the constructor, before a subclass has its fields. */
+  /**
+   * @internal The constructor calls this method before the fields of a subclass are initialized.
+   */
   protected createTable(): RowTable<V> {
     return new Map<string, Row<V>>();
   }
@@ -45,7 +47,10 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.#deleted.size;
   }
 
-  /** Rows with the stamp `before` or a later one stay. */
+  /**
+   * Garbage-collects the tombstones that all replicas have seen, except those whose stamp is
+   * `before` or later.
+   */
   override prune(stable: DotRuns, before: number = Infinity): number {
     if (this.#deleted.size === 0) return 0;
     const dots = DotSet.from(stable);
@@ -78,7 +83,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.hasValue(row.key) && !this.covers(row);
   }
 
-  /** The rows that a row would replace. */
+  /** Returns the stored rows that the given row would replace. */
   replacedBy(row: Row<V>): readonly Row<V>[] {
     return this.covers(row) ? [] : this.rowsAt(row.key);
   }
@@ -95,7 +100,9 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return true;
   }
 
-  /** @internal Replaces a stored tombstone with a copy that has other times. */
+  /**
+   * @internal Replaces a stored tombstone with a copy that has different arrival or expiry times.
+   */
   reviseTombstone(known: Row<V>, row: Row<V>): void {
     this.#rows.set(row.key, row);
     this.#notifyReplaced(known, row);
@@ -106,7 +113,10 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return { ...row, value: undefined };
   }
 
-  /** @internal Removes a row of this map as if it had never been here, except that its write stays seen. */
+  /**
+   * @internal Removes a row as if it had never been stored, except that its write still counts as
+   * seen.
+   */
   discard(row: Row<V>): void {
     this.#deleted.delete(row.key);
     this.#rows.delete(row.key);
@@ -114,7 +124,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     this.observer?.removed(row);
   }
 
-  /** Garbage-collects the rows of some keys; returns how many. */
+  /** Garbage-collects those rows of `keys` that are due, and returns their number. */
   protected forgetWhere(keys: Iterable<string>, isDue: (row: Row<V>) => boolean): number {
     let forgotten = 0;
     for (const key of keys) {
@@ -156,7 +166,9 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.#rows.get(key) !== undefined;
   }
 
-  /** A row has taken the place of another one, or of none; or is gone. */
+  /**
+   * Called when a key's row is added, replaced or removed. An absent old or new row is `undefined`.
+   */
   protected replaced(_known: Row<V> | undefined, _row: Row<V> | undefined): void {}
 
   protected write(key: string, order: number, value: V | undefined, rest?: RowRest): Delta<V> {
@@ -179,7 +191,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.#rows.size - before === changed.length ? changed : [...new Set(changed)];
   }
 
-  /** Puts a row in the place of a smaller one, or of none. Returns whether that has changed anything. */
+  /** Stores a row if its key has no row or a smaller row. Returns whether the row was stored. */
   #take(row: Row<V>): boolean {
     const known = this.#rows.get(row.key);
     if (known === undefined || isGreater(row, known)) {
@@ -209,7 +221,10 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   }
 }
 
-/** Returns the winner of two rows. It needs its tombstone if the loser, which its writer may not have seen, lives longer. */
+/**
+ * Returns the winning row. The winner needs a tombstone after it expires if the loser outlives it,
+ * because the winner's writer may not have seen the loser.
+ */
 function hiding<V>(winner: Row<V>, loser: Row<V>): Row<V> {
   const needsTombstone = winner.isDisposable === true && mayOutlive(loser, winner.expires);
   return needsTombstone ? { ...winner, isDisposable: undefined } : winner;

@@ -1,5 +1,6 @@
 /**
- * The rows of a last-writer-wins map of bytes, in a `KeyTable`. `Row` objects are created for each read, and not retained.
+ * The rows of a last-writer-wins map of bytes, in a `KeyTable`. `Row` objects are created for each
+ * read, and not retained.
  * @module
  */
 import type { Row } from "./delta-crdt.ts";
@@ -18,18 +19,24 @@ interface Writer {
 export class PackedRows implements RowTable<Uint8Array> {
   readonly table: KeyTable;
   readonly deleted: SlotQueue;
-  /** The slot of the row that was set or deleted last. */
+  /** The slot of the row that was most recently set or deleted. */
   changedSlot = 0;
-  /** The number and the order of each slot, side by side in one cache line. */
+  /**
+   * The sequence number and the order of each slot, stored next to each other to share a cache
+   * line.
+   */
   readonly #versions = new NumberColumn();
   readonly #arrivals = new NumberColumn();
-  /** The expiry of a disposable row is negative, which saves a column. */
+  /** The expiry time of each slot. It is negated for a disposable row, which saves a column. */
   readonly #expiries = new NumberColumn();
-  /** The replicas that have rows here, by name and by the tag of their slots. Tag 0 is that of a new slot. */
+  /**
+   * The replicas that have rows in the table, indexed by name and by the tag in their slots. Tag 0
+   * is reserved for new slots.
+   */
   readonly #writers = new Map<string, Writer>();
   readonly #tagged: (Writer | undefined)[] = [undefined];
   readonly #freeTags: number[] = [];
-  /** A write looks up its key several times. */
+  /** The last lookup is cached, because a write looks up its key several times. */
   #lastKey: string | undefined;
   #lastHash = 0;
   #lastSlot = 0;

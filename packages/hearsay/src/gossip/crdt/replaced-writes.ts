@@ -11,9 +11,11 @@ import type { Row } from "./delta-crdt.ts";
 import type { Dot } from "./dots.ts";
 import { stampMs } from "./hlc.ts";
 
-/** A write that another one replaces. */
+/** A write that a later write replaces. */
 export interface ReplacedWrite extends Dot {
-  /** An upper bound of the write's time, in seconds since 1970. Only long lists have it. */
+  /**
+   * An upper bound on the write's time, in seconds since 1970. It is present only in long lists.
+   */
   readonly at?: number | undefined;
 }
 
@@ -24,12 +26,15 @@ type ListingRow = Row<{ readonly after: readonly ReplacedWrite[] }>;
  */
 export const KEPT_AFTER = 16;
 /**
- * Earlier writes that one write names in a set or an observed-remove map. Beyond the limit, the
- * oldest are left out.
+ * The number of earlier writes that one write lists in a set or an observed-remove map. Beyond the
+ * limit, the oldest writes are omitted.
  */
 export const MAX_RECENT_AFTER = 1024;
 
-/** All writes of a key that its rows list, sorted by replica. */
+/**
+ * Returns the latest write of each replica among a key's rows and the writes that they list, sorted
+ * by replica.
+ */
 export function allReplaced(siblings: readonly ListingRow[]): Dot[] {
   return withoutTimes(latestOfEach(siblings));
 }
@@ -50,7 +55,7 @@ export function recentlyReplaced(
   return byReplica([...kept, ...all.filter(({ replica }) => writers.has(replica))]);
 }
 
-/** The sequence number of a replica in a sorted list, or 0. */
+/** Returns the sequence number of a replica in a sorted list, or 0 if the replica is not listed. */
 export function numberOf(after: readonly Dot[], replica: string): number {
   let low = 0;
   let high = after.length;

@@ -1,12 +1,13 @@
 /**
  * The wire encoding of a row, with a hand-written encoder and decoder.
  *
- *     [key, writer, number, order, value or nil, arrived or nil, expires or nil, absorbed or nil, is disposable]
+ *     [key, writer, number, order, value or nil,
+ *      arrived or nil, expires or nil, absorbed or nil, isDisposable]
  *
- * The last four are left out where they are empty.
+ * The last four fields are omitted from the end if they are empty.
  *
  * The bytes equal those of a `record` with these fields. Encoding rows dominates the CPU time of
- * maps, and this code is twice as fast.
+ * maps, and this code is twice as fast as a `record`.
  * @module
  */
 import {
@@ -36,11 +37,11 @@ export interface WireRow<V, W> {
 }
 
 /**
- * Absorbed sums in a row of a counter. Only the oldest format has such sums, and never more
- * than this many. A row with more is invalid (`tooMany`).
+ * The number of absorbed sums in a row of a counter. Only the oldest format has such sums, and it
+ * never has more than this many. A row with more is invalid (`tooMany`).
  */
 const MAX_ABSORBED_SUMS = 16;
-/** Headers of arrays of five, seven and nine. */
+/** The msgpack headers of arrays with five, seven and nine elements. */
 const [SHORTEST, EXPIRING, DISPOSABLE] = [0x95, 0x97, 0x99];
 const FLAG: Field<boolean | undefined> = /* @__PURE__ */ optional(/* @__PURE__ */ bool());
 const NUMBER: Field<number> = /* @__PURE__ */ int(1, Number.MAX_SAFE_INTEGER);
@@ -55,7 +56,7 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
   readonly #value: Field<V | undefined>;
   readonly #time: Field<number | undefined>;
   readonly #absorbed: Field<readonly AbsorbedSum[] | undefined>;
-  /** For rows with absorbed sums, and rows of later versions. */
+  /** The generic encoding, which handles rows with absorbed sums and rows from later versions. */
   readonly #table: Field<WireRow<V, W>>;
 
   constructor(

@@ -1,13 +1,15 @@
 /**
- * A set of integers as ranges ("runs"): first, last, first, last …, ascending, with gaps between
- * them.
+ * A set of integers, stored as ascending, non-adjacent ranges ("runs"): first, last, first, last …
  *
- * A long list is divided into blocks, so that no insertion moves more than one block. The first copy of a large map needs that,
- * because it adds the numbers of its rows in random order.
+ * A long list is divided into blocks, so that an insertion shifts at most one block. The initial
+ * copy of a large map needs this, because it adds the sequence numbers of its rows in random order.
  * @module
  */
 
-/** A longer block is split. With shorter blocks, moving the list of blocks costs more than moving the numbers in one block. */
+/**
+ * A block with more numbers than this is split. With shorter blocks, shifting the list of blocks
+ * would cost more than shifting the numbers in one block.
+ */
 const BLOCK_NUMBERS = 512;
 
 export class RunList {
@@ -15,10 +17,13 @@ export class RunList {
   count: number;
   /** No block is empty. */
   readonly #blocks: number[][];
-  /** The first number of each block but the first. Reading them in the blocks would miss the cache at each step of a search. */
+  /**
+   * The first number of each block except the first block. Reading these numbers from the blocks
+   * would cause a cache miss at each step of a search.
+   */
   readonly #bounds: number[] = [];
 
-  /** @param runs at least one */
+  /** @param runs The initial runs, of which there must be at least one. */
   constructor(runs: readonly number[]) {
     this.count = runs.length / 2;
     this.#blocks = [runs.slice(0, BLOCK_NUMBERS)];
@@ -61,7 +66,9 @@ export class RunList {
     this.#bounds.splice(index, 0, at(upper, 0));
   }
 
-  /** Appends one block to another. Drops the blocks in between, which a new run covers. */
+  /**
+   * Appends block `to` to block `from`, and drops the blocks in between, which a new run covers.
+   */
   #join(from: number, to: number): void {
     const removed = this.#blocks.splice(from + 1, to - from);
     this.#bounds.splice(from, to - from);
@@ -92,7 +99,7 @@ export function isInRuns(runs: readonly number[], number: number): boolean {
   return index < runs.length && at(runs, index) <= number;
 }
 
-/** The numbers in the runs `a` and not in `b`. */
+/** Returns the runs of the numbers that are in `a` but not in `b`. */
 export function subtractRuns(a: readonly number[], b: readonly number[]): number[] {
   const left: number[] = [];
   let j = 0;

@@ -14,11 +14,14 @@ import type { Sibling, SiblingRow } from "./siblings.ts";
 export class SiblingTable<V> {
   /** The rows of each key, latest first. */
   readonly rows: Map<string, readonly SiblingRow<V>[]> = new Map();
-  /** Keys without a value. */
+  /** The number of keys that have only tombstones. */
   deleted = 0;
-  /** Keys with more than one value. */
+  /** The keys that have more than one value. */
   readonly contested: Set<string> = new Set();
-  /** Keys with metadata to garbage-collect, and the earliest time at which any can be due. */
+  /**
+   * The keys that have metadata to garbage-collect. `oldestMs` is the earliest time at which any of
+   * them can be due.
+   */
   readonly prunable: Set<string> = new Set();
   oldestMs: number = Infinity;
   readonly #observer: RowObserver | undefined;
@@ -30,7 +33,10 @@ export class SiblingTable<V> {
     this.#observer = observer;
   }
 
-  /** The keys of `rows` in the same order, for listing by prefix. A small table has them only after the first call. */
+  /**
+   * Returns an index of the keys of `rows` in the same order, for listing by prefix. A small table
+   * builds the index only on the first call.
+   */
   index(): KeyTable {
     if (this.#index === undefined) {
       this.#index = new KeyTable(seededHash(this.#replica));
@@ -72,7 +78,7 @@ export class SiblingTable<V> {
     for (const row of siblings) if (known?.includes(row) !== true) this.#observer?.added(row);
     const wasGone = known !== undefined && isGone(known);
     if (wasGone) this.deleted--;
-    // A deleted key that is set again moves to the end, where open iterators find it.
+    // A deleted key that is set again moves to the end, so that iterators in progress find it.
     const isRevived = wasGone && !isGone(siblings);
     if (siblings.length === 0 || isRevived) {
       this.rows.delete(key);

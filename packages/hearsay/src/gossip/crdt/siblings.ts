@@ -1,5 +1,6 @@
 /**
- * The concurrent writes of one key of an `ORMap`: their form on the wire, and which one replaces which.
+ * The concurrent writes (siblings) of one key of an `ORMap`: their wire encoding, and the rules for
+ * when one write replaces another.
  * @module
  */
 import { int, list, optional, record, text } from "../../core/codec/index.ts";
@@ -18,26 +19,27 @@ export interface Sibling<V> {
    * sorted by replica.
    */
   readonly after: readonly ReplacedWrite[];
-  /** `undefined` says that the key is deleted. */
+  /** The value, or `undefined` if the write is a deletion. */
   readonly value: V | undefined;
 }
 
 export type SiblingRow<V> = Row<Sibling<V>>;
 
 /**
- * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that
- * has seen them sets the key. Each write is compared with all of them.
+ * The number of concurrent values of one key of an `ORMap`. Further values are refused
+ * (`tooManyEntries`) until a node that has seen the existing values sets the key. Each write is
+ * compared with all of these values.
  */
 export const MAX_SIBLINGS = 256;
 /**
- * Replicas named in a write of an `ORMap`. A write that needs more is refused with
- * `ERR_QUEUE_FULL`, or invalid if received (`tooMany`). Most replicas are forgotten when all nodes
- * have seen their writes. The limit is four times `MAX_RECENT_AFTER`.
+ * The number of replicas that one write of an `ORMap` lists. A write that needs more is refused
+ * with `ERR_QUEUE_FULL`, or is invalid if received (`tooMany`). Most replicas are dropped from the
+ * list once all nodes have seen their writes. The limit is four times `MAX_RECENT_AFTER`.
  */
 export const MAX_AFTER = 4096;
 /**
- * Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). The limit
- * is the greatest value of `maxKeyBytes`.
+ * The length of a replica's name in a row of an `ORMap`, in bytes. A longer name is invalid
+ * (`tooLarge`). The limit is the greatest value of `maxKeyBytes`.
  */
 const MAX_REPLICA_BYTES = 65_535;
 
@@ -58,7 +60,7 @@ export function siblingField<V>(value: ValueField<V>): ValueField<Sibling<V>> {
   };
 }
 
-/** Whether there is no value. */
+/** Whether none of the siblings has a value. */
 export function isGone<V>(siblings: readonly SiblingRow<V>[]): boolean {
   return siblings.every(({ value }) => value?.value === undefined);
 }
@@ -74,7 +76,7 @@ export function mayLeaveOut(row: SiblingRow<unknown>, other: SiblingRow<unknown>
   return row.order > other.order && row.value?.after.length === MAX_RECENT_AFTER;
 }
 
-/** Whether `other` is this row, and adds nothing to it. */
+/** Whether `other` is the same write as `row`, and adds no expiry time to it. */
 export function isKnown(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
   return isSameDot(row, other) && !addsExpiry(other, row);
 }

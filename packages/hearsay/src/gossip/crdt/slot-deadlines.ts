@@ -1,5 +1,6 @@
 /**
- * When the values in the slots of a `KeyTable` expire: a binary heap without an object per entry.
+ * The expiry times of the values in a `KeyTable`, stored as a binary heap without an object per
+ * entry.
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
@@ -12,13 +13,13 @@ export class SlotDeadlines {
   }
 
   private size = 0;
-  // By place in the heap.
+  // The time and the slot of each heap entry, indexed by position in the heap.
   private readonly times = new NumberColumn();
   private readonly slots = new NumberColumn();
-  /** By slot. */
+  /** The heap position of each slot. */
   private readonly places = new NumberColumn();
 
-  /** The earliest deadline, or `Infinity`. */
+  /** The earliest deadline, or `Infinity` if the heap is empty. */
   get next(): number {
     return this.size === 0 ? Infinity : this.timeAt(0);
   }
@@ -41,7 +42,10 @@ export class SlotDeadlines {
     return slot;
   }
 
-  /** Moves a hole up or down to where the time belongs, and fills it. */
+  /**
+   * Sifts a hole up or down the heap to the position where `time` belongs, and puts the entry
+   * there.
+   */
   private settle(start: number, slot: number, time: number): void {
     let hole = start;
     while (hole > 0 && this.timeAt((hole - 1) >> 1) > time) hole = this.move((hole - 1) >> 1, hole);
@@ -53,7 +57,7 @@ export class SlotDeadlines {
     this.put(hole, slot, time);
   }
 
-  /** Returns the place that has become the hole. */
+  /** Moves a heap entry, and returns its old position, which is the new hole. */
   private move(from: number, to: number): number {
     this.put(to, this.slots.get(from) as number, this.timeAt(from));
     return from;

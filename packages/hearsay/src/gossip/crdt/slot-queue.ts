@@ -1,13 +1,17 @@
 /**
- * Some keys of a `KeyTable`, in the order in which they were added: a linked list of their slots. A `Set` of a million strings blocks the
- * event loop whenever it grows or shrinks, and whenever the garbage collector traces it.
+ * A subset of the keys of a `KeyTable` in insertion order, stored as a linked list of their slots.
+ * A `Set` of a million strings would block the event loop whenever it grows or shrinks, and
+ * whenever the garbage collector traces it.
  * @module
  */
 import type { KeyTable } from "./key-table.ts";
 import { NumberColumn } from "./number-column.ts";
 import type { DeletedKeys } from "./row-table.ts";
 
-/** A key must be in the table when it is added, and when it is deleted. @internal */
+/**
+ * A key must be in the table when it is added to this queue, and when it is deleted from it.
+ * @internal
+ */
 export class SlotQueue implements DeletedKeys {
   size = 0;
   readonly #table: KeyTable;
@@ -42,7 +46,10 @@ export class SlotQueue implements DeletedKeys {
     return this.every(1);
   }
 
-  /** The first key, and then each key at this distance. The caller may delete the key that it has just got. */
+  /**
+   * Yields every `distance`-th key, starting with the first. The caller may delete the key that it
+   * has just received.
+   */
   *every(distance: number): IterableIterator<string> {
     for (let i = 0, next = this.#next.get(0) as number; next !== 0; i++) {
       const slot = next;

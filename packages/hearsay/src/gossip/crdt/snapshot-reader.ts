@@ -1,6 +1,7 @@
 /**
- * Checks a snapshot in short steps, and finds its current rows. The rows stay encoded: a million row objects would cost more than
- * decoding twice, because the garbage collector must copy them.
+ * Validates a snapshot in short steps, and locates its current rows. The rows stay encoded, because
+ * keeping a million row objects would cost more than decoding them twice: the garbage collector
+ * would have to copy the objects.
  * @see snapshot-records.ts for the format
  * @module
  */
@@ -35,31 +36,36 @@ export interface SnapshotIndex {
   readonly pages: readonly SnapshotPage[];
   /** The number of rows in the pages, excluding skipped rows. */
   readonly rowCount: number;
-  /** Empty for a damaged snapshot. */
+  /** The causal context, which is empty if the snapshot is damaged. */
   readonly context: DotRuns;
   readonly floor: number;
   readonly damage: string | undefined;
 }
 
 /**
- * Bytes of one record of a snapshot, 16 times the size of 256 of the largest values. A longer
- * record counts as damaged.
+ * The size of one snapshot record in bytes, which is 16 times the size of 256 maximum-size values.
+ * A longer record counts as damaged.
  */
 const MAX_RECORD_BYTES = 268_435_456;
 /**
- * Bytes of a damaged snapshot that are searched for the next intact record. After them, the rest of
- * the file counts as damaged. The limit bounds the time for a file of garbage.
+ * The number of bytes of a damaged snapshot that are searched for the next intact record. Beyond
+ * the limit, the rest of the file counts as damaged. The limit bounds the time spent on a file full
+ * of garbage.
  */
 const MAX_SEARCHED_BYTES = 1 << 26;
-/** The work of one step, about 2 ms, in bytes to check. Decoding a row, and trying an offset in a search, count as bytes too. */
+/**
+ * The work budget of one step, about 2 ms, measured in bytes to check. `ROW_WORK` is the equivalent
+ * cost of decoding a row, and `OFFSET_WORK` is the cost of trying one offset in a search.
+ */
 const STEP_WORK = 1 << 20;
 const ROW_WORK = 384;
 const OFFSET_WORK = 16;
-/** Until so many rows are decoded, a step decodes only one record. */
+/** Until this many rows have been decoded, each step decodes only one record. */
 const COLD_ROWS = 8192;
 
 /**
- * Yields after each step. Bytes that are not a snapshot are reported as damage.
+ * Builds the index of a snapshot, and yields after each step. Bytes that are not a snapshot are
+ * reported as damage.
  * @throws DecodeError `unsupported` for a format that is newer than this program
  */
 export function* indexSnapshot<V>(
@@ -79,7 +85,7 @@ export function* indexSnapshot<V>(
   return yield* new Indexer(bytes, form).run(format);
 }
 
-/** The rows of a page, excluding skipped rows. */
+/** Decodes the rows of a page, excluding skipped rows. */
 export function rowsOfPage<V>(
   { bytes, skipped }: SnapshotPage,
   delta: Field<Delta<V>>,
@@ -106,7 +112,7 @@ class Indexer<V> {
   readonly #delta: Field<Delta<V>>;
   readonly #keys: Field<readonly string[]>;
   readonly #keeps: (row: Row<V>) => boolean;
-  /** Keys whose rows come from a later record. */
+  /** The keys whose rows are replaced by a later record. */
   readonly #replaced = new Set<string>();
   readonly #pages: SnapshotPage[] = [];
   #rowCount = 0;
@@ -120,7 +126,7 @@ class Indexer<V> {
     bytes: Uint8Array,
     { value, limits, crc32 = tableCrc32, keeps = () => true }: SnapshotForm<V>,
   ) {
-    // The views of a Buffer cost more than those of a plain array.
+    // Views of a `Buffer` are more expensive to create than views of a plain `Uint8Array`.
     this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#crc32 = crc32;
@@ -131,7 +137,7 @@ class Indexer<V> {
 
   *run(baseFormat: number): Generator<void, SnapshotIndex> {
     const records = yield* this.#records();
-    // The newest record first, because it replaces the older rows of its keys.
+    // Read the newest record first, because it replaces the older rows of its keys.
     for (const found of records.toReversed()) {
       try {
         this.#read(found);
@@ -148,7 +154,7 @@ class Indexer<V> {
     return { format, head: this.#head, pages, rowCount: this.#rowCount, context, floor, damage };
   }
 
-  /** The intact records, without those of an interrupted last segment. */
+  /** Returns the intact records, excluding the records of an interrupted last segment. */
   *#records(): Generator<void, Found[]> {
     const { length } = this.#bytes;
     const records: Found[] = [];
@@ -203,7 +209,7 @@ class Indexer<V> {
     for (const { key } of rows) replaced.add(key);
   }
 
-  /** The next intact record behind the damaged one at `from`. */
+  /** Finds the next intact record after the damaged record at offset `from`. */
   *#search(from: number): Generator<void, Found | undefined> {
     const byLength = this.#recordAt(from + RECORD_HEAD_BYTES + this.#lengthAt(from));
     if (typeof byLength === "object") return byLength;
@@ -229,7 +235,10 @@ class Indexer<V> {
     return isIntact ? { kind, at, end } : "corrupted";
   }
 
-  /** Whether the last record only looks cut off: all of its bytes are there. */
+  /**
+   * Whether the last record only appears truncated because its length field is wrong, although all
+   * of its bytes are present.
+   */
   #hasWrongLength(at: number): boolean {
     const { length } = this.#bytes;
     return at + RECORD_HEAD_BYTES <= length && this.#matches(at, length);
@@ -241,12 +250,15 @@ class Indexer<V> {
     return this.#crc32(checked) === this.#view.getUint32(at + 4);
   }
 
-  /** Infinity behind the end. */
+  /**
+   * Returns the length of the record at an offset, or `Infinity` if its header extends past the
+   * end.
+   */
   #lengthAt(at: number): number {
     return at + RECORD_HEAD_BYTES > this.#bytes.length ? Infinity : this.#view.getUint32(at);
   }
 
-  /** Whether a step is over. */
+  /** Whether the current step has used up its work budget. */
   #isDue(): boolean {
     // The first rows take much longer, because V8 has not compiled the code yet.
     const isCold = this.#rowCount > 0 && this.#rowCount < COLD_ROWS;

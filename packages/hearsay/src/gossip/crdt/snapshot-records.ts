@@ -1,18 +1,20 @@
 /**
- * The file format of snapshots: a base, and a log of the changes since.
+ * The file format of snapshots: a base, followed by a log of later changes.
  *
  *     base      "hsmap\n" 2 │ head │ rows │ rows │ … │ end
  *     segment   "hsmap\n" 3 │ changes │ changes │ … │ commit          any number of segments
  *
  *     record    length (4 bytes) │ CRC-32 (4) │ kind (1) │ body
  *
- * Each record of rows is a delta of its own, so a damaged record costs only its own rows. A record of changes lists removed keys, followed
- * by such a delta; it replaces all earlier rows of its keys. `end` and `commit` have the context of the whole value. That context counts
- * only if no record is damaged: otherwise a lost row would look like a deleted row.
+ * Each `rows` record is a self-contained delta, so a damaged record loses only its own rows. A
+ * `changes` record lists removed keys, followed by such a delta, and replaces all earlier rows of
+ * its keys. The `end` and `commit` records hold the causal context of the whole value. That context
+ * is used only if no record is damaged, because otherwise a lost row would look like a deleted row.
  *
- * A last segment without its commit was interrupted by a crash, and is ignored.
+ * A last segment without a `commit` record was interrupted by a crash, and is ignored.
  *
- * Format 1 is a base without a head, format 2 is a base, and format 3 is a base with a log. A base of a newer format is refused.
+ * Format 1 is a base without a head, format 2 is a base, and format 3 is a base with a log. A base
+ * of a newer format is refused.
  * @see docs/protocols/maps.md#the-log
  * @module
  */
@@ -31,7 +33,7 @@ export const LOG_FORMAT = 3;
 export interface SnapshotHead {
   /** The name of the saved value, so that a renamed file is detected. */
   readonly of: string;
-  /** Ms since 1970, by the clock of its writer. */
+  /** The time at which the snapshot was written, in ms since 1970 by the writer's clock. */
   readonly writtenAtMs: number;
 }
 
@@ -39,20 +41,23 @@ export interface SnapshotHead {
 export interface SnapshotForm<V> {
   readonly value: ValueField<V>;
   readonly limits: CrdtLimits;
-  /** @default a table in JavaScript */
+  /** The checksum function. @default a table-driven implementation in JavaScript */
   readonly crc32?: Crc32 | undefined;
-  /** Decides for each row that is read whether to keep it in memory. @default all do */
+  /** Decides for each row that is read whether to keep it in memory. @default all rows are kept */
   readonly keeps?: ((row: Row<V>) => boolean) | undefined;
 }
 
 export const MAGIC: Uint8Array = encodeUtf8("hsmap\n");
-/** Length, CRC and kind. */
+/** The size of a record's header, which holds the length, the CRC and the kind. */
 export const RECORD_HEAD_BYTES = 9;
-/** A record ends after this many rows, or bytes of values. Encoding one takes about 1 ms. */
+/**
+ * A record ends when it has this many rows, or this many bytes of values. Encoding one record takes
+ * about 1 ms.
+ */
 export const RECORD = { rows: 256, bytes: 262_144 } as const;
 /**
- * Bytes of the name in a snapshot. A longer one counts as damaged. The limit is far above the name
- * of a map.
+ * The length of the name in a snapshot, in bytes. A snapshot with a longer name counts as damaged.
+ * The limit is far above the length of a map's name.
  */
 const MAX_HEAD_TEXT = 4096;
 
@@ -64,7 +69,7 @@ export const HEAD: Field<SnapshotHead> = record<SnapshotHead>({
   writtenAtMs: int(0, Number.MAX_SAFE_INTEGER),
 });
 
-/** The removed keys of a record of changes. */
+/** Returns the encoding of the removed keys in a `changes` record. */
 export function keysField({ maxKeyBytes }: CrdtLimits): Field<readonly string[]> {
   return list(text(maxKeyBytes), RECORD.rows);
 }

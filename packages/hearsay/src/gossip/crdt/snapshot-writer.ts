@@ -20,10 +20,13 @@ import {
 import type { RecordKind, SnapshotForm, SnapshotHead } from "./snapshot-records.ts";
 import { deltaField } from "./wire.ts";
 
-/** The writes that a value has seen. Take it before the rows, so that it covers no write whose row is missing. */
+/**
+ * The writes that a replica has seen. Capture them before reading the rows, so that they include no
+ * write whose row is missing.
+ */
 type Seen = Omit<Delta<unknown>, "rows">;
 
-/** The bytes of a base. `rows` is read as the pieces are requested. */
+/** Yields the bytes of a base. `rows` is read lazily, as the pieces are requested. */
 export function* basePieces<V>(
   rows: Iterable<Row<V>>,
   { context, floor }: Seen,
@@ -41,7 +44,10 @@ export function* basePieces<V>(
   yield recordOf("end", [partOf(batch.delta, { context, rows: [], floor })], form.crc32);
 }
 
-/** The bytes of a segment that replaces the rows of these keys. `rowsAt` is called as the pieces are requested. */
+/**
+ * Yields the bytes of a segment that replaces the rows of these keys. `rowsAt` is called lazily, as
+ * the pieces are requested.
+ */
 export function* segmentPieces<V>(
   keys: Iterable<string>,
   rowsAt: (key: string) => readonly Row<V>[],

@@ -1,5 +1,5 @@
 /**
- * A replicated value as a snapshot, written and read as a whole.
+ * Writes and reads a whole replicated value as a snapshot.
  * @see snapshot-records.ts for the format
  * @module
  */
@@ -13,18 +13,18 @@ import { deltaField } from "./wire.ts";
 export { SNAPSHOT_FORMAT } from "./snapshot-records.ts";
 export type { SnapshotForm, SnapshotHead } from "./snapshot-records.ts";
 
-/** What was read from the bytes of a snapshot. */
+/** The result of reading a snapshot. */
 export interface Snapshot<V> {
   readonly format: number;
-  /** Absent in format 1. */
+  /** The snapshot's metadata, which is absent in format 1. */
   readonly head: SnapshotHead | undefined;
-  /** What could be read. */
+  /** The part of the state that could be read. */
   readonly saved: Delta<V>;
   /** A description of the damage; absent for an intact snapshot. */
   readonly damage: string | undefined;
 }
 
-/** The bytes of a snapshot, piece by piece, so that other work can run in between. */
+/** Yields the bytes of a snapshot piece by piece, so that other work can run in between. */
 export function snapshotPieces<V>(
   saved: Delta<V>,
   head: SnapshotHead,

@@ -3,11 +3,12 @@
  * seen it, so that no concurrent mutation can still arrive.
  *
  *     ann has seen   ann 1-7   bob 1-4
- *     bob has seen   ann 1-5   bob 1-6        stable, once this one has seen ann 1-7 and bob 1-6:   ann 1-5   bob 1-4
+ *     bob has seen   ann 1-5   bob 1-6
+ *     stable         ann 1-5   bob 1-4      once this replica has seen ann 1-7 and bob 1-6
  *
- * A report takes effect only when this replica has seen every write in it. All writes that the
- * reporter made before it saw the stable mutations have then arrived, and its later writes are
- * causally after them.
+ * A report takes effect only when this replica has seen every write in the report. By then, all
+ * writes that the reporter made before it saw the stable mutations have arrived, and the reporter's
+ * later writes are causally after the stable mutations.
  * @module
  */
 import { restoreState, saveState } from "../../core/kernel/index.ts";
@@ -20,9 +21,14 @@ export type SavedStability = Saved;
 
 /** Tracks which writes all replicas have seen, so that their metadata can be removed. */
 export class CausalStability {
-  /** The last report of each replica that counts; `undefined` for those that have none. */
+  /**
+   * The latest report of each replica that has taken effect, or `undefined` if there is none yet.
+   */
   private readonly counted = new Map<string, DotRuns | undefined>();
-  /** Newer ones, which have writes that are missing here. */
+  /**
+   * Newer reports that have not taken effect yet, because this replica may lack some of their
+   * writes.
+   */
   private readonly waiting = new Map<string, DotRuns>();
 
   /**
@@ -66,7 +72,7 @@ export class CausalStability {
     return stable.toRuns();
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): SavedStability {
     return saveState(this);
   }

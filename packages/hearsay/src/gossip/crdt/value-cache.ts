@@ -1,19 +1,30 @@
 /**
- * The values that the application reads often, as arrays of their own. A hit costs one lookup in a `Map`, and allocates nothing.
+ * Caches the values that the application reads often, each in its own array. A hit costs one lookup
+ * in a `Map`, and allocates nothing.
  *
- * All tables of a process share one budget. When it is used up, nothing is added until the misses show that the cached keys may be the
- * wrong ones; then all caches start from empty. A scan of a large map therefore copies few values.
+ * All tables of a process share one memory budget. When the budget is used up, nothing is added
+ * until enough misses suggest that the wrong keys are cached. All caches are then cleared. A scan
+ * of a large map therefore copies few values.
  * @module
  */
 
-/** Bytes of all caches together: about 10,000 small values. */
+/** The total size of all caches in bytes, which is enough for about 10,000 small values. */
 const BUDGET_BYTES = 4 << 20;
-/** An estimate of V8's memory for an entry of a `Map`, a string, and an array of bytes with its buffer. */
+/**
+ * An estimate of V8's memory for an entry of a `Map`, a string, and an array of bytes with its
+ * buffer.
+ */
 const ENTRY_BYTES = 300;
-/** Misses of the full caches before they are emptied. Refilling them then adds a few percent to the cost of these misses. */
+/**
+ * The number of misses after which the full caches are cleared. Refilling the caches then adds a
+ * few percent to the cost of these misses.
+ */
 const MISSES_PER_RESET = 1 << 18;
 
-/** The caches that hold something. They do not refer to their tables, which can be collected. */
+/**
+ * The non-empty caches. They hold no reference to their tables, so the tables can be
+ * garbage-collected.
+ */
 const filled = new Set<Map<string, Uint8Array>>();
 let usedBytes = 0;
 let misses = 0;
@@ -26,7 +37,10 @@ export class ValueCache {
     return this.#values.get(key);
   }
 
-  /** Reports a miss. Returns a cached copy of the view if there is room, or else the view. */
+  /**
+   * Reports a miss. Returns a cached copy of the view if the budget allows it, or else the view
+   * itself.
+   */
   offer(key: string, view: Uint8Array): Uint8Array {
     if (usedBytes >= BUDGET_BYTES) {
       if (++misses < MISSES_PER_RESET) return view;

@@ -13,7 +13,7 @@ export type ValueField<V> = (maxBytes: number) => Field<V>;
 
 /** Options of a replicated type that holds values. */
 export interface ValueOptions<V> extends CrdtOptions {
-  /** How values are written and read. */
+  /** The wire encoding of the values. */
   readonly value: ValueField<V>;
 }
 

@@ -1,7 +1,8 @@
 /**
  * A map with a version for each key. It needs no clock, and supports conditional writes.
  *
- *     get("a") ──▶ { value, version: 4, by: "ann" }        set("a", value, 4) ──▶ version 5, or `ERR_STATE`
+ *     get("a")            ──▶ { value, version: 4, by: "ann" }
+ *     set("a", value, 4)  ──▶ version 5, or `ERR_STATE`
  *
  * The greater version wins, and the greater replica name breaks ties. The version check is local:
  * if two replicas pass it concurrently, one write is lost when they merge.
@@ -18,7 +19,7 @@ import type { ValueOptions } from "./values.ts";
 export interface Versioned<V> {
   readonly value: V;
   readonly version: number;
-  /** The replica that has written it. */
+  /** The replica that wrote the value. */
   readonly by: string;
 }
 
@@ -30,12 +31,12 @@ export class VersionedMap<V> extends OrderedStore<V> {
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
-  /** Number of keys. */
+  /** The number of keys that have a value. */
   get size(): number {
     return this.entryCount - this.tombstones;
   }
 
-  /** The value of a key with its version; `undefined` if there is none. */
+  /** Returns the value of a key with its version, or `undefined` if the key has no value. */
   get(key: string): Versioned<V> | undefined {
     const row = this.row(key);
     if (row?.value === undefined) return undefined;
@@ -50,7 +51,7 @@ export class VersionedMap<V> extends OrderedStore<V> {
     return this.row(key)?.order ?? 0;
   }
 
-  /** All keys with their values and versions. */
+  /** Returns an iterator over all keys with their values and versions. */
   *entries(): IterableIterator<[key: string, entry: Versioned<V>]> {
     for (const { key, value, order, replica } of this.rows()) {
       if (value !== undefined) yield [key, { value, version: order, by: replica }];
@@ -60,8 +61,8 @@ export class VersionedMap<V> extends OrderedStore<V> {
   /**
    * Writes a value with a higher version. After a deletion, the version can increase by more than
    * one. With `expected`, the write happens only if the key has that version on this replica.
-   * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`; `ERR_STATE`
-   * Another version is here.
+   * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`; `ERR_STATE` if
+   * the key's version differs from `expected`
    */
   set(key: string, value: V, expected?: number): Delta<V> {
     this.checkKey("key", key);
@@ -75,7 +76,10 @@ export class VersionedMap<V> extends OrderedStore<V> {
     return this.write(key, this.#next(key, expected), undefined);
   }
 
-  /** An honest replica never leaps; a version that no replica could exceed would be the last. */
+  /**
+   * Refuses a version that jumps too far ahead, which an honest replica never writes. A version
+   * that no replica could exceed would make the key unwritable.
+   */
   protected override refusal({ key, order }: Row<V>): RefusalReason | undefined {
     return order > Math.max(this.version(key), this.floor) + MAX_LEAP ? "leap" : undefined;
   }

@@ -1,13 +1,14 @@
 /**
  * The wire encodings of deltas and contexts, as fields for the messages of any protocol.
  *
- *     context   [[replica, [gap, length − 1, gap, length − 1, …]], …]        runs, each from the end of the one before
- *     delta     [context, floor, [[key, index of replica, number, order, value or nil, …], …]]        see `RowField`
- *     rows      [[key, replica, number, order, value or nil, …], …]                                   without a context
+ *     context   [[replica, [gap, length − 1, gap, length − 1, …]], …]
+ *     delta     [context, floor, [[key, index of replica, number, order, value or nil, …], …]]
+ *     rows      [[key, replica, number, order, value or nil, …], …]
  *
- * A row refers to its replica by an index into the context. The encoding cannot express unsorted
- * ranges. Numbers that overflow, rows outside the context, and lists that exceed the limits are
- * malformed.
+ * In a context, each range is encoded relative to the end of the previous range, so the encoding
+ * cannot express unsorted ranges. In a delta, a row refers to its replica by an index into the
+ * context; see `RowField`. The `rows` encoding has no context. Numbers that overflow, rows outside
+ * the context, and lists that exceed the limits are malformed.
  *
  * Every replica encodes or decodes every write to a map, so this code is hand-written. It produces
  * and accepts the same bytes as a `record`.
@@ -37,15 +38,15 @@ import type { WireRow } from "./row-field.ts";
 import type { ValueField } from "./values.ts";
 
 /**
- * Rows of one message of a comparison. A message with more is invalid (`tooMany`). The limit is the
- * default of `maxEntries`.
+ * The number of rows in one anti-entropy comparison message. A message with more rows is invalid
+ * (`tooMany`). The limit is the default of `maxEntries`.
  */
 const MAX_ROWS = 1 << 20;
 
-/** An integer that is never negative. */
+/** The encoding of a non-negative integer. */
 const COUNT: Field<number> = /* @__PURE__ */ int(0, Number.MAX_SAFE_INTEGER);
 
-/** The context of a replica. */
+/** Returns the encoding of a replica's causal context. */
 export function contextField(limits: CrdtLimits): Field<DotRuns> {
   const { maxEntries, maxKeyBytes, maxReplicas, maxRuns } = limits;
   const name = text(maxKeyBytes);
@@ -74,7 +75,10 @@ export function contextField(limits: CrdtLimits): Field<DotRuns> {
   return list(ofReplica, maxReplicas);
 }
 
-/** The encoding of a delta with this value type: `bool` for sets, `() => int()` for counters. */
+/**
+ * Returns the encoding of a delta with the given value type. Pass `bool` for sets, and
+ * `() => int()` for counters.
+ */
 export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<Delta<V>> {
   const contexts = contextField(limits);
   const row = rowField(value, limits, int(0, limits.maxReplicas - 1));
@@ -133,7 +137,8 @@ export function rowsField<V>(value: ValueField<V>, limits: CrdtLimits): Field<re
 const LAST_FIXINT = 0x7f;
 
 /**
- * Like `rowsField`, but a replica that was already named is given by its index among the names.
+ * Like `rowsField`, but each replica's name is written only once. Later rows refer to the name by
+ * its index.
  * @internal
  */
 export function compactRowsField<V>(
@@ -210,7 +215,10 @@ function wireRowOf<V, W>(row: Row<V>, writer: W): WireRow<V, W> {
   return { key, writer, number, order, value, arrived, expires, absorbed, isDisposable };
 }
 
-/** Nearly all rows arrive when they are written, and have no more than five properties. */
+/**
+ * Builds a row with as few properties as possible. Nearly all rows arrive as soon as they are
+ * written, and need only five properties.
+ */
 function rowOf<V>(wireRow: WireRow<V, unknown>, replica: string): Row<V> {
   const { key, number, order, value, arrived, expires, absorbed, isDisposable } = wireRow;
   if (isDisposable === true && expires !== undefined)
@@ -226,7 +234,10 @@ function gapAt(runs: readonly number[], i: number): number {
   return (runs[i] as number) - leastAt(runs, i);
 }
 
-/** A run ends no sooner than it begins, and leaves out a number after the run before it. */
+/**
+ * Returns the least valid value of `runs[i]`. A range cannot end before it begins, and at least one
+ * number separates it from the previous range.
+ */
 function leastAt(runs: readonly number[], i: number): number {
   return i === 0 ? 1 : (runs[i - 1] as number) + (i % 2 === 0 ? 2 : 0);
 }

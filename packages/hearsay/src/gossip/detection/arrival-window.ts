@@ -1,15 +1,19 @@
 /**
- * The last intervals between arrivals, with their mean and deviation.
+ * A sliding window of the most recent intervals between arrivals, with their mean and standard
+ * deviation.
  *
- *     ▏103▕ 98▕101▕107▕ 96▏   a ring: the newest takes the place of the oldest
+ *     ▏103▕ 98▕101▕107▕ 96▏   a ring buffer: the newest interval overwrites the oldest
  *
- * It keeps running sums, and recomputes them each time the ring wraps, so that rounding errors do
- * not accumulate.
+ * The window keeps running sums, and recomputes them each time the ring buffer wraps, so that
+ * rounding errors do not accumulate.
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
 
-/** Initial slots; they double up to the window's size. Small, since each member has a window. */
+/**
+ * The initial number of slots, which doubles up to the window's size. It is small because there is
+ * a window for each member.
+ */
 const FIRST_SLOTS = 8;
 
 export class ArrivalWindow {
@@ -49,7 +53,10 @@ export class ArrivalWindow {
     if (this.count < this.next) this.count = this.next;
   }
 
-  /** At the end of the ring: grows it, or wraps around if it has its full size. */
+  /**
+   * Called at the end of the ring buffer. Grows the buffer, or wraps around if it has reached its
+   * full size.
+   */
   private wrap(): void {
     const { length } = this.intervals;
     if (length < this.size) {

@@ -5,8 +5,8 @@
  *     host's clock    ├──tick──┤├──tick──┤├──tick──┄┄┄ stopped ┄┄┄┄┤├──tick──┤
  *     awake           ├──tick──┤├──tick──┤├──tick──┤                ├──tick──┤
  *
- * An input after the machine's deadline shows a pause. The clock omits the time by which the input
- * was late.
+ * An input that arrives after the state machine's deadline reveals a pause. The clock omits the
+ * time by which the input was late.
  * @module
  */
 import { later, restoreState, saveState } from "../../core/kernel/index.ts";
@@ -20,12 +20,15 @@ export class AwakeClock {
    */
   private lateMs = 0;
 
-  /** Total time omitted so far. */
+  /** The total time that the clock has omitted so far, in milliseconds. */
   get excusedMs(): number {
     return this.omittedMs;
   }
 
-  /** The clock's time at an input, given the machine's `deadline`. */
+  /**
+   * Returns the clock's time when an input arrives, and omits any time past the state machine's
+   * `deadline`.
+   */
   at(now: Instant, deadline: Instant): Instant {
     const lateMs = Math.max(0, now - deadline);
     this.omittedMs += Math.max(0, lateMs - this.lateMs);
@@ -33,17 +36,17 @@ export class AwakeClock {
     return this.read(now);
   }
 
-  /** The clock's time between two inputs. */
+  /** Returns the clock's time between two inputs. */
   read(now: Instant): Instant {
     return later(now, -this.omittedMs);
   }
 
-  /** The machine has a new deadline. */
+  /** Call this method when the state machine sets a new deadline. */
   rearmed(): void {
     this.lateMs = 0;
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved {
     return saveState(this);
   }

@@ -1,5 +1,5 @@
 /**
- * Options of detection by gossiped heartbeats.
+ * Options of the failure detectors that use gossiped heartbeats.
  * @module
  */
 import { DAY_MS, HOUR_MS, option, optionTable } from "../../core/kernel/index.ts";
@@ -10,10 +10,12 @@ import type { PhiConfig } from "./phi-config.ts";
 /**
  * The detector that decides when a member is dead:
  *
- * - `heartbeat`: no new heartbeat from the member for `failMs` (van Renesse et al. 1998).
- * - `phi`: a silence that is too unlikely after the known intervals (phi accrual).
- * - `gems`: all members that this node does not suspect find it silent for `failMs`, and so does
- *   this node.
+ * - `heartbeat`: no new heartbeat has arrived from the member for `failMs` (van Renesse et al.
+ *   1998).
+ * - `phi`: the member's silence is too unlikely, given its earlier heartbeat intervals (phi
+ *   accrual).
+ * - `gems`: this node, and all members that it does not suspect, have received no heartbeat from
+ *   the member for `failMs`.
  */
 export type DetectorName = "heartbeat" | "phi" | "gems";
 
@@ -44,7 +46,7 @@ export interface DetectionConfig {
   readonly majority: boolean;
   /** Options of the `phi` detector. */
   readonly phi: PhiConfig;
-  /** Bytes of the largest message, which must fit into a datagram. @default 1200 */
+  /** The maximum size of a message in bytes. A message must fit into a datagram. @default 1200 */
   readonly packetBytes: number;
   /**
    * The maximum number of heartbeat packets, and separately of suspicion packets, sent to a peer in
@@ -61,15 +63,15 @@ export type DetectionOptions = Partial<Omit<DetectionConfig, "phi">> & {
 
 export const DETECTION_OPTIONS: OptionTable<DetectionConfig> = optionTable<DetectionConfig>({
   detector: option.oneOf(["heartbeat", "phi", "gems"], "phi"),
-  // As long as SWIM's probe interval.
+  // The default equals SWIM's probe interval.
   intervalMs: option.integer(10, HOUR_MS, 1000),
-  // One peer a round is the protocol of van Renesse et al.
+  // The protocol of van Renesse et al. gossips to one peer per round.
   fanout: option.integer(1, 16, 1),
-  // From simulation: see docs/protocols/heartbeat.md.
+  // The default comes from simulations; see docs/protocols/heartbeat.md.
   failMs: option.integer(10, DAY_MS, 15_000),
   majority: option.boolean(true),
   phi: option.table(PHI_OPTIONS),
-  // It fits IPv6's smallest MTU.
+  // The default fits in the minimum MTU of IPv6.
   packetBytes: option.integer(256, 65_000, 1200),
   maxPackets: option.integer(1, 64, 8),
 });
@@ -79,7 +81,7 @@ const GEMS_FAIL_MS = 10_000;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveDetectionConfig(options: DetectionOptions = {}): DetectionConfig {
-  // An update about a member comes about once a round.
+  // A new heartbeat of a member arrives about once per round.
   const phi = { initialIntervalMs: options.intervalMs, ...options.phi };
   return DETECTION_OPTIONS.resolve({
     ...options,

@@ -1,5 +1,6 @@
 /**
- * The detector's events as programs written for 0.1 expect them. Each follows a `judgement`.
+ * The detector's events in the form that programs written for version 0.1 expect. Each of these
+ * events is emitted after a `judgement` event.
  * @module
  */
 import { assertNever } from "../../core/kernel/index.ts";
@@ -18,7 +19,7 @@ export type DetectionEvent =
   | FormerEventOf<"failed", Silent | Consensus | Told>
   | FormerEventOf<"restored", Heard>;
 
-/** The event that 0.1 emitted for the same change. */
+/** Returns the event that version 0.1 emitted for the same change. */
 export function formerEvent({
   detector,
   name,

@@ -1,5 +1,5 @@
 /**
- * What a detector reports about members.
+ * The events with which a failure detector reports on members.
  * @module
  */
 import type { DetectorName } from "./config.ts";
@@ -13,7 +13,10 @@ export interface JudgementFacts<Reason> {
   readonly reason: Reason;
 }
 
-/** The member was silent for too long. `level` is in milliseconds, or is φ. */
+/**
+ * The member was silent for too long. `level` is the silence in milliseconds, or φ with the `phi`
+ * detector.
+ */
 export interface Silent {
   readonly type: "silent";
   readonly level: number;
@@ -32,7 +35,7 @@ export interface Told {
   readonly by: string;
 }
 
-/** A newer heartbeat of the member has arrived. */
+/** A newer heartbeat from the member has arrived. */
 export interface Heard {
   readonly type: "heard";
 }

@@ -2,22 +2,23 @@
  * Gossip-style failure detection: in each round, a node increments its heartbeat and sends its
  * heartbeat table to a peer.
  *
- *     tick ──▶ own heartbeat + 1 ──▶ find silent members ──▶ table to a peer        table of a peer ──▶ the greater of each
+ *     each round      increment own heartbeat ──▶ find silent members ──▶ send the table to a peer
+ *     received table  keep the greater heartbeat of each member
  *
- *     heartbeat, phi   silent ───────────────────────────────────▶ failed
- *     gems             silent ──▶ suspected ── all agree ──▶ failed        all: members that this node does not suspect
- *                                                                          any ── heard ──▶ restored
+ *     heartbeat, phi  silent ──▶ failed
+ *     gems            silent ──▶ suspected ── all unsuspected members agree ──▶ failed
+ *     any detector    suspected or failed ── new heartbeat ──▶ alive
  *
  * Guarantee: every node that receives heartbeats reports a crashed member as failed, at most T_fail
- * plus one round after its last heartbeat. T_fail or the threshold of φ determines the rate of
- * false positives. This node's own pauses do not count as silence.
+ * plus one round after the member's last heartbeat. T_fail or the threshold of φ determines the
+ * rate of false positives. This node's own pauses do not count as silence.
  *
- * Membership decides, by its signals, which members exist. This detector is a second opinion and
- * does not influence it. Tables are trusted: a lying member can keep a dead member alive, but
- * cannot make a live member fail.
+ * The signals of the membership protocol determine which members exist. This detector is a second
+ * opinion, and does not influence membership. Tables are trusted: a lying member can keep a dead
+ * member alive, but cannot make a live member fail.
  *
- * Heartbeats only grow, and the greater one wins. Those of failed members are not sent, so that they
- * do not circulate for ever. All times in rows are those of the `AwakeClock`.
+ * Heartbeats only grow, and the greater heartbeat wins. The heartbeats of failed members are not
+ * sent, so that they do not circulate forever. All times in rows come from the `AwakeClock`.
  * @see van Renesse, Minsky, Hayden 1998; docs/protocols/heartbeat.md, phi-accrual.md, gems.md
  * @module
  */
@@ -67,8 +68,8 @@ export interface HeartbeatDetectionOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot. Heartbeats start from it, so that they exceed those of an earlier
-   * run.
+   * The node's start time in seconds since 1970. The first heartbeat is derived from it, so that
+   * heartbeats exceed those from before a restart.
    */
   readonly epoch: number;
   /** The table of peers, which all protocols of a node share. */
@@ -97,18 +98,18 @@ export interface Judgement {
 interface HeartbeatRow {
   readonly name: string;
   peer: PeerId;
-  /** -1 before the first. */
+  /** The latest heartbeat, or -1 before the first heartbeat. */
   heartbeat: number;
   state: "alive" | "suspected" | "failed";
-  /** When a heartbeat came, or it was added; in awake time. */
+  /** The time at which the last heartbeat arrived or the member was added, on the `AwakeClock`. */
   heardAt: Instant;
-  /** From here on its failure is no longer reported: T_cleanup. */
+  /** The time after which the member's failure is no longer gossiped (T_cleanup). */
   settledAt: Instant;
-  /** Membership has declared it dead. */
+  /** Whether the membership protocol has declared the member dead. */
   gone: boolean;
 }
 
-/** The result of a heartbeat: only `newer` changes anything. */
+/** The result of merging a heartbeat. Only `newer` changes a member's row. */
 type Merged = "newer" | "old" | "unknownMember" | "farAhead";
 
 type Failed = Extract<JudgementEvent, { state: "failed" }>;
@@ -118,14 +119,14 @@ type Effects = TenantEffects<HeartbeatMessage>;
 const CLEANUP = 2;
 
 /**
- * Rounds by which a row's stamp may be ahead of its owner's known heartbeat. Far more than gossip
- * delays a heartbeat.
+ * The number of rounds by which the stamp of a suspect-matrix row may be ahead of its owner's known
+ * heartbeat. It is far more than the delay of a gossiped heartbeat.
  */
 const STAMPS_AHEAD = 64;
 
 /**
- * The largest first heartbeat that a clock gives until the year 2098, with rounds of 10 ms. Clocks
- * may be wrong by decades, so all heartbeats up to this are accepted.
+ * The largest initial heartbeat that a clock yields until the year 2098, with rounds of 10 ms.
+ * Clocks may be wrong by decades, so all heartbeats up to this value are accepted.
  */
 const MAX_CLOCK_HEARTBEAT = 406_000_000_000;
 
@@ -150,7 +151,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   private readonly rows = new Map<string, HeartbeatRow>();
   private readonly clock = new AwakeClock();
   private readonly detector: SilenceDetector;
-  /** Only `gems` has one. */
+  /** The suspect matrix, which only the `gems` detector has. */
   private readonly matrix: SuspectMatrix | undefined;
   readonly #config: DetectionConfig;
   readonly #self: string;
@@ -164,20 +165,20 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     this.#peers = peers;
     this.#sampler = sampler;
     const { detector, intervalMs, failMs, phi } = this.#config;
-    // A wrong clock may be before 1970.
+    // A wrong clock may show a time before 1970.
     const first = Math.max(0, Math.floor((1000 * epoch) / intervalMs));
     this.heartbeat = Math.min(first, LARGEST_HEARTBEAT);
     this.detector = detector === "phi" ? new PhiDetector(phi) : new TimeoutDetector(failMs);
     if (detector === "gems") this.matrix = new SuspectMatrix(CLEANUP * failMs);
   }
 
-  /** All watched members. */
+  /** Returns the verdicts on all watched members. */
   judgements(now: Instant): Judgement[] {
     const awake = this.clock.read(now);
     return Array.from(this.rows.values(), (row) => this.#judgementOf(row, awake));
   }
 
-  /** The verdict on a member; `undefined` if it is not watched. */
+  /** Returns the verdict on a member, or `undefined` if the member is not watched. */
   judgement(name: string, now: Instant): Judgement | undefined {
     const row = this.rows.get(name);
     return row && this.#judgementOf(row, this.clock.read(now));
@@ -201,7 +202,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
       case "signal":
         return this.#onSignal(input.signal, awake);
       case "start":
-        // At a random moment of a round, so that nodes started together do not send together.
+        // Start at a random point in a round, so that nodes that start together do not send at the
+        // same time.
         return this.#rearm(now, 1 + rng.below(this.#config.intervalMs));
       default:
         return;
@@ -219,7 +221,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     };
   }
 
-  // Rounds.
+  // The following methods run the gossip rounds.
 
   #rearm(now: Instant, ms: number): void {
     this.deadline = later(now, ms);
@@ -231,7 +233,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     this.#rearm(now, this.#config.intervalMs);
     this.round++;
     for (const row of this.rows.values()) {
-      // It failed long ago, here and in membership.
+      // Forget a member that failed long ago and that the membership protocol also considers dead.
       if (row.state === "failed" && row.gone && awake >= row.settledAt) this.#forget(row);
     }
     const events = this.#tick(awake);
@@ -240,8 +242,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   }
 
   /**
-   * One round: raises this node's heartbeat, and suspects or fails the members that are silent for
-   * too long.
+   * Runs one round: increments this node's heartbeat, and marks the members that have been silent
+   * for too long as suspected or failed.
    */
   #tick(now: Instant): JudgementEvent[] {
     if (this.heartbeat < LARGEST_HEARTBEAT) this.heartbeat++;
@@ -264,7 +266,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     return events;
   }
 
-  /** Members reported as silent, without those that failed long ago. */
+  /** Returns the members that this node reports as silent, excluding those that failed long ago. */
   #ownSuspects(now: Instant): Set<string> {
     const suspects = new Set<string>();
     for (const { name, state, settledAt } of this.rows.values()) {
@@ -274,8 +276,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   }
 
   /**
-   * Consensus: whether all members that this node does not suspect find a member silent, like this
-   * node.
+   * Checks for consensus. A suspected member fails if all members that this node does not suspect
+   * also find it silent.
    */
   #decide(now: Instant, events: JudgementEvent[]): void {
     const matrix = this.matrix;
@@ -289,7 +291,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
       if (row.state === "suspected") suspected.push(row);
       else if (row.heartbeat >= 0) voters.push(row.name);
     }
-    // A node that receives nothing suspects all, and would be the only voter left.
+    // A node that receives nothing suspects every member, and would be the only voter left.
     if (this.#config.majority && 2 * voters.length <= members) return;
     const reason = { type: "consensus", voters: voters.length } as const;
     for (const row of suspected) {
@@ -319,7 +321,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     const suspicions = this.#suspicions(awake);
     const [table] = tables;
     const [suspicion] = suspicions;
-    // Nearly always one packet has room for both.
+    // Both messages nearly always fit in one packet.
     const isOne = tables.length === 1 && suspicions.length === 1;
     const goTogether = isOne && bytesOf(table) + bytesOf(suspicion) <= packetBytes;
     for (const peer of chosen) {
@@ -329,8 +331,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   }
 
   /**
-   * The table as at most `maxPackets` messages; a larger table rotates over the rounds. Each message has
-   * this node's heartbeat.
+   * Splits the heartbeat table into at most `maxPackets` messages. The parts of a larger table take
+   * turns over several rounds. Each message includes this node's heartbeat.
    */
   #tables(): Heartbeats[] {
     const { packetBytes, maxPackets } = this.#config;
@@ -355,7 +357,9 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     }));
   }
 
-  /** Suspicions, in packets; none as long as there are none. */
+  /**
+   * Returns the suspicion messages for this round, or an empty array if there are no suspicions.
+   */
   #suspicions(now: Instant): SuspicionReport[] {
     const { packetBytes, maxPackets } = this.#config;
     if (this.matrix === undefined) return [];
@@ -366,7 +370,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     return this.matrix.messages(decided, packetBytes, maxPackets, this.round, now);
   }
 
-  // Messages.
+  // The following methods handle received messages.
 
   #onMessage(message: HeartbeatMessage, from: PeerId, awake: Instant, effects: Effects): void {
     if (from === NO_PEER) return effects.drop("stranger");
@@ -384,8 +388,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   }
 
   /**
-   * Sends a restarted member the heartbeat of its earlier run: after its failure, no other message
-   * has it.
+   * Sends a restarted member the heartbeat that it had before the restart. Once the member has
+   * failed, no other message carries that heartbeat.
    */
   #sendEarlierHeartbeat({ entries: [own] }: Heartbeats, from: PeerId, effects: Effects): void {
     const known = own && this.rows.get(own.name);
@@ -428,8 +432,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   }
 
   /**
-   * Other nodes know a greater heartbeat of this one, from an earlier run before the clock was set
-   * back, or from a liar. It continues above that.
+   * Adopts a greater heartbeat that other nodes know for this node, and continues from there. Such
+   * a heartbeat comes from before a restart, if the clock was set back, or from a lying member.
    */
   #mergeOwn(heartbeat: number): Merged {
     if (heartbeat <= this.heartbeat) return "old";
@@ -438,7 +442,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     return "old";
   }
 
-  /** Suspicions of others, as `by` has received them. */
+  /** Merges the suspicions of other members, which the member `by` has forwarded. */
   #mergeSuspicions(
     message: SuspicionReport,
     by: string,
@@ -446,7 +450,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     effects: Effects,
   ): JudgementEvent[] {
     const matrix = this.matrix;
-    // A node with another detector ignores them.
+    // A node that uses another detector ignores suspicions.
     if (matrix === undefined) return [];
     const { suspects, rows, decided } = message;
     const among = suspects.map((name) => {
@@ -462,14 +466,14 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     const events: JudgementEvent[] = [];
     for (const name of decided) {
       const row = this.rows.get(name);
-      // A node that does not find a member silent itself ignores the suspicions of others.
+      // Accept another node's consensus only if this node also finds the member silent.
       if (row?.state === "suspected") events.push(this.#fail(row, { type: "told", by }, now));
     }
     this.#decide(now, events);
     return events;
   }
 
-  // Changes of membership.
+  // The following methods handle membership changes.
 
   #onSignal(signal: NodeSignal, awake: Instant): void {
     switch (signal.type) {
@@ -479,8 +483,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
       case "peerDown": {
         const row = this.rows.get(this.#peers.nameOf(signal.peer));
         if (row === undefined || row.peer !== signal.peer) return;
-        // The detector keeps judging a member that membership has declared dead, so that its
-        // opinion is independent.
+        // The detector keeps judging a member that the membership protocol has declared dead, so
+        // that the detector's opinion is independent.
         if (signal.reason === "failed") row.gone = true;
         else this.#forget(row);
         return;
@@ -501,7 +505,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
       this.rows.set(name, { name, peer, heartbeat: -1, state: "alive", ...times, gone: false });
       return this.detector.watch(name, awake);
     }
-    // It may have moved.
+    // The member may have moved to another address.
     if (known.peer !== peer) this.#peers.release(known.peer);
     known.peer = peer;
     known.gone = false;

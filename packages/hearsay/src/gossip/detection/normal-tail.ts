@@ -14,14 +14,16 @@ import { exp, ln } from "../../core/kernel/index.ts";
 /** ln √(2π). */
 const LN_ROOT_TWO_PI = 0.918_938_533_204_672_8;
 /**
- * From here on the continued fraction converges faster than the series, which loses digits. The
- * limits below give both enough terms for a double.
+ * From this value of z upward, the continued fraction converges faster than the series, which loses
+ * precision. The limits below give both methods enough terms for double precision.
  */
 const FAR = 2.5;
 const FRACTION_TERMS = 100;
 const MIN_TERM = 1e-18;
 
-/** `−log10 Q(z)`: 0.301 at 0, and 15.2 at 8. Below 0 it tends to 0. */
+/**
+ * Returns `−log10 Q(z)`, which is 0.301 at z = 0 and 15.2 at z = 8. For negative z, it tends to 0.
+ */
 export function normalTail(z: number): number {
   if (Number.isNaN(z)) return NaN;
   if (z === Infinity) return Infinity;
@@ -41,7 +43,7 @@ function near(z: number): number {
   return 0.5 - sum * exp(-(z * z) / 2 - LN_ROOT_TWO_PI);
 }
 
-/** `−ln Q(z)`. */
+/** Returns `−ln Q(z)`, computed with the continued fraction. */
 function far(z: number): number {
   let fraction = z;
   for (let k = FRACTION_TERMS; k >= 1; k--) fraction = z + k / fraction;

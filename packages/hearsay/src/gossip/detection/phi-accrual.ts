@@ -2,17 +2,21 @@
  * The phi accrual failure detector. It outputs a suspicion level instead of a verdict, based on the
  * intervals between a member's earlier heartbeats.
  *
- *     φ(silence) = −log10 P(the next heartbeat comes later than that)
+ *     φ(silence) = −log10 P(the interval until the next heartbeat exceeds the silence)
  *
- *     φ   1          2          3            8
- *         one in 10  in 100     in 1000      in 100,000,000 silences as long as this is an error
+ *     threshold of φ         1         2          3           8
+ *     false-positive rate    1 in 10   1 in 100   1 in 1000   1 in 100,000,000
  *
- *     normal        silences are spread around their mean: the paper's model, for heartbeats sent at even times
- *     exponential   φ = silence / mean · log10 e: Cassandra's, for random arrivals, such as gossip
+ * There are two models of the intervals:
  *
- * These error rates hold only if the intervals follow the model. The normal tail is far too thin
- * for heartbeats that come through gossip, where the longest silence in an hour is ten times the
- * mean.
+ * - `normal`: the intervals are normally distributed around their mean. This is the paper's model,
+ *   for heartbeats that are sent at regular intervals.
+ * - `exponential`: φ = silence / mean · log10 e. This is Cassandra's model, for random arrivals
+ *   such as gossip.
+ *
+ * The false-positive rates hold only if the intervals follow the model. The tail of the normal
+ * distribution is far too thin for gossiped heartbeats, whose longest silence in an hour is ten
+ * times the mean.
  * @see Hayashibara, Défago, Yared, Katayama 2004, section 3; Cassandra's gms.FailureDetector
  * @module
  */
@@ -24,12 +28,12 @@ import { resolvePhiConfig } from "./phi-config.ts";
 import type { PhiConfig } from "./phi-config.ts";
 import type { SilenceDetector } from "./silence-detector.ts";
 
-/** φ after a silence, in the normal model. The deviation must not be 0. */
+/** Returns φ after the given silence, in the normal model. The deviation must not be 0. */
 export function normalPhi(silenceMs: number, meanMs: number, deviationMs: number): number {
   return normalTail((silenceMs - meanMs) / deviationMs);
 }
 
-/** The silence after which φ has a value, in the normal model. */
+/** Returns the silence in milliseconds after which φ reaches `phi`, in the normal model. */
 export function normalSilence(phi: number, meanMs: number, deviationMs: number): number {
   let [low, high] = [MIN_DEVIATIONS, MAX_DEVIATIONS];
   for (let i = 0; i < HALVINGS; i++) {
@@ -40,12 +44,12 @@ export function normalSilence(phi: number, meanMs: number, deviationMs: number):
   return meanMs + high * deviationMs;
 }
 
-/** The silence after which φ has a value, in the exponential model. */
+/** Returns the silence in milliseconds after which φ reaches `phi`, in the exponential model. */
 export function exponentialSilence(phi: number, meanMs: number): number {
   return phi * Math.LN10 * meanMs;
 }
 
-/** φ after a silence, in the exponential model. */
+/** Returns φ after the given silence, in the exponential model. */
 export function exponentialPhi(silenceMs: number, meanMs: number): number {
   return silenceMs / meanMs / Math.LN10;
 }
@@ -63,8 +67,8 @@ export interface PhiStatistics {
 }
 
 /**
- * Intervals up to this φ are always learned in full; otherwise a low threshold would shorten the
- * mean. It equals the default threshold.
+ * Intervals up to this φ are always recorded without a cap, because otherwise a low threshold would
+ * shorten the mean. The value equals the default threshold.
  */
 const LEARNT_PHI = 8;
 /** The lower end of the search for a threshold, in deviations from the mean. φ is about 0 there. */
@@ -74,21 +78,21 @@ const MIN_DEVIATIONS = -10;
  * beyond every threshold.
  */
 const MAX_DEVIATIONS = 100;
-/** Steps of the bisection: more than the 53 bits of a double. */
+/** The number of bisection steps, which exceeds the 53 bits of precision of a double. */
 const HALVINGS = 64;
 /**
- * The first two intervals differ from the initial one by this share. It gives the window a
- * deviation to start from.
+ * A new window is seeded with two intervals that differ from the initial interval by this fraction,
+ * which gives the window an initial deviation.
  */
 const INITIAL_SPREAD = 0.25;
 
-/** Phi accrual over any arrivals; its level is φ. */
+/** A phi accrual detector for any kind of arrivals. Its suspicion level is φ. */
 export class PhiDetector implements SilenceDetector {
   readonly #config: PhiConfig;
   private readonly peers = new Map<string, Peer>();
   /**
-   * φ of the longest interval that is learned in full, and its distance from the mean in
-   * deviations.
+   * The φ of the longest interval that is recorded without a cap. `#deviations` is the distance of
+   * that interval from the mean, in standard deviations.
    */
   readonly #learntPhi: number;
   readonly #deviations: number;
@@ -127,7 +131,7 @@ export class PhiDetector implements SilenceDetector {
     this.peers.delete(name);
   }
 
-  /** φ, which measures how likely it is that the member is dead. */
+  /** Returns φ, which measures how likely it is that the member is dead. */
   level(name: string, now: Instant): number {
     const peer = this.peers.get(name);
     if (peer === undefined) return 0;
@@ -138,7 +142,10 @@ export class PhiDetector implements SilenceDetector {
       : normalPhi(silenceMs, mean, this.#atLeast(deviation));
   }
 
-  /** The known intervals of a member's heartbeats. */
+  /**
+   * Returns the statistics of a member's heartbeat intervals, or `undefined` if the member is not
+   * watched.
+   */
   statistics(name: string): PhiStatistics | undefined {
     const peer = this.peers.get(name);
     if (peer === undefined) return undefined;
@@ -146,7 +153,7 @@ export class PhiDetector implements SilenceDetector {
     return { intervals: count, meanMs: mean, deviationMs: deviation };
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved {
     return saveState(this);
   }
@@ -156,7 +163,7 @@ export class PhiDetector implements SilenceDetector {
     restoreState(this, saved);
   }
 
-  /** The cap on a learned interval. */
+  /** Returns the cap on a recorded interval. */
   #longestMs({ intervals: { mean, deviation } }: Peer): number {
     return this.#config.model === "exponential"
       ? exponentialSilence(this.#learntPhi, mean)

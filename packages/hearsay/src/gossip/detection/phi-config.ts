@@ -30,7 +30,10 @@ export interface PhiConfig {
   readonly leastDeviationMs: number;
 }
 
-/** Model, threshold and window are those of Cassandra's `FailureDetector`. */
+/**
+ * The defaults of the model, the threshold and the window size come from Cassandra's
+ * `FailureDetector`.
+ */
 export const PHI_OPTIONS: OptionTable<PhiConfig> = optionTable<PhiConfig>({
   model: option.oneOf(["normal", "exponential"], "exponential"),
   threshold: option.number(0.1, 1000, 8),

@@ -3,12 +3,12 @@
  * life.
  *
  *     watch ──▶ heard · heard · heard ┄┄┄ silence ┄┄┄┄▶ level grows
- *                                             level <= limit  it may be late
- *                                             level > limit   it is taken for dead
+ *                                             level <= limit  the member may just be late
+ *                                             level > limit   the member counts as dead
  *
- * A detector needs no network: signs of life may be gossiped heartbeats, acks, or any message. It
- * has no timer, so callers poll it. It has no clock either: callers pass a time that excludes their
- * own pauses (`AwakeClock`).
+ * A detector needs no network: signs of life may be gossiped heartbeats, acks, or any other
+ * message. A detector has no timer, so callers poll it. It has no clock either: callers pass a time
+ * that excludes their own pauses (`AwakeClock`).
  * @module
  */
 import { restoreState, saveState } from "../../core/kernel/index.ts";
@@ -17,26 +17,32 @@ import type { Instant, Saved } from "../../core/kernel/index.ts";
 export interface SilenceDetector {
   /** The level above which a silent member counts as dead. */
   readonly limit: number;
-  /** Begins to watch a member; that counts as a sign of life. */
+  /** Starts to watch a member. The call counts as a sign of life. */
   watch(name: string, now: Instant): void;
-  /** A sign of life; ignored for members that are not watched. */
+  /** Records a sign of life. It is ignored if the member is not watched. */
   heard(name: string, now: Instant): void;
   /** Stops watching a member. */
   forget(name: string): void;
-  /** 0 for members that are not watched. Never falls without a sign of life. */
+  /**
+   * Returns the member's suspicion level, or 0 if the member is not watched. The level never falls
+   * without a sign of life.
+   */
   level(name: string, now: Instant): number;
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved;
   /** Restores a saved state into a new object with the same options. */
   restore(saved: Saved): void;
 }
 
-/** The detector of van Renesse et al. 1998: its level is the silence in ms, its limit T_fail. */
+/**
+ * The timeout detector of van Renesse et al. 1998. Its level is the silence in milliseconds, and
+ * its limit is T_fail.
+ */
 export class TimeoutDetector implements SilenceDetector {
   readonly limit: number;
   private readonly heardAt = new Map<string, Instant>();
 
-  /** @param failMs T_fail */
+  /** @param failMs The silence in milliseconds after which a member counts as dead (T_fail). */
   constructor(failMs: number) {
     this.limit = failMs;
   }
@@ -58,7 +64,7 @@ export class TimeoutDetector implements SilenceDetector {
     return Math.max(0, now - (this.heardAt.get(name) ?? now));
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved {
     return saveState(this);
   }

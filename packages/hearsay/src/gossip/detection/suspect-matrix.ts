@@ -3,11 +3,14 @@
  *
  *               suspects    c   d
  *     by a  (stamp 17)      ×   ×
- *     by b  (stamp 12)          ×        d: a and b agree; c has no vote, because this node suspects it
+ *     by b  (stamp 12)          ×
  *     own   (stamp 14)      ×   ×
  *
- * Only its owner changes a row. The version with the later stamp wins; the stamp is the owner's
- * heartbeat at its last change. Parts with the same stamp are merged.
+ * In this example, there is a consensus on d: a and b agree with this node, and c has no vote
+ * because this node suspects it.
+ *
+ * Only the owner of a row changes it. The version with the later stamp wins, where the stamp is the
+ * owner's heartbeat at the row's last change. Parts of a row that have the same stamp are merged.
  * @see Subramaniyan et al. 2006, GEMS; Ranganathan et al. 2001, section 3
  * @module
  */
@@ -19,7 +22,7 @@ import type { SuspectRow, SuspicionReport } from "./wire.ts";
 interface MatrixRow {
   stamp: number;
   suspects: ReadonlySet<string>;
-  /** Until when a row without suspicions is sent, in awake time. */
+  /** The time until which the row is still sent if it has no suspicions, on the `AwakeClock`. */
   sendUntil: Instant;
 }
 
@@ -27,7 +30,7 @@ export class SuspectMatrix {
   private readonly rows = new Map<string, MatrixRow>();
   readonly #keepMs: number;
 
-  /** @param keepMs how long a row without suspicions is sent */
+  /** @param keepMs How long a row without suspicions is still sent. */
   constructor(keepMs: number) {
     this.#keepMs = keepMs;
   }
@@ -41,8 +44,8 @@ export class SuspectMatrix {
   }
 
   /**
-   * Merges a received row with the suspicions of `by`.
-   * @param among the suspect for each bit, or none if that member is unknown
+   * Merges a received row with the known suspicions of `by`.
+   * @param among The suspect that each bit stands for, or `undefined` if that member is unknown.
    */
   merge(
     { by, stamp, bits }: SuspectRow,
@@ -86,7 +89,10 @@ export class SuspectMatrix {
     }
   }
 
-  /** The matrix as at most `max` messages; a larger matrix rotates over the rounds. */
+  /**
+   * Splits the matrix into at most `max` messages. The parts of a larger matrix take turns over
+   * several rounds.
+   */
   messages(
     decided: readonly string[],
     packetBytes: number,
@@ -102,7 +108,7 @@ export class SuspectMatrix {
     const all = [...new Set(toSend.flatMap(([, { suspects }]) => [...suspects]))];
     const room = packetBytes - MESSAGE_BYTES;
     const messages = [];
-    // Names take half of a packet at most, and the rows the rest.
+    // The names take at most half of a packet, and the rows take the rest.
     const windows = cut(all, room / 2, partSize.name, MAX_SUSPECTS);
     if (windows.length === 0 && toSend.length > 0) windows.push([]);
     for (const suspects of windows) {
@@ -121,7 +127,10 @@ export class SuspectMatrix {
   }
 }
 
-/** In parts of at most so many bytes and items; an item that is larger than that is left out. */
+/**
+ * Splits items into parts of at most `bytes` bytes and `max` items. An item that is larger than
+ * `bytes` is omitted.
+ */
 function cut<T>(
   items: readonly T[],
   bytes: number,

@@ -1,10 +1,12 @@
 /**
- * Heartbeats on the wire, in datagrams.
+ * The wire format of the heartbeat detectors' messages, which are sent in datagrams.
  *
- *     08 68 01 [[[name, heartbeat], …]]                              heartbeats   the sender's own is the first
- *     08 68 02 [[suspect, …], [[by, stamp, bits], …], [name, …]]     suspicions   of GEMS: suspects by accuser; failed members
+ *     08 68 01 [[[name, heartbeat], …]]                              heartbeats
+ *     08 68 02 [[suspect, …], [[by, stamp, bits], …], [name, …]]     suspicions
  *
- * In `bits`, bit `i % 8` of byte `i / 8` stands for the suspect at place `i` of the list.
+ * The first entry of `heartbeats` is the sender's own heartbeat. Only GEMS sends `suspicions`,
+ * which lists the suspects, one row for each accusing member, and the failed members. In `bits`,
+ * bit `i % 8` of byte `i / 8` stands for the suspect at index `i` of the list.
  * @module
  */
 import { bytes, channelMessage, int, list, record, text } from "../../core/codec/index.ts";
@@ -13,14 +15,16 @@ import type { Channel, Message, MessageType } from "../../core/kernel/index.ts";
 
 export const HEARTBEAT_CHANNEL: Channel = registeredChannel("detection");
 
-/** The largest heartbeat: 2^52, which leaves room within the safe integers. */
+/** The largest heartbeat, 2^52, which leaves a margin within the safe integers. */
 export const LARGEST_HEARTBEAT: number = 4_503_599_627_370_496;
 /**
- * Suspects in one message. Others go in further messages. A message with more is invalid
- * (`tooMany`). A row's bits take at most 32 bytes.
+ * The number of suspects in one message. Further suspects are sent in further messages, and a
+ * received message with more is invalid (`tooMany`). The bits of a row take at most 32 bytes.
  */
 export const MAX_SUSPECTS = 256;
-/** Heartbeats in one message: more than fit into the largest datagram. */
+/**
+ * The number of heartbeats in one message. The limit is more than fit into the largest datagram.
+ */
 const MAX_ENTRIES = 16_384;
 
 /** The latest heartbeat of a member. */
@@ -35,7 +39,7 @@ export interface Heartbeats extends Message {
   readonly entries: readonly Heartbeat[];
 }
 
-/** The suspicions of one member, among the suspects of the message. */
+/** The suspicions of one member, as a bit set over the `suspects` of the message. */
 export interface SuspectRow {
   readonly by: string;
   /** The member's heartbeat when it last changed its suspects. */
@@ -43,12 +47,12 @@ export interface SuspectRow {
   readonly bits: Uint8Array | undefined;
 }
 
-/** Which members the sender suspects. */
+/** A part of the sender's suspect matrix, which records who suspects which members. */
 export interface SuspicionReport extends Message {
   readonly type: "suspicions";
   readonly suspects: readonly string[];
   readonly rows: readonly SuspectRow[];
-  /** Suspects on which all agree. */
+  /** The suspects on which a consensus has been reached. */
   readonly decided: readonly string[];
 }
 
@@ -60,14 +64,14 @@ const HEARTBEAT = int(0, LARGEST_HEARTBEAT);
 const ENTRY = record<Heartbeat>({ name: NAME, heartbeat: HEARTBEAT });
 const ROW = record<SuspectRow>({ by: NAME, stamp: HEARTBEAT, bits: bytes(MAX_SUSPECTS / 8) });
 
-/** Exact bytes of each part of a message, to fill a packet. */
+/** Functions that return the exact encoded size of each part of a message, for filling a packet. */
 export const partSize: {
   readonly entry: (entry: Heartbeat) => number;
   readonly row: (row: SuspectRow) => number;
   readonly name: (name: string) => number;
 } = { entry: ENTRY.sizeOf.bind(ENTRY), row: ROW.sizeOf.bind(ROW), name: NAME.sizeOf };
 
-/** Upper bound on the prefix and the list headers of a message. */
+/** An upper bound on the bytes of a message's prefix and list headers. */
 export const MESSAGE_BYTES = 16;
 
 /** The messages of the heartbeat detectors. */
@@ -82,7 +86,7 @@ export const HEARTBEAT_MESSAGES: readonly MessageType<HeartbeatMessage>[] = [
   }),
 ];
 
-/** At most `max` parts, starting where the previous round has ended. */
+/** Returns at most `max` parts, starting where the previous round ended. */
 export function rotate<T>(parts: readonly T[], max: number, round: number): readonly T[] {
   if (parts.length <= max) return parts;
   const first = (round * max) % parts.length;

@@ -12,7 +12,10 @@ export interface MailConfig extends PacingLimits {
   readonly burst: number;
   /** Milliseconds between bursts. @default 10 */
   readonly burstMs: number;
-  /** Bytes of the largest packet, which also limits the size of a message. @default 1200 */
+  /**
+   * The maximum size of a packet in bytes, which also limits the size of a message.
+   * @default 1200
+   */
   readonly packetBytes: number;
   /**
    * The maximum number of tracked publishers. Messages from further publishers are ignored
@@ -24,10 +27,12 @@ export interface MailConfig extends PacingLimits {
 
 export const MAIL_OPTIONS: OptionTable<MailConfig> = optionTable<MailConfig>(
   {
-    // Clusters of up to 256 members get a message at once, and larger ones do not overflow the socket.
+    // With the default, clusters of up to 256 members receive a message in one burst, and larger
+    // clusters do not overflow the socket.
     burst: countOrInfinity(256),
     burstMs: option.integer(1, 60_000, 10),
-    // Memberlist's 1400 bytes, less room for label, encryption and gossip.
+    // The default is memberlist's 1400 bytes, minus space for the label, encryption and piggybacked
+    // gossip.
     packetBytes: option.integer(128, 65_000, 1200),
     maxOrigins: option.integer(1, 1 << 20, 4096),
   },

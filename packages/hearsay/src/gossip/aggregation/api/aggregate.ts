@@ -1,11 +1,12 @@
 /**
- * An aggregate: statistics over one number from each node.
+ * An aggregate computes statistics over one number from each node.
  *
- *     value() ──▶ epoch ──▶ epoch ──▶ …      each samples the values at its start
- *                   └──▶ result  └──▶ result      mean · sum · count · min · max · variance · quantiles
+ *     value() ──▶ epoch ──▶ epoch ──▶ …      each epoch samples the values at its start
+ *                   └──▶ result  └──▶ result
  *
- * Created by `node.aggregate`. Every node that defines it computes the same result, without a
- * central collector.
+ * A result has the mean, sum, count, minimum, maximum, variance and quantiles. `node.aggregate`
+ * creates an aggregate. Every node that defines it computes the same result, without a central
+ * collector.
  * @module
  */
 import { quantileOf } from "../protocol/index.ts";
@@ -20,10 +21,10 @@ import type { Calls } from "../../../runtime/calls/calls.ts";
 export interface AggregateDependencies {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;
-  /** The machine's result; `undefined` while the node does not run. */
+  /** Returns the protocol's result, or `undefined` while the node is not running. */
   result(inProgress: boolean): AggregateResult | undefined;
   withdraw(): void;
-  /** Asks for the results of the next epochs. */
+  /** Requests the results of the next epochs. */
   want(): void;
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
@@ -35,9 +36,9 @@ export class Aggregate {
   readonly #dependencies: AggregateDependencies;
   readonly #emitter: Emitter<Aggregated>;
   readonly #waiting = new Waiters<AggregateResult>();
-  /** Handlers and iterators. */
+  /** The number of active subscriptions and iterators. */
   #readers = 0;
-  /** Why there are no further results. */
+  /** The error that explains why there will be no further results. */
   #ended: Error | undefined;
 
   constructor(name: string, dependencies: AggregateDependencies) {
@@ -63,7 +64,7 @@ export class Aggregate {
     return this.#dependencies.result(true);
   }
 
-  // One number of the last result.
+  // Each of the following getters returns one field of the latest result.
 
   /** The mean of all values in the latest result. */
   get mean(): number | undefined {
@@ -158,7 +159,10 @@ export class Aggregate {
     this.renew();
   }
 
-  /** @internal Repeats the request for results, which expires after some epochs. @deprecated Internal. */
+  /**
+   * @internal Repeats the request for results, which expires after some epochs.
+   * @deprecated Internal.
+   */
   renew(): void {
     if (this.#readers > 0 || this.#waiting.size > 0) this.#dependencies.want();
   }

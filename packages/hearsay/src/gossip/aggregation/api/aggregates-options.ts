@@ -8,7 +8,8 @@ import type { AveragingConfig } from "../protocol/index.ts";
 export type AggregatesOptions = Partial<AveragingConfig>;
 
 /**
- * A node's overrides of the protocol's defaults. They give a result every four seconds, with
- * quantiles. After that time, the spread of the means is about 1/100,000 of that of the values.
+ * The options with which a node overrides the protocol's defaults. They produce a result with
+ * quantiles every four seconds. After four seconds, the spread of the nodes' means is about
+ * 1/100,000 of the spread of the values.
  */
 export const AGGREGATES_DEFAULTS: AggregatesOptions = { quantiles: true, cycles: 20 };

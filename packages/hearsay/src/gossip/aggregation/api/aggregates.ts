@@ -1,5 +1,6 @@
 /**
- * The aggregates of a node: those that its application has defined, and where their values come from.
+ * Manages the aggregates that a node's application has defined, and the functions that supply their
+ * values.
  * @module
  */
 import { isValue, MAX_AGGREGATE_NAME, MAX_AGGREGATES } from "../protocol/index.ts";
@@ -56,7 +57,7 @@ export type AggregateValue = () => number | undefined;
 export interface AggregatesDependencies {
   /** @internal */
   readonly calls: Calls;
-  /** Ignored while the node does not run. */
+  /** Sends a command to the protocol. The command is ignored while the node is not running. */
   command(command: AveragingCommand): void;
   result(aggregate: string, inProgress: boolean): AggregateResult | undefined;
   onError(error: unknown): void;
@@ -72,7 +73,9 @@ interface Defined {
 export class Aggregates implements Subsystem {
   readonly #dependencies: AggregatesDependencies;
   readonly #defined = new LazyMap<string, Defined>();
-  /** Why there are no further results: the node was stopped. */
+  /**
+   * The error that explains why there will be no further results. It is set when the node stops.
+   */
   #ended: Error | undefined;
 
   constructor(dependencies: AggregatesDependencies) {
@@ -149,7 +152,7 @@ export class Aggregates implements Subsystem {
     for (const aggregate of this.all()) aggregate.end(error);
   }
 
-  /** Asks the application for its value, and hands it to the machine for the next epoch. */
+  /** Gets the application's value, and passes it to the protocol for the next epoch. */
   #contribute(name: string): void {
     const defined = this.#defined.get(name);
     if (defined === undefined) return;
@@ -160,8 +163,8 @@ export class Aggregates implements Subsystem {
   }
 
   /**
-   * If the function of the application fails, the node has no value. That is better than an old
-   * one.
+   * If the application's function fails, the node contributes no value, which is better than
+   * contributing a stale value.
    */
   #valueOf(name: string, valueOf: AggregateValue): number | undefined {
     try {

@@ -1,8 +1,8 @@
 /**
- * Peers that have not defined an aggregate. A node remembers them, and rarely asks them again.
+ * Tracks the peers that have not defined an aggregate, so that a node rarely contacts them again.
  *
- *     a ── exchange ──▶ b      b has not defined it
- *       ◀── absent ───         a asks others, and b again after some epochs
+ *     a ── exchange ──▶ b      b has not defined the aggregate
+ *       ◀── absent ───         a contacts other peers, and retries b after some epochs
  *
  * @module
  */
@@ -15,11 +15,14 @@ import type { PeerId, PeerSampler, Rng } from "../../../core/kernel/index.ts";
  * clusters.
  */
 const MAX_ABSENT_PEERS = 4096;
-/** Size of the first sample. If most peers take part, it nearly always has one of them. */
+/**
+ * The size of the first sample of peers. If most peers take part in the aggregate, the sample
+ * nearly always contains a participant.
+ */
 const FIRST_SAMPLE = 8;
 /**
- * In each epoch, one in so many absent peers is asked again. Few wasted cycles, and a late
- * participant is found within some epochs.
+ * In each epoch, one in this many absent peers is retried. This wastes few cycles, and still finds
+ * a peer that joins the aggregate late within some epochs.
  */
 const RETRY_ONE_IN = 10;
 
@@ -29,14 +32,14 @@ export function remember(absent: Set<PeerId>, peer: PeerId): void {
 }
 
 /**
- * Call it once in each epoch. It forgets the oldest entries, because those peers may take part by
- * now.
+ * Forgets the oldest entries, because those peers may have joined the aggregate since. Call it once
+ * per epoch.
  */
 export function forgetSome(absent: Set<PeerId>): void {
   forget(absent, Math.ceil(absent.size / RETRY_ONE_IN));
 }
 
-/** A random peer that is not known to be absent; `undefined` if all are. */
+/** Returns a random peer that is not known to be absent, or `undefined` if all peers are absent. */
 export function presentPartner(
   absent: ReadonlySet<PeerId>,
   sampler: PeerSampler,

@@ -55,8 +55,8 @@ export type ResultFrame = Pick<
 >;
 
 /**
- * There is no result if a smaller share of the nodes has a value. One in a billion, well above
- * errors of rounding.
+ * The minimum fraction of the nodes that must have a value for there to be a result. One in a
+ * billion is well above rounding errors.
  */
 export const MIN_WEIGHT = 1e-9;
 
@@ -71,7 +71,8 @@ export function resultOf(holding: Holding, frame: ResultFrame): AggregateResult 
   const { aggregate, epoch, exchanges, settled, ageMs, meanError } = frame;
   // Rounding can make the difference of two large numbers negative.
   const variance = Math.max(0, holding.square / weight - mean * mean);
-  // Field by field: with a spread, V8 would store this object as a hash table of 3 kB.
+  // The fields are listed one by one, because with a spread V8 would store this object as a 3 kB
+  // hash table.
   return {
     aggregate,
     epoch,

@@ -1,21 +1,23 @@
 /**
- * Push-pull averaging: pairs of nodes average their estimates, until each has the mean of all
+ * Push-pull averaging: pairs of nodes average their estimates until every node has the mean of all
  * values.
  *
- *     a, in its cycle    exchange ──▶    b     subtracts half of the difference from its estimate
- *                      ◀── change              a adds it, so the sum of both estimates is conserved
+ *     a, in its cycle  ── exchange ──▶  b subtracts half of the difference from its estimate
+ *                      ◀── change ────  a adds that half, so the sum of the estimates is conserved
  *
  *     epoch 6 ▏cycle 0 … 29▕ ── result ──▶ epoch 7 ▏with newly sampled values …
- *              ▲ a node that gets a message of a later epoch joins it at its start, or waits for the next
  *
- * Guarantee: as long as no answer is lost, all nodes converge to the mean of the values that they
- * had at the start of the epoch. Each cycle multiplies the variance between them by 1 / (2 √e) =
- * 0.303, regardless of the cluster's size. A lost answer or a crashed node shifts the mean a
- * little, until the epoch ends.
+ * A node that receives a message from a later epoch joins that epoch if it has only just started,
+ * and otherwise waits for the following epoch.
  *
- * It runs in synchronous rounds or on each node's own clock. A node that waits for an answer does
- * not answer others, so exchanges rarely cross. If they do, the sums stay exact, because answers
- * carry differences.
+ * Guarantee: as long as no response is lost, all nodes converge to the mean of the values that they
+ * had at the start of the epoch. Each cycle multiplies the variance between the nodes by 1 / (2 √e)
+ * = 0.303, regardless of the cluster's size. A lost response or a crashed node shifts the mean
+ * slightly, until the epoch ends.
+ *
+ * The protocol runs in synchronous rounds or on each node's own clock. A node that is waiting for a
+ * response does not answer other nodes, so exchanges rarely overlap. If they do, the sums stay
+ * exact, because responses carry differences.
  * @see Jelasity, Montresor, Babaoglu 2005, Gossip-based aggregation in large dynamic networks
  * @module
  */
@@ -52,11 +54,11 @@ import type { AveragingMessage, Elsewhere, Exchange } from "./wire.ts";
 
 /** Options of `Averaging`. */
 export interface AveragingOptions {
-  /** The peers for exchanges. */
+  /** The sampler that provides the partners for exchanges. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<AveragingConfig>;
-  /** Simulated nodes to reserve room for; see `at`. @default 1 */
+  /** The number of simulated nodes to allocate state for; see `at`. @default 1 */
   readonly nodes?: number;
 }
 
@@ -66,15 +68,15 @@ export interface Aggregated {
   readonly result: AggregateResult;
 }
 
-/** An epoch ends soon: a value that is contributed now counts in the next. */
+/** The current epoch ends soon. A value that is contributed now counts in the next epoch. */
 export interface ValueWanted {
   readonly type: "valueWanted";
   readonly aggregate: string;
 }
 
 /**
- * So many cycles before an epoch ends, the application is asked for its next value. Other nodes may
- * begin the next epoch that much earlier.
+ * The number of cycles before the end of an epoch at which the application is asked for its next
+ * value. Other nodes may begin the next epoch that many cycles earlier.
  */
 const VALUE_CYCLES_AHEAD = 3;
 
@@ -106,7 +108,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     return "averaging";
   }
 
-  /** Messages and channel of this protocol. */
+  /** The messages and the channel of this protocol. */
   get wire(): TenantWire<AveragingMessage> {
     return WIRE;
   }
@@ -119,7 +121,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     return deadline;
   }
 
-  /** Names of the aggregates that this node takes part in. */
+  /** The names of the aggregates that this node takes part in. */
   get aggregates(): readonly string[] {
     const names: string[] = [];
     const state = this.#state;
@@ -127,27 +129,35 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     return names;
   }
 
-  /** For large simulations, in which many nodes share one machine: selects the node to act as. */
+  /**
+   * Selects the node to act as, in large simulations in which many nodes share one state machine.
+   */
   at(node: number): void {
     this.#node = node;
   }
 
-  /** For large simulations: prefetches the state of these nodes into the CPU's cache. */
+  /** Prefetches the state of the given nodes into the CPU cache, to speed up large simulations. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
     this.table.fetch(nodes, from, to);
   }
 
-  /** For large simulations: plain exchanges change both nodes directly, without messages. */
+  /**
+   * Makes simple exchanges update both nodes directly, without messages, to speed up large
+   * simulations.
+   */
   exchangeDirectly(reaches: (peer: PeerId) => boolean): void {
     this.#reaches = reaches;
   }
 
-  /** The result of the last epoch. Without one, or with `underWay`, the estimate of this epoch. */
+  /**
+   * Returns the result of the last epoch. Returns the estimate of the current epoch instead if
+   * there is no result yet, or if `underWay` is true.
+   */
   result(aggregate: string, now: Instant, underWay = false): AggregateResult | undefined {
     return this.#find(aggregate)?.result(now, underWay);
   }
 
-  /** Only the current mean: cheaper than `result` when many nodes are read. */
+  /** Returns only the current mean, which is cheaper than `result` when many nodes are read. */
   mean(aggregate: string): number | undefined {
     return this.#find(aggregate)?.mean;
   }
@@ -194,12 +204,14 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     for (const event of events) effects.notify(event);
   }
 
-  /** Events are emitted after all state is settled, so that their handlers may read it. */
+  /**
+   * Events are emitted only after all state has been updated, so that their handlers can read it.
+   */
   #queueEvent(event: Aggregated | ValueWanted): void {
     (this.#events ??= []).push(event);
   }
 
-  /** The application's answer goes into the next epoch. */
+  /** Asks the application for the value to use in the next epoch. */
   #askForValue({ aggregate }: EpochState): void {
     this.#queueEvent({ type: "valueWanted", aggregate });
   }
@@ -239,12 +251,12 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     const state = this.#state;
     state.add(this.#node, contribution);
     if (onDemand === true) return;
-    // At a random time, so that nodes that start together do not exchange together.
+    // Start at a random time, so that nodes that start together do not exchange at the same time.
     state.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
     state.begin(0, 0, this.#sampler.size, this.#config, now, rng);
   }
 
-  /** The application wants the next results. */
+  /** Handles the application's request for the next results, and wakes the aggregate if needed. */
   #onWant(state: EpochState, now: Instant, rng: Rng): void {
     state.want(state.nextEpoch + MAX_WANTED);
     if (!state.isAsleep) return;
@@ -261,7 +273,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     }
   }
 
-  /** One cycle of this node: begins the next epoch if it is due, and then an exchange. */
+  /** Runs one cycle: begins the next epoch if it is due, and then starts an exchange. */
   #cycle(state: EpochState, now: Instant, rng: Rng, effects: Effects): void {
     const { intervalMs, cycles } = this.#config;
     state.deadline = later(now, intervalMs);
@@ -271,7 +283,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
       this.#begin(state, state.nextEpoch, 0, now, rng);
     }
     if (state.advance() === cycles - VALUE_CYCLES_AHEAD) this.#askForValue(state);
-    // If the node gave up on an answer, the sum over all nodes would change.
+    // Keep waiting for a late response, because discarding it would change the sum over all nodes.
     if (state.awaitsAnswer(this.#config, now)) return;
     const peer = state.partner(this.#sampler, rng);
     if (peer === undefined) return;
@@ -359,7 +371,10 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     else effects.send(from, change);
   }
 
-  /** Joins a later epoch if at most a third of it is over. Otherwise waits for the one after it. */
+  /**
+   * Joins a peer's later epoch if at most a third of that epoch has passed. Otherwise waits for the
+   * following epoch.
+   */
   #follow(
     state: EpochState,
     message: Exchange | Elsewhere,
@@ -370,9 +385,10 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   ): void {
     const { epoch, cycle } = message;
     if (!state.acceptsEpoch(epoch, from)) return effects.drop("farAhead");
-    // The number of wanted epochs now counts from the peer's epoch.
+    // Count the epochs that this node wants from the peer's epoch instead of its own.
     if (epoch > state.nextEpoch && !state.isAsleep) state.want(epoch + state.wanted);
-    // Only afterwards, or each new node would prolong an aggregate that no node reads any more.
+    // Apply the peer's request only after the step above. Otherwise each new node would prolong an
+    // aggregate that no node reads any more.
     if (message.type === "exchange") state.want(epoch + message.wanted);
     const { cycles, intervalMs } = this.#config;
     const { isAsleep, isWaiting } = state;

@@ -40,13 +40,15 @@ export interface AveragingConfig {
 
 export const AVERAGING_OPTIONS: OptionTable<AveragingConfig> = optionTable<AveragingConfig>(
   {
-    // The interval at which memberlist gossips in a LAN.
+    // The default is the interval at which memberlist gossips in a LAN.
     intervalMs: option.integer(1, 600_000, 200),
-    // Each cycle leaves 0.303 of the variance (Jelasity et al. 2005), so 30 leave about 3e-16.
+    // Each cycle multiplies the variance by 0.303 (Jelasity et al. 2005), so 30 cycles reduce it to
+    // about 3e-16 of its initial value.
     cycles: option.integer(3, 1000, 30),
-    // Many round trips in a LAN, and a node is busy for at most a quarter of a cycle.
+    // The default covers many round trips in a LAN, and keeps a node busy for at most a quarter of
+    // a cycle.
     replyMs: option.integer(1, 600_000, 50),
-    // More counts make the size more exact, and each message larger.
+    // More counts make the size estimate more accurate, but also make each message larger.
     leaders: option.integer(1, 32, 8),
     quantiles: option.boolean(false),
   },
@@ -64,6 +66,6 @@ export function resolveAveragingConfig(partial?: Partial<AveragingConfig>): Aver
   return AVERAGING_OPTIONS.resolve(partial);
 }
 
-// Each aggregate costs two datagrams in a cycle.
-/** Aggregates of a node. More are refused (`tooManyAggregates`). */
+// Each aggregate costs two datagrams per cycle.
+/** The number of aggregates on a node. Further aggregates are refused (`tooManyAggregates`). */
 export const MAX_AGGREGATES = 64;

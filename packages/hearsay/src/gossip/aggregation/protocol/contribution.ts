@@ -9,16 +9,23 @@ export interface Contribution extends Command {
   readonly type: "contribute";
   readonly aggregate: string;
   /**
-   * The first value counts in this epoch, later ones in the next. Without a value, the node still
-   * learns the result.
+   * This node's value. The first value counts in the current epoch, and later values count from the
+   * next epoch. A node without a value still learns the result.
    */
   readonly value?: number | undefined;
-  /** Accepted values of peers. @default all finite ones up to 10^100 */
+  /**
+   * The range of values that this node accepts from peers.
+   * @default all finite values up to 10^100
+   */
   readonly bounds?: readonly [least: number, most: number];
-  /** Whether to lead an instance of COUNT in every epoch, or never. @default by chance, as `leaders` says */
+  /**
+   * Whether this node starts an instance of the COUNT protocol in every epoch, or never.
+   * @default decided at random in each epoch, according to `leaders`
+   */
   readonly leads?: boolean;
   /**
-   * Whether to take part only while a node needs the result. @default false: this node always does
+   * Whether this node takes part only while some node needs the result.
+   * @default false: this node always takes part
    */
   readonly onDemand?: boolean;
 }
@@ -35,5 +42,5 @@ export interface Wish extends Command {
   readonly aggregate: string;
 }
 
-/** What an application can ask of `Averaging`. */
+/** The commands that an application can send to `Averaging`. */
 export type AveragingCommand = Contribution | Withdrawal | Wish;

@@ -1,18 +1,22 @@
 /**
- * An aggregate at one node: its life cycle from epoch to epoch, and the arithmetic of an exchange.
+ * The state of one aggregate on one node: its life cycle from epoch to epoch, and the arithmetic of
+ * an exchange.
  *
- *     asleep ◀── no node wants the next ─┐
- *        └─ wanted ──▶ waiting ──▶ begin ──▶ exchanging ── cycles over, or a message of a later epoch in time ──▶ settle, begin
- *                         ▲                      └── a message of a later epoch too late
- *                         └──────────────────────────┘
+ *     asleep      ── some node wants results ───────────────────▶ waiting
+ *     waiting     ── `begin` ───────────────────────────────────▶ exchanging
+ *     exchanging  ── the last cycle has passed ─────────────────▶ `settle`, then `begin`
+ *     exchanging  ── message from early in a later epoch ───────▶ `settle`, then `begin`
+ *     exchanging  ── message from too late in a later epoch ────▶ waiting
+ *     exchanging  ── no node wants the next epoch ──────────────▶ asleep
  *
  * After an exchange, both nodes have the mean of their estimates:
  *
- *     initiator  exchange: its estimate           ──▶   answer    the receiver takes the mean of both
- *     take       adds it: the mean of both        ◀──   change: half of the difference
+ *     initiator                                            receiver
+ *     `ask`                 ── exchange: the estimate ──▶  `answer` subtracts half the difference
+ *     `take` adds the half  ◀── change: that half ───────
  *
- * The class is a cursor that reads and writes one selected row of the `EpochTable`. A simulation has
- * up to a million rows, so there is no object for each row.
+ * The class is a cursor that reads and writes one selected row of the `EpochTable`. A simulation
+ * has up to a million rows, so no object is allocated per row.
  * @see Jelasity, Montresor, Babaoglu 2005, section 2
  * @module
  */
@@ -60,27 +64,28 @@ import { MAX_WANTED } from "./wire.ts";
 import type { Exchange, Holding } from "./wire.ts";
 
 /**
- * Epochs that a peer may be ahead, so that a forged message cannot exhaust the 2³² epoch numbers. A
- * greater distance is refused (`farAhead`), unless a second peer reports it, or no peer has
- * answered for an epoch. A connected node lags far less.
+ * The number of epochs that a peer may be ahead, so that a forged message cannot exhaust the 2³²
+ * epoch numbers. An epoch further ahead is refused (`farAhead`), unless a second peer reports it,
+ * or no peer has answered for an epoch. A connected node lags far less.
  */
 const MAX_EPOCHS_AHEAD = 1000;
 const TWO_32 = 4294967296;
 /**
- * Exchanges of an epoch whose answers may be late. Beyond the limit, the oldest counts as lost
- * (`notAsked`).
+ * The number of exchanges in an epoch for which a late response is still accepted. Beyond the
+ * limit, the response to the oldest exchange counts as lost (`notAsked`).
  */
 const MAX_UNANSWERED = 8;
 /**
- * Round trips after which an answer counts as lost. Room for jitter, and a short stall after a
- * loss.
+ * The number of round trips after which a response counts as lost. The value allows for jitter, and
+ * keeps the stall after a loss short.
  */
 const TIMEOUT_ROUND_TRIPS = 1.5;
 /**
- * The share of the longest round trip that remains after each answer. It halves in seven answers.
+ * The factor by which the longest recent round-trip time decays with each response. The time halves
+ * after seven responses.
  */
 const ROUND_TRIP_DECAY = 0.9;
-/** Relative tolerance of the check of bounds. Well above the rounding errors of an epoch. */
+/** The relative tolerance of the bounds check. It is well above the rounding errors of an epoch. */
 const ROUNDING = 1e-9;
 
 export class EpochState {
@@ -94,7 +99,7 @@ export class EpochState {
     this.#table = table;
   }
 
-  /** Selects a node's first aggregate; false if it has none. */
+  /** Selects a node's first aggregate. Returns false if the node has no aggregate. */
   first(node: number): boolean {
     const row = this.#table.first(node);
     if (row < 0) return false;
@@ -102,14 +107,14 @@ export class EpochState {
     return true;
   }
 
-  /** Selects the node's next one; false if there is none. */
+  /** Selects the node's next aggregate. Returns false if there is none. */
   next(): boolean {
     if ((this.#get(HAS) & HAS_NEXT) === 0) return false;
     this.#select(this.#record.next);
     return true;
   }
 
-  /** Selects the node's aggregate of that name; false if it has none. */
+  /** Selects the node's aggregate with the given name. Returns false if there is none. */
   find(node: number, aggregate: string): boolean {
     for (let is = this.first(node); is; is = this.next()) {
       if (this.aggregate === aggregate) return true;
@@ -160,7 +165,9 @@ export class EpochState {
     return this.isWaiting ? this.#record.waitsFor : (this.epoch + 1) % TWO_32;
   }
 
-  /** Whether an answer is in flight, so that another exchange would overlap. */
+  /**
+   * Whether a response is in flight, so that another exchange would overlap with the pending one.
+   */
   isBusy(now: Instant): boolean {
     const numbers = this.#numbers;
     const at = this.#at;
@@ -168,8 +175,8 @@ export class EpochState {
   }
 
   /**
-   * The fast path: the epoch runs and is the sender's, this node is not busy, and no peer is
-   * absent.
+   * Whether a request can take the fast path: this node is in the sender's epoch, already wants the
+   * requested epochs, is not busy, and knows of no absent peer.
    */
   isOpenFor({ epoch, wanted }: Exchange, now: Instant): boolean {
     const numbers = this.#numbers;
@@ -211,7 +218,7 @@ export class EpochState {
   ): void {
     const record = this.#record;
     const { value, leads, onDemand } = record.contribution;
-    // The size is the count of the last epoch; without one, the number of known peers.
+    // Use the previous epoch's count as the cluster size, or else the number of known participants.
     const present = peers + 1 - (record.absent?.size ?? 0);
     const isLeader = leads ?? rng.unit() * (record.size ?? present) < leaders;
     const peak = isLeader ? rng.below(TWO_32) : undefined;
@@ -260,7 +267,9 @@ export class EpochState {
     return cycle;
   }
 
-  /** Ends the epoch. Returns a result only if two thirds of its cycles have run. */
+  /**
+   * Ends the epoch. Returns a result only if at least two thirds of the epoch's cycles have run.
+   */
   settle(now: Instant, { cycles }: AveragingConfig): AggregateResult | undefined {
     const record = this.#record;
     const { wakes } = record;
@@ -272,7 +281,10 @@ export class EpochState {
     return record.settled;
   }
 
-  /** The result of the last epoch. Without one, or with `underWay`, the estimate of this epoch. */
+  /**
+   * Returns the result of the last epoch. Returns the estimate of the current epoch instead if
+   * there is no result yet, or if `underWay` is true.
+   */
   result(now: Instant, underWay: boolean): AggregateResult | undefined {
     const { settled, settledFrom } = this.#record;
     const isUnderWay = this.#get(CYCLE) >= 0;
@@ -302,21 +314,23 @@ export class EpochState {
     return this.#message("exchange", number);
   }
 
-  /** The whole exchange without messages, if that is possible. */
+  /** Performs a whole exchange without messages. Returns false if that is not possible. */
   exchange(peer: PeerId, reaches: (peer: PeerId) => boolean, rng: Rng): boolean {
     if (!this.averageDirectly(peer, reaches)) return false;
-    // Draws the request's number anyway, so that all later random numbers stay the same.
+    // Draw the request number anyway, so that later random numbers are the same as with messages.
     rng.below(TWO_32);
     return true;
   }
 
-  /** A random peer that is not known to be absent; none if all are. */
+  /**
+   * Returns a random peer that is not known to be absent, or `undefined` if all peers are absent.
+   */
   partner(sampler: PeerSampler, rng: Rng): PeerId | undefined {
     if ((this.#get(HAS) & HAS_ABSENT) === 0) return sampler.sample(1, NO_PEER, rng)[0];
     return presentPartner(this.#record.absent as Set<PeerId>, sampler, rng);
   }
 
-  /** Records whether a peer takes part. */
+  /** Records whether a peer takes part in the aggregate. */
   setAbsent(peer: PeerId, isAbsent: boolean): void {
     const isAny = (this.#get(HAS) & HAS_ABSENT) !== 0;
     if (!isAbsent && !isAny) return;
@@ -326,9 +340,11 @@ export class EpochState {
     this.#flag(HAS_ABSENT, absent.size > 0);
   }
 
-  /** Whether the last answer may still come, judged by recent round trips. */
+  /**
+   * Whether the response to the last request may still arrive, judging by recent round-trip times.
+   */
   awaitsAnswer({ replyMs }: AveragingConfig, now: Instant): boolean {
-    // Checked first, because it is in the row. The record would cost a cache miss.
+    // Check `PENDING` first, because it is in the row. Reading the record would cost a cache miss.
     if (this.#get(PENDING) < 0) return false;
     const { roundTripMs } = this.#record;
     if (roundTripMs === 0) return false;
@@ -336,8 +352,8 @@ export class EpochState {
   }
 
   /**
-   * Whether the message answers an exchange of this node, perhaps late. If so, closes that
-   * exchange.
+   * Returns whether the message is a response, possibly a late one, to a request of this node. If
+   * so, closes that exchange.
    */
   matchAnswer(
     { number, epoch }: Exchange,
@@ -359,7 +375,7 @@ export class EpochState {
     return true;
   }
 
-  /** Tracks the round trip, but only while it is longer than a cycle. */
+  /** Tracks the round-trip time, but only while it is longer than a cycle. */
   #measure(ms: number, intervalMs: number): void {
     if (ms <= intervalMs && (this.#get(HAS) & HAS_ROUND_TRIP) === 0) return;
     const record = this.#record;
@@ -381,22 +397,23 @@ export class EpochState {
   }
 
   /**
-   * Whether a peer's request has crossed this node's request to that peer, and must give way. If
-   * both nodes answered, they would swap their estimates instead of averaging them.
+   * Whether this node and a peer have sent each other requests concurrently, and this node's
+   * request wins. If both nodes answered, they would swap their estimates instead of averaging
+   * them.
    */
   outranks({ number }: Exchange, from: PeerId): boolean {
     return this.asks(from) && this.#get(PENDING) > number;
   }
 
-  /** Whether this node is waiting for an answer from that peer. */
+  /** Whether this node is waiting for a response from the given peer. */
   asks(peer: PeerId): boolean {
     return this.#get(PENDING) >= 0 && peer === this.#get(PARTNER);
   }
 
   /**
-   * Whether to accept a later epoch. A node without exchanges for an epoch has slept or just
-   * joined, and accepts any. Otherwise two peers must report a distant epoch: merging clusters can
-   * do that, and one faulty node cannot.
+   * Whether to accept a later epoch. A node that has had no exchanges for an epoch has been asleep
+   * or has just joined, and accepts any epoch. Otherwise two peers must report a distant epoch.
+   * That happens when clusters merge, but a single faulty node cannot cause it.
    */
   acceptsEpoch(epoch: number, from: PeerId): boolean {
     if (this.#isAlone || epoch - this.epoch <= MAX_EPOCHS_AHEAD) return true;
@@ -404,8 +421,8 @@ export class EpochState {
   }
 
   /**
-   * Goes back to a much earlier epoch if two peers report it, and this node has counted epochs
-   * alone.
+   * Goes back to a much earlier epoch if two peers report that epoch, and this node has been
+   * advancing its epoch without any exchanges. Returns whether it went back.
    */
   rewindsTo(epoch: number, from: PeerId): boolean {
     if (this.epoch - epoch <= MAX_EPOCHS_AHEAD || !this.#isAlone) return false;
@@ -420,7 +437,7 @@ export class EpochState {
     return this.#get(EXCHANGES) === 0 && this.#record.exchangesBefore === 0;
   }
 
-  /** Whether a different peer has reported about the same epoch before. */
+  /** Whether a different peer has already reported approximately the same epoch. */
   #isConfirmed(epoch: number, from: PeerId): boolean {
     const record = this.#record;
     const { claim } = record;
@@ -430,25 +447,25 @@ export class EpochState {
   }
 
   /**
-   * Shifts the next cycle. Otherwise two nodes that ask each other at the same time would always
-   * collide.
+   * Shifts the next cycle. Otherwise two nodes that send each other requests at the same time would
+   * collide in every cycle.
    */
   jitter(offsetMs: number, now: Instant): void {
     this.deadline = Math.max(now + 1, this.deadline + offsetMs) as Instant;
   }
 
-  /** The mean of the values; `undefined` before any has arrived. */
+  /** The mean of the values, or `undefined` before any value has reached this node. */
   get mean(): number | undefined {
     const weight = this.#get(WEIGHT);
     return weight > MIN_WEIGHT ? this.#get(MEAN) / weight : undefined;
   }
 
-  /** Stops waiting for the answer to the open exchange. */
+  /** Stops waiting for the response to the pending exchange. */
   giveUp(): void {
     this.#set(PENDING, -1);
   }
 
-  /** Whether a received estimate is possible, and within the application's bounds. */
+  /** Whether a received estimate is valid and within the application's bounds. */
   accepts({ weight, mean, square, least, most }: Holding): boolean {
     return this.#accepts(weight, mean, square, least, most);
   }
@@ -463,8 +480,8 @@ export class EpochState {
   }
 
   /**
-   * Averages with the sender of a request; returns the change for the sender, or `undefined` if the
-   * result would be invalid.
+   * Averages this node's estimate with the estimate in a request. Returns the change for the
+   * requester, or `undefined` if the result would be invalid.
    */
   answer(message: Exchange): Exchange | undefined {
     const lists = this.#lists();
@@ -488,13 +505,14 @@ export class EpochState {
     return this.#write("change", message.number, weight / 2, mean / 2, square / 2, change);
   }
 
-  /** Applies an answer. Returns false, and changes nothing, if the result would be invalid. */
+  /** Applies a response. Returns false, and changes nothing, if the result would be invalid. */
   take(change: Exchange): boolean {
     const numbers = this.#numbers;
     const at = this.#at;
     const weight = (numbers[at + WEIGHT] as number) + change.weight;
     const mean = (numbers[at + MEAN] as number) + change.mean;
-    // After crossed exchanges, the mean square can be negative for a while. Accept the mean anyway.
+    // After overlapping exchanges, the mean square can be negative for a while. Clamp it, so that
+    // the mean is still accepted.
     const square = Math.max(0, (numbers[at + SQUARE] as number) + change.square);
     const least = Math.min(numbers[at + MIN] as number, change.least);
     const most = Math.max(numbers[at + MAX] as number, change.most);
@@ -511,11 +529,11 @@ export class EpochState {
   }
 
   /**
-   * For large simulations: has exactly the effect of `answer` and `take` on two nodes, without
-   * messages. It handles only the common case: both are idle and in the same epoch, and each has
-   * one aggregate without lists.
-   * @param reaches whether messages to the other node arrive; called only if all other conditions
-   * hold
+   * Has exactly the effect of `answer` and `take` on two nodes, but without messages, to speed up
+   * large simulations. It handles only the common case: both nodes are idle and in the same epoch,
+   * and each has one aggregate without lists.
+   * @param reaches Returns whether messages to the other node arrive. It is called only if all
+   * other conditions hold.
    */
   averageDirectly(other: PeerId, reaches: (other: PeerId) => boolean): boolean {
     const numbers = this.#numbers;
@@ -564,12 +582,12 @@ export class EpochState {
     return true;
   }
 
-  /** Records how much a peer's mean differs from that of the row at `at`. */
+  /** Records how much a peer's mean differs from the mean in the row at offset `at`. */
   #recordDifference(at: number, mean: number, weight: number): void {
     const numbers = this.#numbers;
     numbers[at + EXCHANGES] = (numbers[at + EXCHANGES] as number) + 1;
     const ours = numbers[at + WEIGHT] as number;
-    // A node without a known value has no mean.
+    // A node that no value has reached yet has no mean.
     if (!(weight > 0 && ours > 0)) return;
     const off = mean / weight - (numbers[at + MEAN] as number) / ours;
     const before = numbers[at + DIFFERENCE] as number;
@@ -589,7 +607,7 @@ export class EpochState {
     );
   }
 
-  /** Field by field: a spread would cost more than the exchange. */
+  /** Builds a message field by field, because a spread would cost more than the exchange itself. */
   #write(
     type: Exchange["type"],
     number: number,
@@ -654,7 +672,7 @@ export class EpochState {
   }
 }
 
-/** Limits a number of further epochs to what a message may ask for. */
+/** Clamps a number of further epochs to the range that a message may request. */
 function wantedOf(epochs: number): number {
   return Math.min(MAX_WANTED, Math.max(0, epochs));
 }

@@ -1,13 +1,13 @@
 /**
- * The state of each aggregate's current epoch, one row for each, in one typed array.
+ * Stores the state of each aggregate's current epoch as one 128-byte row of a typed array.
  *
- *     row 0   deadline · name · epoch · cycle · weight · mean · square · least · most · …     128 bytes
+ *     row 0   deadline · name · epoch · cycle · weight · mean · square · least · most · …
  *     row 1   …
  *
- *     node 7 ──first──▶ row 9 ──next──▶ row 4      a node's aggregates are a chain of rows
+ *     node 7 ──first──▶ row 9 ──next──▶ row 4      a node's aggregates are a linked list of rows
  *
- * An exchange touches little but two rows. A real node has a table of its own. A million simulated
- * nodes share one, and their speed depends on cache misses.
+ * An exchange touches little memory besides two rows. A real node has its own table. A million
+ * simulated nodes share one table, so the speed of the simulation depends on cache misses.
  * @module
  */
 import { LazyMap, NEVER, NO_PEER } from "../../../core/kernel/index.ts";
@@ -17,9 +17,9 @@ import type { Contribution } from "./contribution.ts";
 import { NO_LISTS } from "./lists.ts";
 import type { Lists } from "./lists.ts";
 
-// Columns.
+// The columns of a row.
 export const DEADLINE = 0;
-/** Number of the aggregate's name. */
+/** The index of the aggregate's name in `names`. */
 export const NAME = 1;
 export const EPOCH = 2;
 /**
@@ -27,7 +27,8 @@ export const EPOCH = 2;
  */
 export const CYCLE = 3;
 /**
- * The estimated means over all participants: of 1 for each node with a value, of the values, and of
+ * `WEIGHT`, `MEAN` and `SQUARE` are estimated means over all participants. `WEIGHT` averages 1 for
+ * a node with a value and 0 for any other node, `MEAN` averages the values, and `SQUARE` averages
  * their squares.
  */
 export const WEIGHT = 4;
@@ -35,17 +36,20 @@ export const MEAN = 5;
 export const SQUARE = 6;
 export const MIN = 7;
 export const MAX = 8;
-/** The number of the exchange that is not answered yet, or -1. */
+/** The request number of the pending exchange, or -1 if there is none. */
 export const PENDING = 9;
-/** The peer of the exchange. */
+/** The peer of the pending exchange. */
 export const PARTNER = 10;
-/** Until then, this node waits for the answer and refuses other exchanges. */
+/** The time until which this node waits for the response and refuses other exchanges. */
 export const BUSY_UNTIL = 11;
-/** Exchanges that this node has had in the epoch. */
+/** The number of exchanges that this node has had in the epoch. */
 export const EXCHANGES = 12;
-/** Moving average of the squared difference of the means in an exchange; -1 before the first. */
+/**
+ * The moving average of the squared difference between the two means in an exchange, or -1 before
+ * the first exchange.
+ */
 export const DIFFERENCE = 13;
-/** The last epoch that a node needs. */
+/** The last epoch whose result some node needs. */
 export const WANTED_UNTIL = 14;
 /** Flags, such as `HAS_BOUNDS`, that say which other data of the row must be read. */
 export const HAS = 15;
@@ -53,9 +57,11 @@ export const HAS_BOUNDS = 1;
 export const HAS_LISTS = 2;
 /** The node has another aggregate. */
 export const HAS_NEXT = 4;
-/** Some peers are known not to take part. */
+/** Some peers are known not to take part in the aggregate. */
 export const HAS_ABSENT = 8;
-/** The row is the first of the node with the same index, so it is found without a search. */
+/**
+ * The row is the first row of the node that has the same index, so it is found without a lookup.
+ */
 export const HAS_OWN_ROW = 16;
 /** A round trip has taken longer than a cycle. */
 export const HAS_ROUND_TRIP = 32;
@@ -67,47 +73,52 @@ export const WAITING = -1;
 /** The aggregate is idle until some node needs its result. */
 export const ASLEEP = -2;
 
-/** An exchange whose answer may still come. */
+/** An exchange whose response may still arrive. */
 export interface Unanswered {
   readonly number: number;
   readonly partner: PeerId;
   readonly askedAt: Instant;
 }
 
-/** Data that is read once in an epoch. */
+/** The data of a row that is read only about once per epoch. */
 export interface EpochRecord {
   contribution: Contribution;
   /** The row of the node's next aggregate, or -1. */
   next: number;
-  /** Peers that have answered that they take no part. */
+  /** The peers that have reported that they do not take part in the aggregate. */
   absent: Set<PeerId> | undefined;
   beganAt: Instant;
-  /** The epoch that is waited for. */
+  /** The epoch that the node is waiting for. */
   waitsFor: number;
-  /** Whether the epoch wakes nodes up: it gives no result, because some nodes join it too late. */
+  /**
+   * Whether the epoch wakes other nodes. Such an epoch has no result, because some nodes join it
+   * too late.
+   */
   wakes: boolean;
-  /** The longest round trip recently; 0 before one is known to take longer than a cycle. */
+  /** The longest recent round-trip time, or 0 unless a round trip has taken longer than a cycle. */
   roundTripMs: number;
-  /** Exchanges that were not answered before the next one began. */
+  /** The exchanges that were not answered before the next exchange began. */
   unanswered: readonly Unanswered[];
   /** The latest report of a distant epoch, and its sender. */
   claim: { readonly epoch: number; readonly from: PeerId } | undefined;
   /** The number of exchanges in the previous epoch. */
   exchangesBefore: number;
-  /** The result of the last finished epoch, and its start. */
+  /** The result of the last finished epoch. `settledFrom` is the start time of that epoch. */
   settled: AggregateResult | undefined;
   settledFrom: Instant;
-  /** The number of nodes that took part in that epoch; `undefined` without a count. */
+  /**
+   * The number of nodes that took part in the last finished epoch, or `undefined` without a count.
+   */
   size: number | undefined;
 }
 
-/** Shared, because most nodes never have an unanswered exchange. */
+/** An empty array that all rows share, because most nodes never have an unanswered exchange. */
 export const NO_UNANSWERED: readonly Unanswered[] = [];
 
-/** Numbers in a cache line of 64 bytes. */
+/** The number of doubles in a 64-byte cache line. */
 const CACHE_LINE = 8;
 /**
- * Padding that aligns rows to 128 bytes, so that each fills exactly two cache lines. Large
+ * The padding that aligns rows to 128 bytes, so that each row fills exactly two cache lines. Large
  * allocations begin 16 bytes into a page.
  */
 const BYTES_BEFORE_ROWS = 112;
@@ -128,7 +139,10 @@ export class EpochTable {
   /** The first row of each node, or -1. */
   private firsts: Int32Array;
   private readonly freeRows: number[] = [];
-  /** Names by number, how many rows each has, and numbers by name. */
+  /**
+   * The interned aggregate names. `uses` counts the rows that use each name, and `nameNumbers` maps
+   * a name to its index.
+   */
   private readonly names: string[] = [];
   private readonly uses: number[] = [];
   private readonly nameNumbers = new LazyMap<string, number>();
@@ -140,7 +154,7 @@ export class EpochTable {
     this.firsts = new Int32Array(nodes).fill(-1);
   }
 
-  /** The first row of a node, or -1. */
+  /** Returns the first row of a node, or -1 if the node has no aggregate. */
   first(node: number): number {
     const has = node * COLUMNS + HAS;
     const { numbers } = this;
@@ -148,7 +162,10 @@ export class EpochTable {
     return this.firsts[node] ?? -1;
   }
 
-  /** Prefetches the first rows of some nodes: the CPU loads many cache lines in parallel. */
+  /**
+   * Prefetches the first rows of the given nodes, so that the CPU loads many cache lines in
+   * parallel.
+   */
   fetch(nodes: Uint32Array, from: number, to: number): void {
     const { numbers } = this;
     let read = 0;
@@ -157,7 +174,7 @@ export class EpochTable {
       if (at < numbers.length)
         read += (numbers[at] as number) + (numbers[at + CACHE_LINE] as number);
     }
-    // Stored only so that the engine does not remove the reads.
+    // The result is stored only so that the engine does not optimize the reads away.
     this.prefetched = read !== 0;
   }
 

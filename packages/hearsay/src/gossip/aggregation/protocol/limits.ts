@@ -7,7 +7,8 @@
 export const LARGEST_VALUE = 1e100;
 
 /**
- * Whether these numbers are a possible estimate. Not for a `change`, whose parts may be negative.
+ * Whether these numbers form a valid estimate. Do not use it for a `change` message, whose fields
+ * may be negative.
  */
 export function isValidEstimate(
   weight: number,
@@ -18,7 +19,7 @@ export function isValidEstimate(
 ): boolean {
   if (!(weight >= 0 && weight <= 1 && isValue(mean))) return false;
   if (!(square >= 0 && square <= LARGEST_VALUE * LARGEST_VALUE)) return false;
-  // Without a known value there is no least and no greatest one.
+  // While no value is known, `least` and `most` still have their initial, inverted values.
   return least <= most || (least === LARGEST_VALUE && most === -LARGEST_VALUE);
 }
 

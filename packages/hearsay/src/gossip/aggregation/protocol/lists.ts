@@ -14,7 +14,8 @@ export interface Lists extends SketchData {
 export const NO_LISTS: Lists = { peaks: NO_PEAKS, ...NO_SKETCH };
 
 /**
- * The lists at the start of an epoch: a peak if this node leads a count, and a sketch of its value.
+ * Returns the lists for the start of an epoch: a peak if this node starts a count, and a sketch of
+ * the node's value.
  */
 export function listsOf(peak: number | undefined, sketched: number | undefined): Lists {
   if (peak === undefined && sketched === undefined) return NO_LISTS;
@@ -27,7 +28,8 @@ function isEmpty({ peaks, buckets }: Lists): boolean {
 }
 
 /**
- * Half of `ours - theirs`. The peer adds it and this node subtracts it, so that both have the mean.
+ * Returns half of `ours - theirs`. The peer adds the result and this node subtracts it, so that
+ * both nodes have the mean.
  */
 export function halfDifference(ours: Lists, theirs: Lists): Lists {
   if (isEmpty(ours) && isEmpty(theirs)) return NO_LISTS;
@@ -39,7 +41,7 @@ export function halfDifference(ours: Lists, theirs: Lists): Lists {
   };
 }
 
-/** `a + factor · b` */
+/** Returns `a + factor · b`. */
 export function addLists(a: Lists, b: Lists, factor: number): Lists {
   if (isEmpty(b)) return a;
   const hasNoSketch = a.buckets.length === 0 && b.buckets.length === 0;

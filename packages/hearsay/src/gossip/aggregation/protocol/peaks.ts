@@ -4,15 +4,16 @@
  *     one node holds 1, all others 0      the average is 1 / n, and so n is 1 / average
  *
  * Several nodes each start a count with a random id. A node that does not know a count holds 0 for
- * it. Beyond a limit, the counts with the lowest ids are kept. Every node keeps the same counts, so
- * none of these loses mass.
+ * it. If there are too many counts, those with the lowest ids are kept. Every node keeps the same
+ * counts, so none of the kept counts loses mass.
  * @see Jelasity, Montresor, Babaoglu 2005, section 5
  * @module
  */
 
 /**
- * Parallel counts in an epoch. All nodes keep the counts with the lowest numbers. A message with
- * more is invalid (`tooMany`). The limit is four times the default of `leaders`.
+ * The number of parallel counts in an epoch. Beyond the limit, all nodes keep the counts with the
+ * lowest ids. A message with more counts is invalid (`tooMany`). The limit is four times the
+ * default of `leaders`.
  */
 export const MAX_PEAKS = 32;
 
@@ -24,7 +25,10 @@ export interface Peak {
 
 export const NO_PEAKS: readonly Peak[] = [];
 
-/** `a + factor · b`, both ordered by number, cut to the lowest `MAX_PEAKS`. */
+/**
+ * Returns `a + factor · b`, truncated to the `MAX_PEAKS` lowest ids. Both inputs must be sorted by
+ * id.
+ */
 export function addPeaks(a: readonly Peak[], b: readonly Peak[], factor: number): readonly Peak[] {
   if (a.length === 0 && b.length === 0) return a;
   const sum: Peak[] = [];
@@ -49,17 +53,23 @@ export function addPeaks(a: readonly Peak[], b: readonly Peak[], factor: number)
 
 export interface SizeEstimate {
   readonly count: number;
-  /** Standard error, from the differences of the instances; `undefined` if there are fewer than four. */
+  /**
+   * The standard error, computed from the spread of the counts. It is `undefined` if there are
+   * fewer than four counts.
+   */
   readonly error: number | undefined;
   /**
-   * By how much lost answers have moved an average, relative to the standard deviation of the values.
-   * All instances begin with the same values, so only losses make their averages differ. 0 if there
-   * is only one instance.
+   * How far lost responses have shifted an average, relative to the standard deviation of the
+   * values. All counts start from the same distribution, so only losses make their averages differ.
+   * It is 0 if there is only one count.
    */
   readonly drift: number;
 }
 
-/** The trimmed mean of the counts, without the highest and the lowest third, as in the paper. */
+/**
+ * Returns the trimmed mean of the counts, without the highest and the lowest third, as in the
+ * paper.
+ */
 export function estimatedSize(peaks: readonly Peak[]): SizeEstimate | undefined {
   // A count that has lost nearly all its weight is useless.
   const sizes = peaks.filter(({ weight }) => weight > 1e-12).map(({ weight }) => 1 / weight);
@@ -75,7 +85,7 @@ export function estimatedSize(peaks: readonly Peak[]): SizeEstimate | undefined 
   return {
     count,
     error: sizes.length < 4 ? undefined : (count * spread) / Math.sqrt(sizes.length),
-    // An instance of n nodes has a standard deviation of √(n - 1) times its average.
+    // A peak distribution over n nodes has a standard deviation of √(n - 1) times its average.
     drift: spread / Math.sqrt(Math.max(1, 1 / average - 1)),
   };
 }

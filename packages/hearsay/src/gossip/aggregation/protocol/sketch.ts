@@ -4,33 +4,41 @@
  *     key     -2        -1      0      1        2         3
  *         ────┼─────────┼──── |x| ≤ L ─┼────────┼─────────┼────▶ x        L · g^(k-1) < x ≤ L · g^k
  *
- *     too many buckets:  g → g², key k → ⌈k / 2⌉: neighbours are merged, the relative error doubles
+ * If there are too many buckets, the sketch collapses to the next level: g becomes g², and key k
+ * becomes ⌈k / 2⌉. This merges adjacent buckets, and doubles the relative error.
  *
  * A bucket holds the fraction of all nodes whose value falls into it. These fractions are averaged
  * like any other number, so the sketch suits gossip. A collapse depends only on the key, so two
- * sketches of different levels merge at the coarser one without further error.
+ * sketches of different levels merge at the coarser level without further error.
  * @see Epicoco, Melle, Cafaro, Pulimeno, Morleo 2020, UDDSketch; Masson, Rim, Lee 2019, DDSketch
  * @module
  */
 import { exp, ln } from "../../../core/kernel/index.ts";
 import { LARGEST_VALUE } from "./limits.ts";
 
-// 672 bytes, so that a message with all counts fits a packet.
+// The buckets take up to 672 bytes, so a message that also has all counts still fits in a packet.
 /**
- * Buckets for quantiles, 12 bytes each in a packet. Beyond the limit, neighbours are merged, and
- * the result has a larger error. A message with more is invalid (`tooMany`).
+ * The number of buckets in a quantile sketch, each of which takes 12 bytes in a packet. Beyond the
+ * limit, adjacent buckets are merged, and the result has a larger error. A message with more
+ * buckets is invalid (`tooMany`).
  */
 export const MAX_BUCKETS = 56;
-/** Collapses after which each sign has one bucket: 2¹⁵ is above `LARGEST_KEY`. */
+/**
+ * The number of collapses after which only one bucket per sign remains, because 2¹⁵ exceeds
+ * `LARGEST_KEY`.
+ */
 export const COARSEST_LEVEL = 15;
-/** Values nearer to 0 count as 0. A nanosecond, if values are seconds. */
+/** Values of a smaller magnitude count as 0. If the values are seconds, this is a nanosecond. */
 const MIN_MAGNITUDE = 1e-9;
-/** The growth of buckets at level 0, (1 + α) / (1 - α) in DDSketch. Α is 1 %. */
+/**
+ * The logarithm of the growth factor of buckets at level 0. As in DDSketch, the factor is (1 + α) /
+ * (1 - α), here with α = 1%.
+ */
 const LN_FACTOR = ln(1.01 / 0.99);
 /** The key of the largest value at level 0. */
 export const LARGEST_KEY: number = Math.ceil(ln(LARGEST_VALUE / MIN_MAGNITUDE) / LN_FACTOR);
 
-/** A bucket and the share that it holds. */
+/** A bucket of the sketch, with the fraction of the nodes whose value falls into it. */
 export interface Bucket {
   readonly key: number;
   readonly weight: number;
@@ -44,12 +52,15 @@ export interface SketchData {
 
 export const NO_SKETCH: SketchData = { level: 0, buckets: [] };
 
-/** A sketch of a single value. */
+/** Returns the sketch of a single value. */
 export function sketchOf(value: number): SketchData {
   return { level: 0, buckets: [{ key: keyOf(value), weight: 1 }] };
 }
 
-/** `a + factor · b` at the coarser level of the two, or a coarser one if there are too many buckets. */
+/**
+ * Returns `a + factor · b` at the coarser of the two levels. The result is collapsed further if it
+ * has too many buckets.
+ */
 export function addSketches(a: SketchData, b: SketchData, factor: number): SketchData {
   let level = Math.max(a.level, b.level);
   const weights = new Map<number, number>();
@@ -68,7 +79,7 @@ export function addSketches(a: SketchData, b: SketchData, factor: number): Sketc
   return { level, buckets: buckets.toSorted((one, other) => one.key - other.key) };
 }
 
-/** How far a quantile may be from a value of that rank, relative to it. */
+/** Returns the maximum relative error of a quantile, compared with the true value of that rank. */
 export function relativeErrorOf({ level }: SketchData): number {
   const factor = exp(LN_FACTOR * (1 << level));
   return factor === Infinity ? 1 : (factor - 1) / (factor + 1);
@@ -92,7 +103,7 @@ export function quantileOf(
     if (bucket.weight <= 0) continue;
     last = bucket;
     left -= bucket.weight;
-    // A remainder from rounding still belongs to this bucket.
+    // Ignore a remainder that is only a rounding error, so that it does not select the next bucket.
     if (left <= 1e-12) break;
   }
   return last && Math.min(max, Math.max(min, valueOf(last.key, level)));
@@ -105,7 +116,7 @@ function keyOf(value: number): number {
   return value < 0 ? -key : key;
 }
 
-/** The value that is equally far, relatively, from both bounds. */
+/** Returns the value that represents a bucket. It has the same relative distance to both bounds. */
 function valueOf(key: number, level: number): number {
   if (key === 0) return 0;
   const width = LN_FACTOR * (1 << level);

@@ -1,13 +1,16 @@
 /**
- * Aggregation on the wire, in datagrams.
+ * The wire format of the aggregation messages, which are sent in datagrams.
  *
- *     08 67 01 [name, number, epoch, cycle, wanted, weight, mean, square, least, most, peaks, level, buckets]   exchange   the sender's estimate
- *     08 67 02 [the same]                           change      the receiver adds it; least and most are those of both nodes
- *     08 67 03 [name, epoch, cycle]                 elsewhere   no exchange: the sender is in this other epoch
- *     08 67 04 [name]                               absent      the sender does not take part in this aggregate
+ *     08 67 01 [name, number, epoch, cycle, wanted, weight, mean, square, least, most,
+ *               peaks, level, buckets]
+ *                                     exchange    the sender's estimate
+ *     08 67 02 [the same fields]      change      the difference that the receiver adds;
+ *                                                 least and most cover both nodes
+ *     08 67 03 [name, epoch, cycle]   elsewhere   no exchange, because the sender is in this epoch
+ *     08 67 04 [name]                 absent      the sender does not take part in this aggregate
  *
- * A peak is `[id, weight]`, a bucket `[key, weight]`. Numbers that are not finite, or too large,
- * make a message malformed (`outOfRange`): the decoder drops it.
+ * A peak is `[id, weight]`, and a bucket is `[key, weight]`. A message with a number that is not
+ * finite or too large is malformed (`outOfRange`), and the decoder drops it.
  * @module
  */
 import {
@@ -30,24 +33,24 @@ import type { Bucket } from "./sketch.ts";
 
 export const AVERAGING_CHANNEL: Channel = registeredChannel("averaging");
 
-// Each message carries the name.
+// The name is kept short because every message carries it.
 /**
- * Bytes of an aggregate's name. Longer ones are refused (`nameTooLong`), or invalid in a message
- * (`tooLarge`).
+ * The length of an aggregate's name in bytes. A longer name is refused (`nameTooLong`), and a
+ * message that contains one is invalid (`tooLarge`).
  */
 export const MAX_AGGREGATE_NAME = 64;
-/** Cycles of an epoch: the upper bound of the option `cycles`. */
+/** The number of cycles in an epoch. It is the upper bound of the option `cycles`. */
 const MAX_CYCLES = 1000;
 
 /**
- * Further epochs that a message may ask for. The first may only wake nodes up, and the second gives
- * a result.
+ * The number of further epochs that a message may request. The first epoch may only serve to wake
+ * nodes, and the second produces a result.
  */
 export const MAX_WANTED = 2;
 
 /** A node's estimate in an epoch, or a change to it. */
 export interface Holding {
-  /** Share of participating nodes that have a value; the others have none. */
+  /** The fraction of the participating nodes that have a value. */
   readonly weight: number;
   /** The means of the values and of their squares. A node without a value counts as 0. */
   readonly mean: number;
@@ -59,11 +62,11 @@ export interface Holding {
   readonly buckets: readonly Bucket[];
 }
 
-/** One half of an exchange: the sender's values. */
+/** The request or the response of an exchange, which carries the sender's values. */
 export interface Exchange extends Message, Holding {
   readonly type: "exchange" | "change";
   readonly aggregate: string;
-  /** A random number: only a node that sees the exchange can answer it. */
+  /** A random request number, so that only a node that has seen the request can answer it. */
   readonly number: number;
   readonly epoch: number;
   readonly cycle: number;
@@ -71,7 +74,7 @@ export interface Exchange extends Message, Holding {
   readonly wanted: number;
 }
 
-/** The answer of a node that is in another epoch. */
+/** The response of a node that is in a different epoch. */
 export interface Elsewhere extends Message {
   readonly type: "elsewhere";
   readonly aggregate: string;
@@ -79,7 +82,7 @@ export interface Elsewhere extends Message {
   readonly cycle: number;
 }
 
-/** The answer of a node that takes no part. */
+/** The response of a node that does not take part in the aggregate. */
 export interface Absent extends Message {
   readonly type: "absent";
   readonly aggregate: string;
@@ -94,7 +97,7 @@ export function floatWithin(low: number, high: number): Field<number> {
     ...field,
     read: (reader) => {
       const value = field.read(reader);
-      // Written so that NaN fails as well.
+      // The condition is written so that NaN also fails it.
       if (value >= low && value <= high) return value;
       throw new DecodeError("outOfRange", `expected a value in ${low}..${high}, got ${value}`);
     },
@@ -103,7 +106,7 @@ export function floatWithin(low: number, high: number): Field<number> {
 
 export const VALUE_FIELD: Field<number> = floatWithin(-LARGEST_VALUE, LARGEST_VALUE);
 const SQUARE = floatWithin(-LARGEST_VALUE * LARGEST_VALUE, LARGEST_VALUE * LARGEST_VALUE);
-// A change may be negative, and, if exchanges have crossed, an estimate, too.
+// A weight can be negative in a change, and also in an estimate after overlapping exchanges.
 const SHARE = floatWithin(-1, 1);
 export const AGGREGATE_FIELD: Field<string> = text(MAX_AGGREGATE_NAME);
 export const CYCLE_FIELD: Field<number> = int(0, MAX_CYCLES);

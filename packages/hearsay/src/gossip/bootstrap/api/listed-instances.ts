@@ -1,5 +1,6 @@
 /**
- * Reads discovery, or resolves the seeds, for a node that has not chosen its address yet.
+ * Queries the discovery provider, or resolves the seeds, for a node that has not chosen its address
+ * yet.
  * @module
  */
 import { ANSWER_MS } from "../protocol/index.ts";
@@ -23,7 +24,7 @@ type Options = Pick<CheckedNetworkOptions, "name" | "cluster" | "bind" | "discov
 
 interface Listed {
   readonly addresses: readonly Address[];
-  /** False if the provider or a name has failed. */
+  /** Whether the list is complete. It is false if the provider failed or a name did not resolve. */
   readonly isWhole: boolean;
 }
 
@@ -37,11 +38,11 @@ export class ListedInstances {
   readonly #troubles: AddressTroubles;
   readonly #signal: AbortSignalLike;
 
-  /** @param signal aborts when the node stops */
+  /** @param signal The signal that aborts when the node stops. */
   constructor(options: Options, ports: Ports, troubles: AddressTroubles, signal: AbortSignalLike) {
     this.#options = options;
     this.#ports = ports;
-    // There may be only one lookup, so a name gets most of its time.
+    // The node may make only one lookup, so name resolution gets most of the lookup's timeout.
     this.#resolver = timedResolver(ports, signal, 0.8 * ANSWER_MS);
     this.#troubles = troubles;
     this.#signal = signal;
@@ -54,7 +55,7 @@ export class ListedInstances {
     return waitFor<void>(noop, { signal: this.#signal, deadline });
   }
 
-  /** @param guess the node's address for the provider's query */
+  /** @param guess The node's provisional address, which is passed in the query to the provider. */
   async lookUp(guess: Address): Promise<Listed> {
     const { discovery } = this.#options;
     const { clock } = this.#ports;
@@ -92,7 +93,7 @@ export class ListedInstances {
       `0.0.0.0:${port}` as Address,
       this.#ports.advertisable,
     );
-    // A registry's `find` would publish the guess.
+    // Do not call `find` on a registry, because that would register the provisional address.
     const find: Discovery["find"] = (query) =>
       provider.peek?.(query) ?? (provider.isRegistry === true ? [] : provider.find(query));
     const query = { name, cluster, address, ttlMs: 0, signal };

@@ -1,6 +1,6 @@
 /**
- * One lookup at a discovery provider. It results in a list of addresses, or in an error with a
- * remedy.
+ * Performs one lookup with a discovery provider. The result is a list of addresses, or an error
+ * that suggests a remedy.
  * @module
  */
 import { ANSWER_MS } from "../protocol/index.ts";
@@ -19,11 +19,15 @@ export interface Listing {
   readonly unresolved: HearsayError | undefined;
 }
 
-/** Entries in one answer of a discovery provider. A longer answer counts as a failure. */
+/**
+ * The number of entries in one response of a discovery provider. A longer response counts as a
+ * failed lookup.
+ */
 const MAX_LISTED = 16_384;
 /**
- * How long a node that shuts down waits for a running lookup, for its abort, and for its withdrawal. An entry
- * that stays expires by itself.
+ * How long a node that is shutting down waits for each of three steps: a lookup in flight, the
+ * abort of that lookup, and the removal of the node's entry. An entry that is not removed expires
+ * by itself.
  */
 export const WITHDRAW_MS = 500;
 const EXPECTED = "an array of strings such as 10.0.0.7:7946";

@@ -1,11 +1,13 @@
 /**
- * Chooses the address that a node advertises on a host with several networks, before the node starts.
+ * Chooses the address that a node advertises on a host with several networks, before the node
+ * starts. In order of preference, the address is:
  *
  *     1  an address of this host that discovery or the seeds list
  *     2  the source address of the routes to most listed instances
- *     3  the host's likeliest address
+ *     3  the most likely address of the host
  *
- * On a host that has only loopback yet, a node that needs other hosts first waits for an address.
+ * If the host has only a loopback address so far, a node that needs to reach other hosts first
+ * waits for another address.
  * @see docs/internals/discovery.md#choosing-the-address
  * @module
  */
@@ -26,23 +28,27 @@ type Options = Pick<
   "name" | "cluster" | "bind" | "advertise" | "transport" | "discovery" | "seeds" | "logger"
 > & { readonly composition: Partial<CompositionConfig>; readonly aloneAfterMs: number };
 
-/** Replaces these options of the node. @internal */
+/** The values that override the node's options of the same names. @internal */
 export interface OwnAddress extends Pick<Options, "advertise" | "composition"> {
-  /** If the address is a guess: reports a later list that contradicts it. */
+  /** Set if the address is a guess. It reports a later list that contradicts the guess. */
   readonly checkList?: (listed: readonly Address[]) => void;
 }
 
 /**
- * How long `start()` waits for the host's first address, or for a discovery provider's first entry on
- * a host with several networks. CoreDNS caches a negative answer for 30 s.
+ * How long `start()` waits for the host's first address, or for a discovery provider's first entry
+ * on a host with several networks. CoreDNS caches a negative answer for 30 s.
  */
 const MAX_ADDRESS_WAIT_MS = 30 * SECOND_MS;
-/** Discovered addresses whose routes a starting node looks up. */
+/**
+ * The number of discovered addresses whose routes a starting node looks up. Further addresses are
+ * ignored.
+ */
 const MAX_ROUTED = 32;
 
 /**
- * `undefined`, without a wait, if the node has no choice or no source of evidence.
- * @param signal aborts when the node stops
+ * Chooses the address to advertise. Returns `undefined` immediately if the node has no choice, or
+ * has neither discovery nor seeds to base a choice on.
+ * @param signal The signal that aborts when the node stops.
  * @internal
  */
 export function chooseOwnAddress(
@@ -66,14 +72,20 @@ export function chooseOwnAddress(
   );
 }
 
-/** The loopback address that a node with a wildcard would advertise, if its host has no other address. */
+/**
+ * Returns the loopback address that a node bound to a wildcard address would advertise if its host
+ * has no other address. Otherwise returns `undefined`.
+ */
 function loopbackFallback({ bind }: Options, ports: Ports): Address | undefined {
   if (ports.ownHosts === undefined || !["0.0.0.0", "::"].includes(bind.host)) return undefined;
   const address = ports.advertisable((bind.host === "::" ? "[::]:0" : "0.0.0.0:0") as Address);
   return isLoopbackAddress(address) ? address : undefined;
 }
 
-/** A cluster on an offline machine does not wait: its list is empty, or names only this host. */
+/**
+ * Waits until the host has an address other than loopback. A cluster on a single offline machine
+ * does not wait, because its list is empty or names only this host.
+ */
 async function awaitNetwork(
   options: Options,
   ports: Ports,
@@ -89,7 +101,8 @@ async function awaitNetwork(
   const error = new HearsayError("ERR_ADDRESS_UNAVAILABLE", message);
   while (ports.clock.now() < endsAt && loopbackFallback(options, ports) !== undefined) {
     const listed = await evidence.lookUp(loopback);
-    // A host can resolve its own name to loopback, so one such entry among others proves nothing.
+    // A host can resolve its own name to loopback, so a single loopback entry among other entries
+    // does not prove that the cluster is local.
     if (listed.isWhole && listed.addresses.every(isOwn)) return;
     troubles.reportThrottled("no address", () => error);
     troubles.warnIfUnheard(() => error, error.code);
@@ -135,7 +148,11 @@ class AddressSearch {
     return { advertise, composition, ...(own.length === 0 && { checkList }) };
   }
 
-  /** Only a provider that lists every instance without registration is certain to list this node sooner or later. */
+  /**
+   * Looks up the instances, and may wait for a non-empty list. It waits only for a provider that
+   * lists every instance without registration, because only such a provider is certain to list this
+   * node eventually.
+   */
   async #awaitList(): Promise<readonly Address[]> {
     const { discovery, aloneAfterMs } = this.#options;
     const { clock } = this.#ports;
@@ -160,7 +177,11 @@ class AddressSearch {
     return this.#networks.addresses.filter((address) => hosts.has(addressHost(address)));
   }
 
-  /** The candidate that reaches most listed addresses. An instance with both families is listed twice, so the likelier family wins. */
+  /**
+   * Returns the candidate that is the source address of the routes to most listed addresses. A
+   * dual-stack instance is listed twice, so only candidates of the more likely address family
+   * count.
+   */
   async #mostRouted(
     candidates: readonly Address[],
     listed: readonly Address[],
@@ -174,7 +195,10 @@ class AddressSearch {
       .toSorted((a, b) => routes(b) - routes(a))[0];
   }
 
-  /** The default packet size was fitted to the guessed interface. A size above the default is the program's own decision. */
+  /**
+   * Reduces the packet size to fit the chosen interface, because the default size was fitted to the
+   * guessed interface. A size above the default is kept, because the program chose it.
+   */
   #fittingComposition(address: Address): Options["composition"] {
     const { composition, advertise } = this.#options;
     if (address === advertise) return composition;

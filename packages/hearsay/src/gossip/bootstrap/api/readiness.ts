@@ -1,11 +1,13 @@
 /**
- * Tracks whether a node has found its cluster. Rings, maps, channels and presence all wait for
- * this.
+ * Tracks whether a node has found its cluster. Rings, maps, channels and presence all wait until it
+ * has.
  *
- *     start ──▶ waiting ──state of another member──▶ ready by "joined"
- *                 ├── no seeds, or none but this node ──▶ ready by "first"
- *                 ├── a peer before 0.5 ──▶ halted, until a restart
- *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined" or "first", in the end
+ *     start ──▶ waiting
+ *                 ├── another member sends its state ────────▶ ready by "joined"
+ *                 ├── there is no seed other than this node ─▶ ready by "first"
+ *                 ├── a peer runs a version before 0.5 ──────▶ halted until a restart
+ *                 └── no seed answers within aloneAfterMs ───▶ ready by "alone", which later
+ *                                                              becomes "joined" or "first"
  * @module
  */
 import {
@@ -26,7 +28,7 @@ import { noop } from "../../../runtime/noop.ts";
 export interface ReadinessDependencies {
   readonly clock: Clock;
   readonly hasSeeds: boolean;
-  /** Discovery decides when the node is ready. */
+  /** Whether the node uses discovery, which then decides when the node is ready. */
   readonly hasDiscovery: boolean;
   readonly aloneAfterMs: number;
   readonly emit: (event: ReadyEvent) => void;
@@ -34,20 +36,28 @@ export interface ReadinessDependencies {
   readonly changed: () => void;
 }
 
-/** How long a message for all members waits for the node's first attempt to join. */
+/** How long a broadcast waits for the node's first attempt to join. */
 export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
 
-/** How long maps wait for the `seeds` of a node without discovery. A second more than the wait for the first join. */
+/**
+ * How long maps wait for the `seeds` of a node without discovery. It is one second longer than the
+ * wait for the first join.
+ */
 const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
 
-/** A seed that has run for this time has tried to reach the other seeds, until its exchanges timed out. */
+/**
+ * A seed that has been running for this long has already tried to reach the other seeds, until its
+ * exchanges timed out.
+ */
 const ESTABLISHED_SECONDS = 10;
 
 /**
- * How long a newcomer waits for the seeds that its list lacks. A list with most seeds is very likely
- * the cluster's, so one dead seed delays a start little, unless those seeds have just restarted too.
- * `incarnations` are those of the listed seeds, which count from each seed's start in seconds since 1970,
- * and `epoch` is this node's time in that unit.
+ * Returns how long a joining node waits for the seeds that are missing from the member list it has
+ * received. A list that contains most seeds is very likely the cluster's real list, so one dead
+ * seed hardly delays the start, unless the listed seeds have just restarted too.
+ *
+ * `incarnations` are the incarnation numbers of the listed seeds, which count up from each seed's
+ * start time in seconds since 1970. `epoch` is this node's time in the same unit.
  */
 export function listWaitMs(seeds: number, incarnations: readonly number[], epoch: number): number {
   if (incarnations.length >= seeds) return 0;
@@ -56,29 +66,43 @@ export function listWaitMs(seeds: number, incarnations: readonly number[], epoch
 }
 
 export class Readiness implements Subsystem {
-  /** Set when a node that shuts down looks for a successor. Hand-overs wait for it. */
+  /**
+   * Set when a node that is shutting down looks for a successor. Hand-overs wait for this promise.
+   */
   successorSearch: Promise<void> | undefined;
-  /** Set by `close`. Resolves when a slow successor must no longer delay the close hooks, and thus the hand-over of votes. */
+  /**
+   * Set by `close`. Resolves when a slow successor must no longer delay the close hooks, and thus
+   * the hand-over of votes.
+   */
   successorOverdue: Promise<unknown> | undefined;
   readonly #dependencies: ReadinessDependencies;
   readonly #latch = new Latch();
   readonly #contacted = new Latch();
   #by: ReadyBy | undefined;
   #isHeld = false;
-  /** What `become` was last called with while readiness was held. */
+  /** The argument of the last `become` call that was deferred because `isHeld` was true. */
   #deferred: ReadyBy | undefined;
   #unreachedUntil = -Infinity;
   #cancel: () => void = noop;
-  /** Set while the first attempt to join is under way. */
+  /** Set while the first attempt to join is in progress. */
   #firstJoin: Latch | undefined;
   #cancelFirstJoin: (() => void) | undefined;
-  /** Set while the seeds are being joined. */
+  /**
+   * Computes how long to wait for missing seeds. It is set only while the node is joining the
+   * seeds.
+   */
   #listWaitMs: (() => number) | undefined;
-  /** The sender of the latest list, and the wait for the seeds that all lists so far have lacked. */
+  /**
+   * Set while the node waits for seeds that were missing from all member lists so far. It holds the
+   * sender of the latest list, and the timer of the wait.
+   */
   #uncertain:
     | { readonly from: string; readonly until: Instant; readonly cancel: () => void }
     | undefined;
-  /** Whether a second list has added members before the node was ready, so that the directory must ask again. */
+  /**
+   * Whether a second member list has added members before the node was ready, so that the directory
+   * must repeat its requests.
+   */
   hasSeveralLists = false;
   #hasList = false;
 
@@ -86,17 +110,21 @@ export class Readiness implements Subsystem {
     this.#dependencies = dependencies;
   }
 
-  /** How the node became ready; `undefined` before. */
+  /** How the node became ready, or `undefined` if it is not ready yet. */
   get by(): ReadyBy | undefined {
     return this.#by;
   }
 
-  /** Whether `by` may not change, because of peers that run a version before 0.5. */
+  /** Whether `by` is frozen, because some peers run a version before 0.5. */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Whether the node will never be ready. Old peers that seem gone may only be partitioned, and have the only copy of the data. */
+  /**
+   * Whether the node will never become ready, because it has seen peers before version 0.5. Such
+   * peers may only be partitioned when they seem to be gone, and may have the only copy of the
+   * data.
+   */
   get isStartHalted(): boolean {
     return this.#isHeld && this.#by === undefined;
   }
@@ -132,8 +160,9 @@ export class Readiness implements Subsystem {
   }
 
   /**
-   * Resolves when the node is ready, or earlier when it has tried each instance that discovery lists. Those that have not answered
-   * may still run, so only work that the database protects may start then.
+   * Resolves when the node is ready, or earlier when it has tried to join each instance that
+   * discovery lists. Instances that have not answered may still be running, so only work that the
+   * database protects may start at that point.
    */
   contacted(): Promise<void> {
     return this.#contacted.wait();
@@ -153,8 +182,8 @@ export class Readiness implements Subsystem {
   }
 
   /**
-   * Resolves when the first attempt to join has ended, or has taken too long; `undefined` if it is
-   * not in progress. Until then, a message for all members would reach none.
+   * Returns a promise that resolves when the first attempt to join has ended or timed out, or
+   * `undefined` if that attempt is not in progress. Until then, a broadcast would reach no member.
    */
   firstJoin(): Promise<void> | undefined {
     if (this.#firstJoin === undefined) return undefined;
@@ -163,7 +192,7 @@ export class Readiness implements Subsystem {
     return this.#firstJoin.wait();
   }
 
-  /** An attempt to join has ended, with or without success. */
+  /** Records that an attempt to join has ended, successfully or not. */
   tried(): void {
     this.#cancelFirstJoin?.();
     this.#firstJoin?.resolve();
@@ -175,14 +204,17 @@ export class Readiness implements Subsystem {
     return this.#hasList || this.#by === "joined";
   }
 
-  /** Whether the node has a member list that may be that of a seed which has just restarted. */
+  /**
+   * Whether the node has a member list that may be incomplete, because it may come from a seed that
+   * has just restarted.
+   */
   get hasUncertainList(): boolean {
     return this.#uncertain !== undefined;
   }
 
   /**
-   * While the seeds are being joined, a list that lacks some of them makes the node ready only when
-   * they have had `waitMs` to answer.
+   * Waits for `joining`. In the meantime, a member list that lacks some seeds makes the node ready
+   * only after those seeds have had `waitMs` to answer.
    */
   async awaitSeeds<T>(joining: Promise<T>, waitMs: () => number): Promise<T> {
     this.#listWaitMs = waitMs;
@@ -200,7 +232,7 @@ export class Readiness implements Subsystem {
     return false;
   }
 
-  /** Another member has sent its whole member list. */
+  /** Called when another member has sent its whole member list. */
   onList(from: string): void {
     this.#hasList = true;
     if (from === this.#uncertain?.from || (this.#by ?? "alone") !== "alone") return;
@@ -221,9 +253,13 @@ export class Readiness implements Subsystem {
     this.#contacted.reject(error);
   }
 
-  /** Makes the node ready. The reason `alone` can later change to another one; all other reasons are final. */
+  /**
+   * Makes the node ready. The reason `alone` can later change to another reason; all other reasons
+   * are final.
+   */
   become(by: ReadyBy): void {
-    // The members of that list may have left since, but can still hold leases.
+    // A received member list counts as a join: its members may have left since, but can still hold
+    // leases.
     if (by !== "joined" && this.#uncertain !== undefined) return this.become("joined");
     this.#uncertain?.cancel();
     this.#uncertain = undefined;
@@ -242,7 +278,10 @@ export class Readiness implements Subsystem {
   }
 }
 
-/** The sender, if this member came with a whole list of members, in a state exchange. Gossip names only single members. */
+/**
+ * Returns the sender's address if this member arrived as part of a whole member list, in a state
+ * exchange. Gossip carries only individual members.
+ */
 function senderOfList({ reason, isSelf }: MemberEvent): string | undefined {
   const isListed =
     isSelf !== true && reason.type === "heardAlive" && reason.from.via === "pushPull";

@@ -1,7 +1,8 @@
 /**
- * One attempt to join the seeds. Each exchange transfers the whole member list, so a newcomer asks
- * one random seed, and then only the seeds that its list lacks, which may form a cluster of their own.
- * A silent seed delays further seeds by one round trip, as in Happy Eyeballs (RFC 8305).
+ * One attempt to join the seeds. Each exchange transfers the whole member list, so a joining node
+ * contacts one random seed first. It then contacts only the seeds that are missing from the
+ * received list, because they may form a separate cluster. A seed that does not respond delays the
+ * next seeds by one round trip, as in Happy Eyeballs (RFC 8305).
  * @module
  */
 import { later, ROUND_TRIP_MS, within } from "../../../core/kernel/index.ts";
@@ -13,14 +14,17 @@ export interface SeedJoinDependencies {
   readonly clock: Pick<Clock, "now" | "wake">;
   readonly rng: Pick<Rng, "unit">;
   readonly exchange: (addresses: readonly Address[]) => Promise<JoinResult>;
-  /** The given addresses at which this node knows a live member. */
+  /** Returns those of the given addresses at which this node knows a live member. */
   readonly membersAmong: (addresses: readonly Address[]) => readonly Address[];
 }
 
-/** Seeds that are asked together if the first has not answered. A name in DNS can stand for all members. */
+/**
+ * The number of seeds that are contacted in parallel if the first seed has not answered. There can
+ * be many seeds, because one DNS name can resolve to all members.
+ */
 const BATCH = 16;
 
-/** A seed that the first list has counts as contacted. */
+/** Joins the seeds. A seed that appears in the first member list received counts as contacted. */
 export async function joinSeeds(
   seeds: readonly Address[],
   { clock, rng, exchange, membersAmong }: SeedJoinDependencies,
@@ -37,7 +41,10 @@ export async function joinSeeds(
     results.set(seed, result);
     if (result.contacted.length > 0) onList(true);
   };
-  /** Resolves with true at the first list, with false if all have failed, and with `undefined` at the timeout. */
+  /**
+   * Resolves with true when the first member list arrives, with false if all attempts have failed,
+   * and with `undefined` on timeout.
+   */
   const outcome = (waitMs: number): Promise<boolean | undefined> => {
     const deadline = { clock, at: later(clock.now(), waitMs), onTimeout: () => undefined };
     const ended = Promise.race([list, Promise.all(attempts).then(() => false)]);
@@ -49,7 +56,8 @@ export async function joinSeeds(
     attempts.push(...takeRandom(unasked, count, rng).map(ask));
     hasList = await outcome(ROUND_TRIP_MS);
   }
-  // A silent seed takes many seconds to fail. A seed that has refused may start meanwhile.
+  // An unresponsive seed takes many seconds to fail. In the meantime, retry the seeds that refused
+  // the connection, because they may have started since.
   for (let waitMs = 2 * ROUND_TRIP_MS; hasList === undefined; waitMs *= 2) {
     const refusing = seeds.filter((seed) => results.get(seed)?.failed[0]?.reason === "refused");
     attempts.push(...takeRandom(refusing, BATCH, rng).map(ask));

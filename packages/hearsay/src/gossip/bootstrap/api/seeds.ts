@@ -1,10 +1,10 @@
 /**
- * Joins the seeds at the start, and retries until a seed answers. Whenever membership asks for the
- * seeds later, their names are resolved again.
+ * Joins the seeds when the node starts, and retries until a seed answers. Whenever the membership
+ * protocol asks for the seeds later, their names are resolved again.
  *
- *     start ──▶ joining ──one has answered──▶ joined ──"seeds wanted"──▶ resolved ──▶ ask
- *                │  ▲                           ▲                                     │
- *                └──┘ none: after a while       └─────────────────────────────────────┘
+ *     start ──▶ joining ──a seed answered──▶ joined ──"seedsWanted"──▶ resolved ──▶ ask
+ *                │  ▲                          ▲                                    │
+ *                └──┘ no answer: retry later   └────────────────────────────────────┘
  * @module
  */
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
@@ -26,28 +26,36 @@ export interface JoinResult {
   }[];
 }
 
-/** Where a node finds others: its seeds, or its `discovery`. */
+/** The source from which a node learns of other nodes: its seeds, or its `discovery`. */
 export interface SeedSource {
   /** The addresses that could not be joined yet, for diagnosis. */
   readonly failed: JoinResult["failed"];
-  /** Why the latest lookup of the discovery provider has failed or timed out. */
+  /** The error of the latest discovery lookup, if that lookup failed or timed out. */
   readonly lookupError?: Error | undefined;
-  /** A ring waits for a newer list of the instances. */
+  /** Called when a ring is waiting for a newer list of the instances. */
   listWanted?(): void;
-  /** A ring wants the seeds to know of this node, because they may have restarted. */
+  /**
+   * Announces this node to the seeds. A ring requests this because the seeds may have restarted.
+   */
   call?(): void;
-  /** Membership has added a member. */
+  /** Called when the membership protocol has added a member. */
   memberJoined?(): void;
   /** Starts to join in the background. */
   start(): void;
-  /** Membership needs the addresses of the seeds, to find lost or unknown members. */
+  /**
+   * Called when the membership protocol needs the addresses of the seeds, to find lost or unknown
+   * members.
+   */
   wanted(): unknown;
   /**
    * Joins the instances that have just started, until one of them is ready. Resolves with
    * descriptions of the waits that timed out.
    */
   findSuccessor?(departed: readonly Address[]): Promise<string[]>;
-  /** Ends the search for a successor, which otherwise waits for a starting instance without a limit. */
+  /**
+   * Ends the search for a successor, which would otherwise wait indefinitely for a starting
+   * instance.
+   */
   endSearch?(): void;
   /** Called when the program has joined a member explicitly. */
   joinedByHand?(): void;
@@ -62,7 +70,7 @@ export interface SeedsOptions {
   readonly clock: Clock;
   readonly resolver: Resolver;
   readonly logger: Logger;
-  /** Called if no seed has answered. All are tried again after `retryMs`. */
+  /** Called if no seed has answered. All seeds are retried after `retryMs`. */
   readonly unanswered: (failed: JoinResult["failed"], retryMs: number) => void;
   /** Called if the only seed is this node itself, so there is no other node to wait for. */
   readonly isFirst: () => void;
@@ -75,21 +83,25 @@ export interface SeedsOptions {
   readonly lacksList: () => boolean;
   /** Exchanges state with a member. */
   readonly fetchList: () => Promise<unknown>;
-  /** Gives membership the current addresses of the seeds. */
+  /** Passes the current addresses of the seeds to the membership protocol. */
   readonly ask: (addresses: readonly Address[]) => void;
-  /** The same for a call. */
+  /** Announces this node to the seeds at the given addresses, which may have restarted. */
   readonly call: (addresses: readonly Address[]) => void;
-  /** Gets an empty list at the start, and then the result of each lookup. */
+  /** Called with an empty list at the start, and then with the result of each lookup. */
   readonly resolved: (addresses: readonly Address[]) => void;
   readonly rng: Pick<Rng, "unit">;
 }
 
-// 32 times `seedRetryMs` spares absent seeds, and still finds one that returns.
+// A delay of up to 32 times `seedRetryMs` avoids hammering absent seeds, and still finds a seed
+// that returns.
 /** How many times the delay between two attempts to reach a seed doubles. */
 const MAX_DOUBLINGS = 5;
 
-// Nodes that start together are up by then, and a person still watches.
-/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
+// By this time, nodes that were started together are up, and the operator is still watching.
+/**
+ * The time after which a node that has not joined prints a warning, even without a listener. It
+ * does not warn earlier, because nodes that start together miss each other at first.
+ */
 export const QUIET_START_MS = 3000;
 
 export class Seeds implements SeedSource {
@@ -97,7 +109,9 @@ export class Seeds implements SeedSource {
   readonly #options: SeedsOptions;
   #cancel: (() => void) | undefined;
   #stopped = false;
-  /** A lookup or the first join is running; `wanted` then returns at once. */
+  /**
+   * Whether a lookup or the first join is in progress, in which case `wanted` returns immediately.
+   */
   #busy = false;
   #tries = 0;
   #addresses: readonly Address[] = [];
@@ -125,7 +139,10 @@ export class Seeds implements SeedSource {
     ask(addresses);
   }
 
-  /** While a lookup hangs, or no name resolves, calls go to the last known addresses. */
+  /**
+   * Announces this node to the seeds. While a lookup hangs, or no name resolves, the last known
+   * addresses are used.
+   */
   async call(): Promise<void> {
     if (!this.#isCalling) {
       this.#isCalling = true;
@@ -136,8 +153,9 @@ export class Seeds implements SeedSource {
   }
 
   /**
-   * A call tells a restarted seed of single members, and its other seeds may be down. Only a whole
-   * member list makes the node ready, so the node fetches a list unless one arrives soon.
+   * A restarted seed learns of individual members when they announce themselves, and its own seeds
+   * may be down. Only a whole member list makes the node ready, so the node fetches a list unless
+   * one arrives soon.
    */
   memberJoined(): void {
     const { clock, lacksList, fetchList } = this.#options;
@@ -186,7 +204,7 @@ export class Seeds implements SeedSource {
       const hasOthers = this.#options.hasOthers();
       this.#busy = !hasOthers && failed.length > 0;
       if (hasOthers) return;
-      // A node can have more addresses than the one that it announces. Then it has reached itself.
+      // The node has reached itself, under an address other than the one that it advertises.
       if (!this.#busy) return this.#options.isFirst();
     }
     this.#tries++;
@@ -198,13 +216,13 @@ export class Seeds implements SeedSource {
   }
 }
 
-// The count comes first, because `livingPeers` decodes the tags of all members.
+// The count is checked first, because `livingPeers` decodes the tags of all members.
 /** Whether another member is alive or suspect. @internal */
 export function knowsOthers(membership: Membership): boolean {
   return membership.aliveCount > 1 || membership.livingPeers().length > 0;
 }
 
-/** Lists each seed with its result, and what to do. */
+/** Returns an error that lists each seed with its failure, and suggests a remedy. */
 export function noSeedAnswered(
   failed: JoinResult["failed"],
   retryMs: number,
@@ -224,12 +242,15 @@ export function noSeedAnswered(
   });
 }
 
-/** `10.0.0.7:7946: refused`. */
+/** Formats a failed join, for example as `10.0.0.7:7946: refused`. */
 export function describeFailure({ address, reason, detail }: JoinResult["failed"][number]): string {
   return `${shortenedValue(address)}: ${reason}${detail === undefined ? "" : `, ${detail}`}`;
 }
 
-/** Doubles with each attempt. The jitter keeps nodes that restart together from retrying together. */
+/**
+ * Returns the delay before the next attempt, which doubles each time. The jitter keeps nodes that
+ * restart together from retrying at the same time.
+ */
 export function seedDelayMs(retryMs: number, tries: number, rng: Pick<Rng, "unit">): number {
   const backoff = 1 << Math.min(tries - 1, MAX_DOUBLINGS);
   return Math.ceil(retryMs * backoff * (0.5 + rng.unit() / 2));

@@ -1,15 +1,19 @@
 /**
- * Asks a provider for instances, joins them, and decides when this node knows its cluster.
+ * Asks a discovery provider for instances, joins them, and decides when this node has found its
+ * cluster.
  *
- *     forming ── has exchanged state with a member that is not forming ───────────────▶ joined
- *        ├────── after 5 s, there are members, and no listed address is silent ───────▶ joined
- *        ├────── nothing but this node is listed for 5 s ─────────────────────────────▶ first
- *        └────── listed ones are silent, or the provider fails ── aloneAfterMs ──▶ joined if there are members, else alone
+ *     forming
+ *       ├── has exchanged state with a member that is not forming ───────▶ joined
+ *       ├── after 5 s, there are members and no listed address is silent ▶ joined
+ *       ├── only this node has been listed for 5 s ──────────────────────▶ first
+ *       └── listed addresses stay silent, or the provider fails,
+ *           until aloneAfterMs ──────────────────────────────────────────▶ joined if there are
+ *                                                                          members, else alone
  *
- * Providers lag: instances that start together see empty or partial lists, and meet in small
- * groups. No group may act before the lists are complete, so a member that is itself still forming
- * does not prove that a cluster exists. A silent instance may be the only one that has the data, so
- * a group waits for it as a single node does.
+ * Providers lag, so instances that start together see empty or partial lists, and first meet in
+ * small groups. No group may act before the lists are complete, so a member that is itself still
+ * forming does not prove that a cluster exists. An instance that does not respond may be the only
+ * one that has the data, so a group waits for that instance just as a single node does.
  * @see docs/protocols/bootstrap.md; the stable margin of Apache Pekko's Cluster Bootstrap
  * @module
  */
@@ -29,16 +33,22 @@ import type { AwaitedSuccessors } from "./successor-search.ts";
 
 export type BootstrapInput =
   | { readonly type: "start" | "timeout" }
-  /** The answer to `ask`. `isWhole` is false if some entries could not be read or resolved. */
+  /**
+   * The provider's response to `ask`. `isWhole` is false if some entries could not be parsed or
+   * resolved.
+   */
   | {
       readonly type: "listed";
       readonly addresses: readonly Address[];
       readonly overdue: readonly Address[];
       readonly isWhole: boolean;
     }
-  /** A ring waits for a newer list. */
+  /** A ring is waiting for a newer list. */
   | { readonly type: "listWanted" }
-  /** The node is closing, and may have the only copy of some data. `successorSearchEnded` follows. */
+  /**
+   * The node is closing, and may have the only copy of some data. The effect `successorSearchEnded`
+   * follows.
+   */
   | { readonly type: "closing"; readonly departed: readonly Address[] }
   /** The closing node stops waiting for a successor. */
   | { readonly type: "searchExpired" }
@@ -47,35 +57,41 @@ export type BootstrapInput =
   | {
       readonly type: "joinEnded";
       readonly address: Address;
-      /** `undefined` if a node has answered. */
+      /** The kind of failure, or `undefined` if a node has answered. */
       readonly failure: JoinFailureKind | undefined;
     }
   /** The program has joined a member explicitly. */
   | { readonly type: "joinedByHand" };
 
 export interface BootstrapEffects {
-  /** Asks the provider; `listed` or `unlisted` follows, unless `giveUp` comes first. */
+  /** Starts a lookup. The input `listed` or `unlisted` follows, unless `giveUp` is called first. */
   ask(ttlMs: number): void;
   giveUp(): void;
-  /** `joinEnded` follows. */
+  /** Starts to join an address. The input `joinEnded` follows. */
   join(address: Address): void;
   /** A new list has arrived, or a join has revealed what runs at a listed address. */
   listed(listing: InstanceListing): void;
-  /** The provider's first answer has arrived, and the first joins of its addresses have ended. */
+  /**
+   * The provider's first response has arrived, and the first attempts to join its addresses have
+   * ended.
+   */
   tried(): void;
   /**
    * Each address of a complete list has answered, has failed, or has been silent for `RESPONSE_MS`.
-   * Repeated until the node has formed.
+   * This effect is repeated until the node has found its cluster.
    */
   contacted(): void;
-  /** A closing node has found a new instance that is ready, has found that none is starting, or has run out of time. */
+  /**
+   * A closing node has found a new instance that is ready, has found that no instance is starting,
+   * or has timed out.
+   */
   successorSearchEnded(awaited: AwaitedSuccessors): void;
   /**
-   * Another `ready` follows only after `alone`. `hasUnreached`: a group has stopped waiting for
-   * listed instances or for the provider.
+   * The node is ready. A second call follows only if `by` was `alone`. `hasUnreached` is true if a
+   * group of nodes has given up waiting for listed instances or for the provider.
    */
   ready(by: "joined" | "first" | "alone", hasUnreached: boolean): void;
-  /** This node knows no member, and these listed addresses have failed. */
+  /** This node knows no member, and the attempts to join these listed addresses have failed. */
   unanswered(addresses: readonly Address[], retryMs: number): void;
   /** The provider has never listed anything, not even this node. */
   unknown(): void;
@@ -90,30 +106,30 @@ export interface BootstrapOptions {
   readonly members: () => readonly KnownMember[];
 }
 
-/** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
+/**
+ * How long a provider's list may lag behind reality. The value is the stable margin of Pekko's
+ * Cluster Bootstrap.
+ */
 export const MARGIN_MS = 5000;
-/** A provider that has not answered by then counts as failed. */
+/** The timeout of a lookup. A provider that has not answered within this time counts as failed. */
 export const ANSWER_MS = 5000;
 /**
- * Time between two questions: while the node starts, and later. A provider gets about five a second
- * from a large cluster.
+ * The interval between lookups, during startup and in steady state. A large cluster sends the
+ * provider about five lookups per second in total.
  */
 export const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
-/** While a ring waits for a list, the node asks so many times as often. */
+/** The factor by which the lookup rate increases while a ring is waiting for a list. */
 const HASTE = 20;
 /**
- * For so long after its start, a node asks often, and does not warn of an empty list. Providers can
- * lag for many seconds.
+ * The startup period, during which a node makes frequent lookups and does not warn of an empty
+ * list. Providers can lag for many seconds.
  */
 export const STARTING_MS: number = 30 * SECOND_MS;
-/**
- * The lifetime of an entry in a registry, in intervals between questions. It outlasts two lost
- * ones.
- */
+/** The lifetime of a registry entry, in lookup intervals. An entry survives two lost lookups. */
 const TTL_ASKS = 3;
 /**
- * Parallel joins: while the node is forming, so many more with each list, up to a limit. Few at
- * first, because one join brings many members.
+ * The limit on parallel joins. While the node is forming, the limit grows by `perAnswer` with each
+ * list, up to `max`. It starts low, because a single join discovers many members.
  */
 export const JOINS = { perAnswer: 4, max: 32 } as const;
 
@@ -122,21 +138,27 @@ export class Bootstrap {
   readonly #candidates = new Candidates();
   #phase: "forming" | "alone" | "formed" = "forming";
   #startedAt: Instant = NEVER;
-  /** When the next question is due, or the open one is given up. */
+  /** The time at which the next lookup is due, or at which the lookup in flight times out. */
   #dueAt: Instant = NEVER;
   #askedAt: Instant = NEVER;
   #isAsking = false;
   #answers = 0;
-  /** When the question of the latest list was asked. */
+  /** The start time of the lookup that returned the latest list. */
   #listedAt = -Infinity;
-  /** From when on a list counts as whole, and as proof that this node is the only one. */
+  /**
+   * A list that is requested at or after `#wholeAt` counts as complete. A list that is requested at
+   * or after `#firstAt` proves that this node is the only instance.
+   */
   #wholeAt: Instant = NEVER;
   #firstAt: Instant = NEVER;
   #aloneAt: Instant = NEVER;
   #isKnown = false;
   #isListWanted = false;
   #successor: SuccessorSearch | undefined;
-  /** Instances that were listed before this node, and so are not its successors. */
+  /**
+   * The other instances in the first list. They started before this node, so they are not its
+   * successors.
+   */
   #firstList: readonly Address[] | undefined;
   /** The latest list without malformed entries. */
   #list:
@@ -250,7 +272,7 @@ export class Bootstrap {
   #onUnlisted(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#firstAt = NEVER;
     effects.tried();
-    // Others may have found this node.
+    // Other nodes may have found this node, even though its own lookups fail.
     if (this.#phase === "alone" && members.length > 0) this.#form("joined", effects, true);
     this.#awaitNext(members, now, effects, true);
   }
@@ -269,15 +291,15 @@ export class Bootstrap {
     for (const at of [this.#wholeAt, this.#firstAt]) {
       if (at > this.#askedAt) this.#dueAt = earlier(this.#dueAt, at > now ? at : now);
     }
-    // This node knows the member only by gossip. Only a state exchange with it shows the whole
-    // cluster.
+    // This node knows the member only from gossip. Only a state exchange with the member reveals
+    // the whole cluster.
     const formed = members.find(({ isForming }) => !isForming)?.address;
     if (formed !== undefined && this.#candidates.begin(formed)) effects.join(formed);
   }
 
   #hasten(members: readonly KnownMember[], now: Instant): void {
     if (!this.#isListWanted || this.#isAsking) return;
-    // A provider that lags gains nothing from being asked more often than at the start.
+    // If the provider lags, polling it faster than during startup gains nothing.
     const leastMs = this.#options.isRegistry ? 0 : ASK_MS.starting;
     const at = Math.max(now + 1, this.#askedAt + Math.max(leastMs, steadyMs(members) / HASTE));
     this.#dueAt = earlier(this.#dueAt, at as Instant);
@@ -323,7 +345,7 @@ export class Bootstrap {
     if (hasAnswered && members.length > 0) {
       effects.tried();
       const partners = members.filter((member) => member.address === address);
-      // Behind a second address, the partner may be any member.
+      // If the address is an alias, any member may be the node that answered.
       const possible = partners.length > 0 ? partners : members;
       const isFormed = possible.every((one) => !one.isForming && one.wasForming !== true);
       if (isFormed) this.#form("joined", effects, candidates.hasSilent);

@@ -14,12 +14,15 @@ export interface KnownMember {
 }
 
 /**
- * `silent`: no answer, but unlike with `failed`, a process may be running there. `foreign`: the
- * address belongs to a node of another cluster.
+ * `silent` means that the address did not respond, so unlike with `failed`, a process may be
+ * running there. `foreign` means that the address belongs to a node of another cluster.
  */
 export type JoinFailureKind = "silent" | "failed" | "foreign";
 
-/** `own` and `alias`: a second address of this node or of a member, as when DNS lists both families. */
+/**
+ * `own` marks a second address of this node, and `alias` marks a second address of a member, for
+ * example when DNS lists both IPv4 and IPv6 addresses.
+ */
 type Outcome = JoinFailureKind | "untried" | "own" | "alias";
 
 function isFailure(outcome: Outcome): boolean {
@@ -28,10 +31,10 @@ function isFailure(outcome: Outcome): boolean {
 
 export class Candidates {
   #outcomes = new Map<Address, Outcome>();
-  /** Those that have not been tried since the latest list. */
+  /** The addresses that have not been tried since the latest list arrived. */
   #due: Address[] = [];
   readonly #underWay = new Set<Address>();
-  /** The addresses of the members at the latest list. */
+  /** The addresses that the members had when the latest list arrived. */
   #members: readonly Address[] = [];
 
   /** Whether nothing is listed that could be another node. */
@@ -44,7 +47,7 @@ export class Candidates {
     return ![...this.#outcomes.values()].includes("untried");
   }
 
-  /** Whether the first join of some address has not even begun. */
+  /** Whether the first attempt to join some address has not started yet. */
   get hasWaiting(): boolean {
     return this.#due.some((address) => this.#outcomes.get(address) === "untried");
   }
@@ -67,7 +70,7 @@ export class Candidates {
     return [...this.#outcomes].filter(([, outcome]) => isFailure(outcome)).map(([one]) => one);
   }
 
-  /** `undefined` for the address of a member. */
+  /** Returns the outcome for an address, or `undefined` if the address belongs to a member. */
   outcomeOf(address: Address): Outcome | undefined {
     return this.#outcomes.get(address);
   }
@@ -75,7 +78,7 @@ export class Candidates {
   /** Updates the candidates from a new list. */
   renew(listed: readonly Address[], members: readonly KnownMember[]): void {
     const current = new Set(members.map(({ address }) => address));
-    // An alias may be the address of the member that has gone.
+    // An alias may belong to a member that is gone, so aliases are tried again in that case.
     const hasLostMember = current.size === 0 || this.#members.some((one) => !current.has(one));
     this.#members = [...current];
     const outcomeOf = (address: Address): Outcome => {
@@ -94,7 +97,7 @@ export class Candidates {
     this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#underWay.has(one));
   }
 
-  /** Picks the addresses to join now, so that at most `most` joins are in flight. */
+  /** Picks the addresses to join now, so that at most `max` joins are in flight. */
   draw(max: number, rng: Rng): Address[] {
     const drawn: Address[] = [];
     while (this.#underWay.size < max && this.#due.length > 0) {
@@ -105,7 +108,7 @@ export class Candidates {
     return drawn;
   }
 
-  /** Returns false if a join of this address is already in flight. */
+  /** Records the start of a join. Returns false if a join of this address is already in flight. */
   begin(address: Address): boolean {
     return !this.#underWay.has(address) && this.#underWay.add(address).size > 0;
   }

@@ -9,12 +9,15 @@ import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/i
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 import type { Candidates, KnownMember } from "./candidates.ts";
 
-/** Without a list or a new member, nothing suggests that there is a successor. */
+/**
+ * How long the search waits for a list. Without a list or a new member by then, nothing suggests
+ * that there is a successor.
+ */
 const LIST_MS = RESPONSE_MS + ROUND_TRIP_MS;
-/** Membership reports no event when a member has formed. */
+/** The polling interval. The membership protocol emits no event when a member finishes forming. */
 const CHECK_MS = 50;
 
-/** What a search still waits for: addresses, or a list from the provider. */
+/** What a search is still waiting for: addresses, or a list from the provider. */
 export type AwaitedSuccessors = readonly (Address | "list")[];
 
 export class SuccessorSearch {
@@ -29,8 +32,9 @@ export class SuccessorSearch {
   #listedAt: Instant = NEVER;
 
   /**
-   * @param former the addresses of departed members, and of instances that are older than this node
-   * @param isAsking whether a lookup is in flight, whose list may be older than a new instance
+   * @param former The addresses of departed members, and of instances that are older than this
+   * node.
+   * @param isAsking Whether a lookup is in flight. Its list may predate a new instance.
    */
   constructor(
     members: readonly KnownMember[],
@@ -44,7 +48,7 @@ export class SuccessorSearch {
     this.#missingLists = isAsking ? 2 : 1;
   }
 
-  /** A lookup has ended. Returns when the search needs the next one. */
+  /** Called when a lookup has ended. Returns the time at which the search needs the next lookup. */
   onLookup(hasFailed: boolean, now: Instant): Instant {
     if (hasFailed) {
       this.#missingLists = Math.min(this.#missingLists, 1);
@@ -60,8 +64,8 @@ export class SuccessorSearch {
   }
 
   /**
-   * Returns `undefined` while the search continues. At its end, returns what it was still waiting
-   * for.
+   * Returns `undefined` while the search continues. When the search ends, returns what it was still
+   * waiting for.
    */
   outcome(
     members: readonly KnownMember[],
@@ -75,13 +79,15 @@ export class SuccessorSearch {
     for (const address of joining) if (!this.#former.has(address)) this.#tried.add(address);
     const starting = [
       ...newcomers.map(({ address }) => address),
-      // A blocked process can outlast the timeout of a join.
+      // A process can be blocked for longer than a join's timeout, so keep waiting for silent
+      // addresses.
       ...[...this.#tried].filter(
         (address) => joining.includes(address) || candidates.outcomeOf(address) === "silent",
       ),
     ];
     const awaited: AwaitedSuccessors = this.#missingLists > 0 ? ["list", ...starting] : starting;
-    // Providers still list exited instances for a while, but a new process may also have taken the port.
+    // Providers keep listing exited instances for a while, but a new process may have taken over
+    // the port, so wait briefly for the joins in flight.
     const isIdle = joining.length === 0 && !candidates.isRetrying;
     const isQuiet = isIdle || now >= this.#listedAt + ROUND_TRIP_MS;
     const isOver = now >= this.#listDueAt || (this.#missingLists === 0 && isQuiet);
