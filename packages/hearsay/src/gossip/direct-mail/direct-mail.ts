@@ -1,13 +1,13 @@
 /**
  * Direct mail: the publisher sends a message once to every known member.
  *
- *     origin ──▶ b   ──▶ c   ──▶ d   ──✗ e   …      one packet for each, no answer
+ *     origin ──▶ b   ──▶ c   ──▶ d   ──✗ e   …      one packet per member, no acknowledgement
  *
  * Guarantee: best effort. A known member gets the message if its packet arrives. Nothing is
- * retransmitted, and unknown members and later joiners get nothing. The order is not guaranteed.
- * `Repaired` adds what is missing.
+ * retransmitted, so unknown members and nodes that join later get nothing. The order is not
+ * guaranteed. Wrap the protocol in `Repaired` to recover lost messages.
  *
- * A message must fit one packet.
+ * A message must fit into one packet.
  * @see Demers et al. 1987, section 1.2
  * @module
  */
@@ -46,11 +46,11 @@ export interface MailOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot, which distinguishes this process's publications from those before a
-   * restart.
+   * The boot time in seconds since 1970. It distinguishes this process's publications from those
+   * made before a restart.
    */
   readonly epoch: number;
-  /** Supplies all receivers. */
+  /** The source of the receivers. Every message is sent to all peers that the sampler knows. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MailConfig>;
@@ -120,7 +120,7 @@ export class DirectMail implements Broadcaster<Mail> {
     }
   }
 
-  /** Delivers a publication. Mail is never forwarded. */
+  /** Delivers a publication locally. Direct mail never forwards a publication. */
   takeUp(
     publication: Publication,
     hops: number,

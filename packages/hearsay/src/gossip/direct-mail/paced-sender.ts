@@ -7,20 +7,20 @@ import { later, NEVER, stateClass } from "../../core/kernel/index.ts";
 import type { Instant, Message, PeerId, TenantEffects } from "../../core/kernel/index.ts";
 
 export interface PacingLimits {
-  /** Packets sent at once. */
+  /** The number of packets in one burst. */
   readonly burst: number;
-  /** Ms between two bursts. */
+  /** The interval between two bursts, in milliseconds. */
   readonly burstMs: number;
 }
 
 interface Mailing<M> {
   readonly message: M;
   readonly to: readonly PeerId[];
-  /** How many of them have been sent it. */
+  /** The number of peers in `to` that the message has been sent to. */
   sent: number;
 }
 
-/** Messages that wait to be sent by direct mail. More are refused (`tooMuchMail`). */
+/** Messages that wait to be sent by direct mail. Further messages are rejected (`tooMuchMail`). */
 const MAX_MAILINGS = 256;
 
 export class PacedSender<M extends Message> {
@@ -40,7 +40,10 @@ export class PacedSender<M extends Message> {
     return (this.mailings?.length ?? 0) >= MAX_MAILINGS;
   }
 
-  /** Sends the first burst at once, unless earlier messages still wait. */
+  /**
+   * Queues a message. The first burst is sent immediately, unless earlier messages are still
+   * queued.
+   */
   post(message: M, to: readonly PeerId[], now: Instant, effects: TenantEffects<M>): void {
     (this.mailings ??= []).push({ message, to, sent: 0 });
     if (this.deadline === NEVER) this.deliver(now, effects);

@@ -1,8 +1,8 @@
 /**
- * Flooding: a node sends everything new to all its neighbours except the sender.
+ * Flooding: a node forwards every new message to all its neighbours except the sender.
  *
- * Guarantee: a message reaches every node that the overlay connects at that moment. It costs one
- * copy for each link and direction, which is the baseline for broadcast trees.
+ * Guarantee: a message reaches every node that the overlay connects at that moment. Flooding sends
+ * one copy per link and direction, which is the baseline that broadcast trees are compared with.
  * @module
  */
 import type { Traced } from "../../core/codec/index.ts";
@@ -41,13 +41,13 @@ import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
 export interface FloodOptions {
   /** The name of this node. */
   readonly name: string;
-  /** Seconds since 1970 at boot. */
+  /** The boot time in seconds since 1970. */
   readonly epoch: number;
-  /** Name of the overlay whose links it uses. @default "hyparview" */
+  /** The name of the overlay whose links carry the messages. @default "hyparview" */
   readonly overlay?: string;
   /** The composition's `maxFrameBytes`, which limits the size of a payload. @default 1 MiB */
   readonly frameBytes?: number;
-  /** Senders that are remembered. @default 4096 */
+  /** The maximum number of publishers that the node tracks. @default 4096 */
   readonly maxOrigins?: number;
 }
 
@@ -76,7 +76,7 @@ export class Flood implements Broadcaster<FloodMessage> {
   private readonly publisher: Publisher;
   private readonly neighbours: Neighbours;
 
-  // The default of `maxOrigins` is Plumtree's.
+  // `maxOrigins` has the same default as in Plumtree.
   constructor({ name, epoch, overlay = "hyparview", maxOrigins = 4096, frameBytes }: FloodOptions) {
     this.#maxPayloadBytes = maxLinkedPayload(frameBytes);
     this.publisher = new Publisher({ name, epoch, maxOrigins });

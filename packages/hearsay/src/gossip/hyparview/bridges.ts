@@ -1,42 +1,42 @@
 /**
  * Tells every node which links leave its zone. Such a link is a bridge.
  *
- * A bridge's rank is a hash of the names at its ends. For each other zone, a node lists the few
- * bridges of the lowest rank that it reaches through neighbours in its own zone, and reports the list
- * to its neighbours when the list changes. As in distance-vector routing, the distance of a lost
- * bridge counts up to `MAX_HOPS`, and the bridge then disappears from all lists.
+ * A bridge's rank is a hash of the names of the two nodes that it connects. For each other zone, a
+ * node lists the few lowest-ranked bridges that it reaches through neighbours in its own zone, and
+ * reports the list to its neighbours when the list changes. As in distance-vector routing, the
+ * distance of a lost bridge counts up to `MAX_HOPS`, and the bridge then disappears from all lists.
  *
  *     zone A     a1 ── a2 ── a3 ── a4        a4 and b4 both list the ranks 11, 25 and 40,
  *                │11   │25   │40   ┊73       so their own link closes a cycle, and is redundant
  *     zone B     b1 ── b2 ── b3 ── b4
  *
- * Removing the highest-ranked bridge of a cycle cannot disconnect the overlay, even if many nodes do
- * so at once. This is the cycle rule of minimum spanning trees.
+ * Removing the highest-ranked bridge of a cycle cannot disconnect the overlay, even if many nodes
+ * do so at once. This is the cycle rule of minimum spanning trees.
  * @module
  */
 import type { PeerId } from "../../core/kernel/index.ts";
 import { MAX_LISTED_BRIDGES } from "./wire.ts";
 import type { Bridge } from "./wire.ts";
 
-/** Stands for all nodes without a zone. They neither send nor read reports. */
+/** The zone number of all nodes that have no zone. These nodes neither send nor read reports. */
 export const NO_ZONE = 0;
-/** Bridges that are kept between two zones. A payload may cross each of them. */
+/** The number of bridges that are kept between two zones. A payload may cross each of them. */
 export const BRIDGES_PER_ZONE = 3;
-/** More than the diameter of any zone. */
+/** The distance at which a bridge counts as unreachable. It exceeds the diameter of any zone. */
 const MAX_HOPS = 16;
 
 interface Neighbour {
   readonly zone: number;
   readonly rank: number;
   received: readonly Bridge[];
-  /** The last report to this neighbour, as JSON. */
+  /** The last report that was sent to this neighbour, as JSON. */
   sent: string;
 }
 
 export class Bridges {
   readonly #zone: number;
   private readonly neighbours = new Map<PeerId, Neighbour>();
-  /** Computed on demand. */
+  /** The cached value of `kept`, which is computed on demand. */
   private cached: readonly Bridge[] | undefined;
 
   constructor(zone: number) {

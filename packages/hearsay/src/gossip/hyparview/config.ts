@@ -48,8 +48,9 @@ export interface HyParViewConfig {
    */
   readonly neighbourTimeoutMs: number;
   /**
-   * The period of failure detection, in milliseconds. Neighbours exchange heartbeats in every second
-   * period, and four periods of silence remove a neighbour. With 0, only a closed link reveals a failure.
+   * The period of failure detection, in milliseconds. Neighbours exchange heartbeats in every
+   * second period, and four periods of silence remove a neighbour. With 0, only a closed link
+   * reveals a failure.
    * @default 0
    */
   readonly keepAliveMs: number;
@@ -64,14 +65,15 @@ export interface HyParViewConfig {
 
 export const HYPARVIEW_OPTIONS: OptionTable<HyParViewConfig> = optionTable<HyParViewConfig>(
   {
-    // The first six are the paper's, for 10,000 nodes (Leitão et al. 2007, section 5.1).
+    // The first six defaults are the paper's values for 10,000 nodes (Leitão et al. 2007, section
+    // 5.1).
     activeSize: option.integer(1, 64, 5),
     passiveSize: option.integer(1, 1024, 30),
     activeWalk: option.integer(1, 32, 6),
     passiveWalk: option.integer(0, 32, 3),
     shuffleActive: option.integer(0, 64, 3),
     shufflePassive: option.integer(0, 64, 4),
-    // The paper counts cycles, and gives no times.
+    // The paper measures in cycles and gives no durations.
     shuffleIntervalMs: option.integer(0, HOUR_MS, 10_000),
     neighbourTimeoutMs: option.integer(10, 60_000, 2 * RESPONSE_MS),
     keepAliveMs: option.integer(0, HOUR_MS, 0),
@@ -91,8 +93,12 @@ export function resolveHyParViewConfig(partial?: Partial<HyParViewConfig>): HyPa
   return HYPARVIEW_OPTIONS.resolve(partial);
 }
 
-/** Name of the tenant and of the overlay in signals. */
+/** The name of the tenant, which is also the name of the overlay in signals. */
 export const HYPARVIEW = "hyparview";
 
-/** The options of `createGossip`, which has no membership to detect failures. @internal */
+/**
+ * The options that `createGossip` uses, because a gossip node has no membership protocol to detect
+ * failures.
+ * @internal
+ */
 export const GOSSIP_HYPARVIEW: Partial<HyParViewConfig> = { keepAliveMs: 2000, swapMs: 600_000 };

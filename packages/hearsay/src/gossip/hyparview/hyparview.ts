@@ -10,17 +10,18 @@
  * follows the order of the paper:
  *
  * 1. Join (`#join`, `#startWalks`, `#onForwardJoin`). A newcomer asks a contact node, which accepts
- *    it and starts a random walk (FORWARDJOIN) at each other neighbour. The last node of each walk
- *    becomes a neighbour of the newcomer, and one node on the way adds it to its passive view.
- * 2. Active view management (`#onLinkDown`, `#fillActiveView`, `#onNeighbour`). A broken link reveals
- *    a failure. The node then asks passive peers to become neighbours (NEIGHBOR), until its view is
- *    full. The request of a node without neighbours has high priority, and is always accepted. A
- *    request with low priority is accepted only if the view has room.
- * 3. Passive view management (`#shuffle`, `#onShuffle`). Periodically, a node sends a sample of both
- *    views on a random walk (SHUFFLE). The last node replies with a sample of its passive view, and
- *    both nodes add the received peers to their passive views.
+ *    it and starts a random walk (FORWARDJOIN) at each of its other neighbours. The last node of
+ *    each walk becomes a neighbour of the newcomer, and one node on the way adds the newcomer to
+ *    its passive view.
+ * 2. Active view management (`#onLinkDown`, `#fillActiveView`, `#onNeighbour`). A broken link
+ *    reveals a failure. The node then asks passive peers to become neighbours (NEIGHBOR), until its
+ *    view is full. The request of a node without neighbours has high priority, and is always
+ *    accepted. A request with low priority is accepted only if the view is not full.
+ * 3. Passive view management (`#shuffle`, `#onShuffle`). Periodically, a node sends a sample of
+ *    both views on a random walk (SHUFFLE). The last node replies with a sample of its passive
+ *    view, and both nodes add the received peers to their passive views.
  * 4. View updates (`#addActive`, `#addPassive`). A full view evicts a random peer. An evicted
- *    neighbour is told (DISCONNECT), and the two nodes keep each other as passive peers.
+ *    neighbour is notified (DISCONNECT), and the two nodes keep each other as passive peers.
  * 5. Additions to the paper: heartbeats, zones, healing after a partition, and a member list.
  *
  * Other protocols, such as Plumtree, follow the active view through the signals `neighbourUp` and
@@ -93,7 +94,10 @@ export interface HyParViewOptions {
    * @default none
    */
   readonly sampler?: PeerSampler;
-  /** With `false`, the node opens no link before a command or a peer's request. @default true */
+  /**
+   * With `false`, the node opens no link until it receives a command or a request from a peer.
+   * @default true
+   */
   readonly awake?: boolean;
   /**
    * Milliseconds between probes of contacts and lost peers, which heal the overlay after a
@@ -102,14 +106,15 @@ export interface HyParViewOptions {
    */
   readonly rejoinMs?: number;
   /**
-   * Shuffles that a node skips in a row while its views are stable. Such a node also asks only one
-   * peer after each shuffle to fill its last free place.
-   * @default 0 @internal
+   * The number of consecutive shuffles that a node skips while its views are stable. Such a node
+   * also asks only one peer after each shuffle to fill the last free slot of its active view.
+   * @default 0
+   * @internal
    */
   readonly skippedShuffles?: number;
   /** Whether a lost peer is known to have exited. @internal */
   readonly isGone?: (peer: PeerEntry) => boolean;
-  /** Creates the bias of a gossip node with a zone. @internal */
+  /** Creates the bias that makes a gossip node prefer neighbours in its own zone. @internal */
   readonly bias?: (overlay: BiasedOverlay) => ZoneBias;
 }
 
@@ -132,8 +137,9 @@ const WIRE: TenantWire<HyParViewMessage> = {
 const REDIAL_MS = 100;
 
 /**
- * Shuffles that a node answers between two of its own shuffles; on average, one arrives. More are
- * not answered (`tooManyShuffles`), so that a flood of shuffles cannot replace the view.
+ * Shuffles that a node answers between two of its own shuffles; on average, one shuffle arrives in
+ * that time. Further shuffles are not answered (`tooManyShuffles`), so that a flood of shuffles
+ * cannot replace the view.
  */
 const MAX_ANSWERS = 16;
 
@@ -144,7 +150,10 @@ interface ShuffleState {
   /** The number of shuffles that this node has answered since its own last shuffle. */
   answers: number;
   awaitsReply: boolean;
-  /** Shuffles to skip. A lost neighbour or a growing passive view resets the number to 0. */
+  /**
+   * The number of shuffles still to skip. A lost neighbour or a growing passive view resets the
+   * number to 0.
+   */
   skips: number;
   /** Whether the latest shuffle was skipped. */
   hasSkipped: boolean;
@@ -167,14 +176,20 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     skips: 0,
     hasSkipped: false,
   };
-  /** Only with `keepAliveMs`. */
+  /** The heartbeat state, which exists only if `keepAliveMs` is set. */
   private readonly keepAlive: KeepAlive | undefined;
-  /** Only with a zone. It is not saved, because gossip nodes have no recordings. */
+  /**
+   * The zone bias, which exists only if the node has a zone. It is not part of the saved state,
+   * because gossip nodes are not recorded.
+   */
   readonly #bias: ZoneBias | undefined;
   readonly #self: ZonedEntry;
   readonly #sampler: PeerSampler | undefined;
   private isAwake: boolean;
-  /** Requests that the node may still make for its last free place. Most peers refuse, and each request costs a connection. */
+  /**
+   * The number of requests that the node may still make to fill the last free slot of its active
+   * view. The number is limited because most peers refuse, and each request costs a connection.
+   */
   private requestsLeft: number;
   private swapAt: Instant = NEVER;
   private redialAt: Instant = NEVER;
@@ -238,7 +253,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     return this.#bias?.zoneAt(address) === this.#self.zone;
   }
 
-  /** The time between the heartbeats from a peer, or 0 if there are none. @internal */
+  /** Returns the interval between heartbeats from a peer, or 0 if the peer sends none. @internal */
   heartbeatMs(peer: PeerId): number {
     return this.activeView.has(peer) ? BEAT_PERIODS * this.#config.keepAliveMs : 0;
   }
@@ -270,7 +285,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
         } else if (input.message.type === "probeReply") {
           this.#onProbeReply(input.message, now, rng, effects);
         } else {
-          // A shuffle ends at a random node, which a node without membership rarely knows.
+          // Accept an awaited reply from an unknown peer, because a shuffle ends at a random node,
+          // which a node without a member list rarely knows.
           const isAwaited = input.message.type === "shuffleReply" && this.shuffler.awaitsReply;
           if (input.peer === NO_PEER && !isAwaited) return effects.drop("unknownPeer");
           this.#wake(now, rng);
@@ -295,7 +311,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       case "command":
         if (input.command.type === "wake" && this.isAwake) return;
         this.#wake(now, rng);
-        // A closing gossip node names its peers, because it may be their only connection.
+        // A gossip node that is closing introduces its peers to each other, because it may be the
+        // only connection between them.
         if (input.command.type === "introduced") this.#mergePassive(input.command.peers, [], rng);
         if (input.command.type === "join") {
           this.contacts.set(input.command.contacts, now, rng, effects);
@@ -385,8 +402,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   }
 
   /**
-   * As the contact of the newcomer `peer`, starts a walk of `activeWalk` hops at each other
-   * neighbour.
+   * Starts a random walk of `activeWalk` hops at each neighbour other than `peer`. This node is the
+   * contact of the newcomer `peer`.
    */
   #startWalks(peer: PeerId, effects: Effects): void {
     const newcomer = this.#entryOf(peer);
@@ -425,8 +442,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   // 2. Active view management (section 4.3)
 
   /**
-   * Replaces a neighbour or candidate whose link is down. It stays a passive peer only after a
-   * clean close.
+   * Replaces a neighbour or candidate whose link is down. The peer stays in the passive view only
+   * if the link was closed cleanly.
    */
   #onLinkDown(
     peer: PeerId,
@@ -447,7 +464,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     else this.#fillActiveView(now, rng, effects);
   }
 
-  /** Asks random passive peers to become neighbours, one at a time, while the active view has room. */
+  /**
+   * Asks random passive peers to become neighbours, one at a time, until the active view is full.
+   */
   #fillActiveView(now: Instant, rng: Rng, effects: Effects): void {
     const { size, limit, isFull } = this.activeView;
     if (isFull || this.requests.isWaiting) return;
@@ -498,7 +517,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.#fillActiveView(now, rng, effects);
   }
 
-  /** The peer stays in the passive view, but is not asked again before the next shuffle. */
+  /**
+   * A peer that has refused stays in the passive view, but is not asked again before the next
+   * shuffle.
+   */
   #onRefused(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     if (!this.requests.end(peer)) return;
     effects.unlink(peer);
@@ -539,7 +561,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     effects.sendLinked(next, { type: "shuffle", origin: this.#self, hops: activeWalk, entries });
   }
 
-  /** Forwards a shuffle. The last node of the walk replies to the origin with as many passive peers. */
+  /**
+   * Forwards a shuffle. The last node of the walk replies to the origin with as many passive peers
+   * as the shuffle contains.
+   */
   #onShuffle(shuffle: Shuffle, from: PeerId, rng: Rng, effects: Effects): void {
     const { origin, entries } = shuffle;
     if (origin.name === this.#self.name) return;
@@ -598,7 +623,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     effects.unlink(neighbour);
   }
 
-  /** A live neighbour has evicted this node from its active view. */
+  /** Handles DISCONNECT: a live neighbour has evicted this node from its active view. */
   #onDisconnect(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     if (!this.#removeActive(peer, effects)) return;
     effects.unlink(peer);
@@ -611,7 +636,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (!this.activeView.has(peer)) return false;
     reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
     this.activeView.delete(peer);
-    // Refusals from before skipped shuffles are too old to delay the replacement.
+    // Ask peers that have refused again, because their refusals predate the skipped shuffles and
+    // must not delay the replacement.
     if (this.shuffler.hasSkipped) this.requests.clearBackoffs();
     this.shuffler.skips = 0;
     this.requestsLeft = this.passiveView.size + 1;
@@ -620,7 +646,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     return true;
   }
 
-  /** Adds a peer that is in neither view. A full view evicts one of `evictFirst`, or a random peer. */
+  /**
+   * Adds a peer that is in neither view. A full view evicts one of `evictFirst`, or a random peer.
+   */
   #addPassive(peer: PeerId, rng: Rng, evictFirst: PeerId[] = []): void {
     const { activeView: active, passiveView: passive } = this;
     if (active.has(peer) || passive.has(peer)) return;
@@ -646,7 +674,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     }
   }
 
-  /** A peer that wrongly takes this node for a neighbour gets no answer, and so removes this node. */
+  /**
+   * Only neighbours get an answer, so a peer that wrongly considers this node a neighbour removes
+   * it.
+   */
   #answerHeartbeat(peer: PeerId, effects: Effects): void {
     if (this.activeView.has(peer)) effects.sendLinked(peer, { type: "beat", isAnswer: true });
   }
@@ -659,7 +690,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     for (const peer of evicted) this.#evict(peer, rng, effects);
   }
 
-  /** The passive peers that may fill a free place in the active view. */
+  /** Returns the passive peers that may fill a free slot in the active view. */
   #candidates(): readonly PeerId[] {
     return this.#bias?.candidates() ?? this.passiveView.members;
   }
@@ -669,11 +700,14 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     return { name, address, zone: this.#bias?.zoneAt(address) };
   }
 
-  /** Probes contacts and lost peers, so that the two sides of a healed partition find each other. */
+  /**
+   * Probes contacts and lost peers, so that the two sides of a healed partition find each other.
+   */
   #probeContacts(now: Instant, rng: Rng, effects: Effects): void {
     const { size, limit } = this.activeView;
     const isNewRound = this.contacts.onTimeout(size === 0, now, rng, effects);
-    // A few nodes that are linked only to each other would be refused by all full views forever.
+    // Use high priority, because full views would forever refuse a small group of nodes that are
+    // linked only to each other.
     if (isNewRound && size < limit - 1) {
       const [candidate = NO_PEER] = sampleOf(this.#candidates(), 1, NO_PEER, rng);
       this.#requestHighPriority(candidate, now, effects);
@@ -697,12 +731,12 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
 
   /**
    * Replaces a random neighbour every `swapMs`, which connects separate overlays whose views are
-   * all full. If the view has room, `#fillActiveView` asks a peer anyway.
+   * all full. If the view is not full, `#fillActiveView` asks a peer anyway.
    */
   #swap(now: Instant, rng: Rng, effects: Effects): void {
     this.swapAt = later(now, this.#config.swapMs);
     if (!this.activeView.isFull) return;
-    // After a long partition, only membership knows the other side.
+    // After a long partition, only the member list contains peers from the other side.
     const [member] = this.#members()?.sample(1, NO_PEER, rng) ?? [];
     this.#requestHighPriority(
       member ?? this.requests.choose(this.passiveView.members, rng),

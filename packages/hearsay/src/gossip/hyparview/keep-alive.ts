@@ -1,19 +1,21 @@
 /**
- * Heartbeats on the links of the active view. TCP alone does not notice a host that has lost its
- * power.
+ * Heartbeats on the links of the active view. TCP alone does not detect a host that has lost power.
  *
  * The node with the lower name sends a heartbeat in every second period, and its neighbour answers
- * immediately. The answer carries TCP's acknowledgement, and satisfies the links' watchdog. A node
- * of 0.5 does not answer, but sends a heartbeat in every period.
+ * immediately. The answer also carries the TCP acknowledgement, and satisfies the link watchdog. A
+ * node that runs version 0.5 does not answer, but sends a heartbeat in every period.
  * @module
  */
 import { earlier, later, NEVER } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { HyParViewMessage } from "./wire.ts";
 
-/** Periods from one exchange of heartbeats to the next. */
+/** The number of periods from one exchange of heartbeats to the next. */
 export const BEAT_PERIODS = 2;
-/** Periods of silence that remove a neighbour. They allow for a pause of about two periods. */
+/**
+ * The number of silent periods after which a neighbour is removed. The values tolerate a pause of
+ * about two periods.
+ */
 const SILENT_PERIODS = { afterExchange: 4, afterOtherMessage: 3.5 } as const;
 
 interface Pulse {
@@ -38,7 +40,10 @@ export class KeepAlive {
     this.deadline = this.periodEndsAt = later(now, this.#periodMs);
   }
 
-  /** A neighbour is watched from its first message, which is the one that makes it a neighbour. */
+  /**
+   * Records a message from a neighbour. Monitoring starts with the first message, which is the
+   * message that makes the peer a neighbour.
+   */
   heard(neighbour: PeerId, message: HyParViewMessage, now: Instant): void {
     const pulse = this.pulses.get(neighbour) ?? { silentAt: now, periodsSinceBeat: 1 };
     const isExchange = message.type === "beat" && message.isAnswer !== undefined;
@@ -70,7 +75,8 @@ export class KeepAlive {
       }
       pulse.silentAt = later(pulse.silentAt, now - dueAt);
       this.deadline = earlier(this.deadline, pulse.silentAt);
-      // The other node steps in one period later, because the leader may have a longer period.
+      // The node that does not lead sends its own heartbeat one period later, because the leading
+      // node may be configured with a longer period.
       const periods = this.#leads(peer) ? BEAT_PERIODS : BEAT_PERIODS + 1;
       if (isNewPeriod && ++pulse.periodsSinceBeat >= periods) due.push(peer);
     }

@@ -1,15 +1,17 @@
 /**
  * HyParView's messages. All except `shuffleReply` and the probes of contacts are sent on links.
+ * `neighbour` also serves as the paper's JOIN.
  *
- *     08 76 01 [priority, zone?]         neighbour      asks to become a neighbour; also the paper's JOIN
- *     08 76 02 [zone?]                   accepted
- *     08 76 03 [zone?]                   refused
- *     08 76 04 []                        disconnect     the sender has evicted the receiver from its active view
- *     08 76 05 [newcomer, hops]          forwardJoin    a random walk
- *     08 76 06 [origin, hops, entries]   shuffle        a random walk
- *     08 76 07 [entries]                 shuffleReply   from the last node of the walk to the origin
- *     08 76 08 [isAnswer?]               beat           a heartbeat
- *     08 76 09 [bridges]                 bridges        only for a neighbour that has stated a zone
+ *     08 76 01 [priority, zone?]        neighbour     asks to become a neighbour
+ *     08 76 02 [zone?]                  accepted
+ *     08 76 03 [zone?]                  refused
+ *     08 76 04 []                       disconnect    the sender has evicted the receiver
+ *     08 76 05 [newcomer, hops]         forwardJoin   a random walk
+ *     08 76 06 [origin, hops, entries]  shuffle       a random walk
+ *     08 76 07 [entries]                shuffleReply  from the walk's last node to the origin
+ *     08 76 08 [isAnswer?]              beat          a heartbeat
+ *     08 76 09 [bridges]                bridges       only to a neighbour that has stated a zone
+ *
  * @module
  */
 import {
@@ -33,7 +35,7 @@ export const HYPARVIEW_CHANNEL: Channel = registeredChannel("hyparview");
 
 /**
  * Peers in one shuffle: the sender, plus the upper bounds of `shuffleActive` and `shufflePassive`.
- * A message with more is invalid (`tooMany`).
+ * A message with more peers is invalid (`tooMany`).
  */
 const MAX_SHUFFLED = 129;
 
@@ -60,7 +62,7 @@ interface Disconnect {
 
 interface NeighbourBeat {
   readonly type: "beat";
-  /** Missing if the sender runs 0.5 or older. */
+  /** This field is missing if the sender runs version 0.5 or older. */
   readonly isAnswer?: boolean | undefined;
 }
 
@@ -105,7 +107,7 @@ export type HyParViewMessage =
   | ShuffleReply
   | ContactMessage;
 
-/** Defines a message whose last field is unknown to nodes of 0.5, and is omitted when empty. */
+/** Defines a message whose last field is unknown to version 0.5, and is omitted when empty. */
 function extended<M extends HyParViewMessage>(
   kind: number,
   type: M["type"],

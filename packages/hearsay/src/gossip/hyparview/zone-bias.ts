@@ -1,12 +1,16 @@
 /**
  * Biased neighbour selection: a node prefers neighbours in its own zone, and each zone keeps a few
- * links (bridges) to every other zone. HyParView asks this class wherever it would choose any peer.
+ * links (bridges) to every other zone. HyParView consults this class wherever it would otherwise
+ * choose a random peer.
  *
- * 1. Free places of the active view go to local peers, and to zones that lack bridges (`candidates`).
+ * 1. Free slots of the active view go to local peers, and to peers in zones that lack bridges
+ *    (`candidates`).
  * 2. A new local neighbour evicts a surplus bridge (`evictedNeighbour`).
- * 3. The passive view keeps peers of all zones, from which new bridges are made (`evictedPassivePeer`).
- * 4. In each round, a node closes its redundant bridges. It insists on a new link if it has too few
- *    local neighbours, or if its zone has too few bridges (`onDeadline`).
+ * 3. The passive view keeps peers of all zones, from which new bridges are made
+ *    (`evictedPassivePeer`).
+ * 4. In each round, a node closes its redundant bridges. If it has too few local neighbours, or if
+ *    its zone has too few bridges, it demands a new link with a request that cannot be refused
+ *    (`onDeadline`).
  *
  * Joins and the healing of partitions ignore zones. Bindal et al. give each peer mostly local
  * neighbours, and Le Blond et al. limit the links that leave a whole zone. Here, the nodes count
@@ -30,15 +34,24 @@ import type { View } from "../overlay/view.ts";
 import { Bridges, BRIDGES_PER_ZONE, NO_ZONE } from "./bridges.ts";
 import type { Bridge, HyParViewMessage } from "./wire.ts";
 
-/** Changes within this time share one report. */
+/** Changes within this time are combined into one report. */
 const REPORT_DELAY_MS = 100;
-/** Longer than a lost bridge stays in the reports. */
+/** A round lasts longer than a lost bridge stays in the reports. */
 const ROUND_MS = 2000;
-/** A zone with fewer bridges to another zone evicts neighbours to make more. */
+/**
+ * If a zone has fewer bridges than this to another zone, its nodes evict neighbours to create
+ * bridges.
+ */
 const MIN_BRIDGES = 2;
-/** The longest pause between a node's demands, which keep failing if views are too small for all zones. */
+/**
+ * The longest pause between two demands for a link. Demands keep failing if the views are too small
+ * for all zones.
+ */
 const MAX_PAUSE_ROUNDS = 256;
-/** All nodes of a zone demand the bridges that it lacks, so each of them backs off faster than for its own needs. */
+/**
+ * The backoff factors. All nodes of a zone demand the bridges that the zone lacks, so a node backs
+ * off faster for a bridge than for a local neighbour.
+ */
 const BACK_OFF = { local: 2, bridge: 8 } as const;
 /** Addresses whose zones a node remembers, besides those in its views. */
 const MAX_ADDRESSES = 1024;
@@ -51,17 +64,25 @@ export interface BiasedOverlay {
   readonly passive: View;
 }
 
-/** A zone's name often comes from a file or a command, with a trailing newline or in another case. */
+/**
+ * Normalizes a zone name. The name often comes from a file or a command, so it may have a trailing
+ * newline or a different case.
+ */
 export function normalizeZone(zone: string): string {
   return zone.trim().toLowerCase();
 }
 
 export class ZoneBias {
-  /** A hash of the zone's name, so that shuffles fit a datagram. */
+  /**
+   * A hash of the zone's name, which is used instead of the name so that a shuffle fits into a
+   * datagram.
+   */
   readonly zone: number;
   readonly #overlay: BiasedOverlay;
   private readonly bridges: Bridges;
-  /** The least recently mentioned address first. */
+  /**
+   * The zone of each known address, ordered from the least to the most recently mentioned address.
+   */
   private readonly zones = new Map<Address, number>();
   private reportAt: Instant = NEVER;
   private roundAt: Instant = NEVER;
@@ -80,7 +101,9 @@ export class ZoneBias {
     this.roundAt = later(now, rng.unit() * ROUND_MS);
   }
 
-  /** Called after each input. Returns when `onDeadline` is due. */
+  /**
+   * Returns the time at which `onDeadline` is due. HyParView calls this method after each input.
+   */
   schedule(now: Instant): Instant {
     if (this.hasChanged) this.reportAt = earlier(this.reportAt, later(now, REPORT_DELAY_MS));
     this.hasChanged = false;
@@ -93,7 +116,7 @@ export class ZoneBias {
     return this.zones.get(address);
   }
 
-  /** Learns the zones that a message names. */
+  /** Records the zones that a message mentions. */
   onMessage(message: HyParViewMessage, from: PeerId): void {
     switch (message.type) {
       case "neighbour":
@@ -136,23 +159,32 @@ export class ZoneBias {
     this.hasChanged = true;
   }
 
-  // Choices
+  // Choosing peers
 
-  /** The passive peers that may fill a free place. For a node without neighbours, these are all. */
+  /**
+   * Returns the passive peers that may fill a free slot. For a node without neighbours, all passive
+   * peers qualify.
+   */
   candidates(): PeerId[] {
     return this.#overlay.passive.members.filter(
       (peer) => this.#isLocal(peer) || this.#bridgesTo(peer) < BRIDGES_PER_ZONE,
     );
   }
 
-  /** Remote newcomers evict any neighbour, because they would otherwise keep evicting each other. */
+  /**
+   * Returns a surplus bridge to evict for a local newcomer. A newcomer from another zone evicts a
+   * random neighbour instead, because such newcomers would otherwise keep evicting each other.
+   */
   evictedNeighbour(newcomer: PeerId, rng: Rng): PeerId | undefined {
     if (!this.#isLocal(newcomer)) return undefined;
     const surplus = this.#overlay.active.members.filter((peer) => this.bridges.isSurplus(peer));
     return anyOf(surplus, rng);
   }
 
-  /** A passive peer of the zone that has the most. Shuffles alone would leave only local peers. */
+  /**
+   * Returns a peer of the zone that has the most peers in the passive view. Shuffles alone would
+   * leave only local peers in the view.
+   */
   evictedPassivePeer(rng: Rng): PeerId | undefined {
     const { members } = this.#overlay.passive;
     const zones = members.map((peer) => this.#zoneOf(peer));
@@ -163,7 +195,10 @@ export class ZoneBias {
     return anyOf(crowded, rng);
   }
 
-  /** Sends the reports that are due. Returns the neighbours to evict, and a peer to insist on. */
+  /**
+   * Sends the reports that are due. Returns the neighbours to evict, and a peer from which to
+   * demand a link.
+   */
   onDeadline(
     now: Instant,
     rng: Rng,
@@ -176,14 +211,19 @@ export class ZoneBias {
     }
     if (now < this.roundAt) return { evicted: [], wanted: NO_PEER };
     this.roundAt = later(now, ROUND_MS);
-    // A bridge must be redundant twice, because the reports may still list bridges that are lost.
+    // A bridge is closed only if it is redundant in two consecutive rounds, because the reports may
+    // still list lost bridges.
     const before = this.redundant;
     this.redundant = this.#overlay.active.members.filter((peer) => this.bridges.isRedundant(peer));
     const evicted = this.redundant.filter((peer) => before.includes(peer));
     return { evicted, wanted: this.#nextDemand(rng) };
   }
 
-  /** Each link that the node gets by insisting lengthens its pause, until the node lacks nothing. */
+  /**
+   * Returns the peer from which to demand a link, or `NO_PEER`. Each link that the node obtains by
+   * a demand lengthens the pause before the next demand. The pause is reset once the node lacks no
+   * link.
+   */
   #nextDemand(rng: Rng): PeerId {
     const { demand } = this;
     const lacking = this.#lacking();
@@ -207,11 +247,15 @@ export class ZoneBias {
   #onStatement(peer: PeerId, zone: number | undefined): void {
     if (peer === NO_PEER) return;
     this.#remember(this.#overlay.peers.addressOf(peer), zone);
-    // A neighbour that asks again has lost this node's report.
+    // A neighbour that repeats its request has lost this node's report, so the report must be sent
+    // again.
     if (this.#overlay.active.has(peer)) this.onNeighbourUp(peer);
   }
 
-  /** A mention may describe an earlier process, so a neighbour's own statement has precedence. */
+  /**
+   * Records zones that other nodes mention. A mention may describe an earlier process at the
+   * address, so a neighbour's own statement has precedence.
+   */
   #onMentions(entries: readonly ZonedEntry[]): void {
     const { active, peers } = this.#overlay;
     const neighbours = new Set(active.members.map((peer) => peers.addressOf(peer)));

@@ -1,6 +1,6 @@
 /**
- * Relays readings of wall clocks, so that the cluster time follows most nodes of the cluster. A
- * node's neighbours are too few for that vote, and often share its zone or its host.
+ * Relays wall-clock readings, so that the cluster time follows the majority of the nodes. A node's
+ * neighbours are too few for that vote, and often share its zone or its host.
  * @see docs/protocols/map-relay.md#clocks
  * @module
  */
@@ -11,7 +11,10 @@ import type { AntiEntropy } from "../anti-entropy/index.ts";
 import { MAX_RELAYED_CLOCKS } from "./wire.ts";
 import type { Clocks } from "./wire.ts";
 
-/** The pause between two whole samples. Only in a dispute must a node know which others still run. */
+/**
+ * The interval at which the whole sample is sent. It is short only while the clocks disagree,
+ * because only then must a node know which other nodes are still running.
+ */
 const REFRESH_MS = { agreed: 5 * MINUTE_MS, disputed: 2000 } as const;
 
 export class ClockCensus {
@@ -24,14 +27,17 @@ export class ClockCensus {
     this.#machine = machine;
   }
 
-  /** Returns the whole sample, for a new neighbour. */
+  /** Returns the whole sample of clocks, which is sent to a new neighbour. */
   all(now: Instant): Clocks {
     const { time } = this.#machine;
     const own = time.show(this.#machine.wallMs(now), now);
     return { own, others: time.votes.sample(MAX_RELAYED_CLOCKS, now) };
   }
 
-  /** Returns what all neighbours must learn now: new clocks and jumps, or the whole sample. */
+  /**
+   * Returns the readings that are due to be sent to all neighbours: either the clocks that are new
+   * or have jumped, or the whole sample.
+   */
   due(now: Instant): Clocks | undefined {
     const { votes } = this.#machine.time;
     const all = this.all(now);

@@ -1,5 +1,6 @@
 /**
- * The commands and events of `MapRelay`, and what its parts get with each input.
+ * The commands and events of `MapRelay`, and the context that its components receive with each
+ * input.
  * @module
  */
 import type { Instant, Rng, RouteEffects, TenantEffects } from "../../core/kernel/index.ts";
@@ -10,11 +11,14 @@ import type { RelayMessage } from "./wire.ts";
 export type MapRelayCommand =
   /** The application has opened or closed a map. */
   | { readonly type: "use" | "release"; readonly store: string }
-  /** The node has become ready, so maps can begin empty. */
+  /** The node has become ready, so maps may start empty. */
   | { readonly type: "ready" }
   /** A seed has advertised these maps. */
   | { readonly type: "expect"; readonly stores: readonly string[] }
-  /** No write follows. The event `mapsHandedOver` says that the node can exit. */
+  /**
+   * The node is shutting down and makes no further writes. The `mapsHandedOver` event reports when
+   * it can exit.
+   */
   | { readonly type: "shutDown" }
   | AntiEntropyCommand;
 
@@ -24,7 +28,7 @@ export interface MapRelayEvent {
   readonly event:
     | MapEvent
     | AntiEntropyEvent
-    /** The node has no room for a map of a neighbour. */
+    /** The node has no capacity to replicate a map that a neighbour has. */
     | { readonly type: "mapSkipped"; readonly map: string }
     | { readonly type: "mapsHandedOver" };
 }

@@ -1,6 +1,6 @@
 /**
- * Chooses the neighbour from which a new replica fetches its first copy: one at a time, and in the
- * node's own zone if possible.
+ * Chooses the neighbour from which a new replica fetches its first copy. The replica asks one
+ * neighbour at a time, and prefers neighbours in its own zone.
  * @see docs/protocols/map-relay.md#the-first-copy
  * @module
  */
@@ -15,7 +15,10 @@ export interface Candidate {
   readonly isRemote: boolean;
 }
 
-/** A node that lacks neighbours in its zone demands one in each of its rounds of two seconds. */
+/**
+ * How long a large map waits for a source in the same zone. A node that lacks neighbours in its
+ * zone demands a local link in each round of `ZoneBias`, which lasts two seconds.
+ */
 const LOCAL_WAIT_MS = 2500;
 
 export class CopySource {
@@ -25,7 +28,7 @@ export class CopySource {
   private waitsUntil: Instant = NEVER;
   private readonly asked = new Set<PeerId>();
 
-  /** The copy has made progress. */
+  /** Records that the transfer has made progress. */
   heard(now: Instant): void {
     this.silentAt = later(now, RESPONSE_MS);
   }
@@ -48,7 +51,10 @@ export class CopySource {
   }
 }
 
-/** 0 for a complete copy, which matters more than its zone. */
+/**
+ * Ranks a candidate by how incomplete its replica is: 0 if complete, 1 if partial, and 2 if empty.
+ * Completeness matters more than the zone.
+ */
 function lackOf({ status }: Candidate): number {
   return status.hasSource ? Number(status.isPartial) : 2;
 }

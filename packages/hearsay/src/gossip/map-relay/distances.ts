@@ -1,15 +1,16 @@
 /**
- * Decides whether a new replica must wait for a copy, or may begin as an empty map.
+ * Decides whether a new replica must wait for a copy, or may start as an empty map.
  *
  * All neighbours of a new node can be new too, so their empty replicas prove nothing. Each replica
  * therefore announces a lower bound of its distance from a ready replica, as in distance-vector
  * routing: 0 if it is ready, and otherwise one more than the lowest distance among its neighbours.
  *
- *     a ready replica exists     0 ── 1 ── 2 ── 3      the distances stop, and the copy moves outwards
- *     no ready replica exists    8 ── 8 ── 8 ── 8      the distances count up to `HORIZON`
+ *     a ready replica exists    0 ── 1 ── 2 ── 3   the distances settle; the copy spreads outwards
+ *     no ready replica exists   8 ── 8 ── 8 ── 8   the distances count up to `HORIZON`
  *
- * The count restarts once, when a node first hears of a ready replica with rows, because that replica
- * may be newer than the count. Otherwise a distance falls only to 0, which limits the announcements.
+ * The count restarts once, when a node first learns of a ready replica with rows, because that
+ * replica may have appeared after the count started. Otherwise a distance can only rise or drop to
+ * 0, which limits the number of announcements.
  * @module
  */
 import type { PeerId } from "../../core/kernel/index.ts";
@@ -18,10 +19,16 @@ import type { RelayContext } from "./context.ts";
 import { absent, READY, REMOVED, STATUS_ENTRIES } from "./wire.ts";
 import type { Clocks, ReplicaStatus } from "./wire.ts";
 
-/** Hops within which a ready replica is found. With five neighbours, they reach 100,000 nodes. */
+/**
+ * The number of hops within which a ready replica is found. With five neighbours per node, eight
+ * hops reach 100,000 nodes.
+ */
 export const HORIZON = 8;
 
-/** A smaller map comes from another zone at once, because a wait would cost more than its bytes. */
+/**
+ * A map below this size is fetched from another zone immediately, because waiting would cost more
+ * than the transfer.
+ */
 const LARGE_MAP_BYTES = 256 << 10;
 
 export interface AnnouncedReplica {
@@ -36,13 +43,14 @@ export function leadsToRows({ store, hasSource }: AnnouncedReplica): boolean {
 }
 
 /**
- * Whose distances may rise now. A replica that knows of a source counts slowly, because many joins at
- * once, or a pause of the source, can cut nodes off for a while.
+ * Selects the replicas whose distances may rise in this step. A replica that knows of a source
+ * counts slowly, because many concurrent joins, or a pause of the source, can disconnect nodes
+ * temporarily.
  */
 export type CountStep = "none" | "withoutSource" | "all";
 
 export class Distances {
-  /** What this node has announced, by store. */
+  /** The status that this node has announced for each store. */
   private readonly own = new Map<string, ReplicaStatus>();
   private readonly ofNeighbours = new Map<PeerId, Map<string, ReplicaStatus>>();
 
@@ -56,7 +64,10 @@ export class Distances {
     return this.own.get(store)?.distance === READY || this.of(peer, store)?.distance === READY;
   }
 
-  /** The distance of a replica that is not ready. A neighbour that has not answered may be ready. */
+  /**
+   * Computes the distance of a replica that is not ready. A neighbour that has not answered counts
+   * as distance 0, because it may be ready.
+   */
   next({ store: { name }, hasSource }: AnnouncedReplica, step: CountStep): number {
     const mayRise = step === "all" || (step === "withoutSource" && !hasSource);
     const boundOf = (status: ReplicaStatus | undefined): number =>
@@ -89,7 +100,7 @@ export class Distances {
     if (distance !== REMOVED && statuses.size < STATUS_ENTRIES) statuses.set(store, status);
   }
 
-  /** Tells all neighbours what has changed since the last call. */
+  /** Sends all neighbours the statuses that have changed since the last call. */
   announce(all: Iterable<AnnouncedReplica>, step: CountStep, { effects }: RelayContext): void {
     const replicas: ReplicaStatus[] = [];
     const removed = new Set(this.own.keys());

@@ -1,13 +1,16 @@
 /**
- * Before a node exits, it finds a neighbour that has all rows of each of its maps. That neighbour
- * hands the rows over in turn when it closes. anti-entropy/hand-over-answers.ts is the other side.
+ * Before a node exits, it finds for each of its maps a neighbour that has all rows. That neighbour
+ * hands the rows over in turn when it closes. anti-entropy/hand-over-answers.ts implements the
+ * receiving side.
  *
- * That another node once had the rows is no proof that it still has them. So every map with rows needs
- * a confirmation, whoever wrote them, and a confirmation counts only while its sender is a neighbour.
+ * A node that once had the rows may no longer have them. Every map with rows therefore needs a
+ * confirmation, whichever node wrote the rows, and a confirmation counts only while its sender is a
+ * neighbour.
  *
- * Nodes that close together could confirm to each other and then all exit. So a confirmation counts
- * only if this node has given none since its request, and a closing node answers only nodes with a
- * lower name. The rows move to the highest node, which needs a neighbour that stays.
+ * Nodes that close at the same time could confirm to each other and then all exit. To prevent this,
+ * a confirmation counts only if this node has sent no confirmation itself since its request, and a
+ * closing node answers only nodes with a lower name. The rows thus move to the closing node with
+ * the highest name, which needs a neighbour that keeps running.
  * @module
  */
 import type { PeerId } from "../../core/kernel/index.ts";
@@ -18,10 +21,13 @@ import type { MapNeighbours } from "./neighbours.ts";
 
 export type HandOverRequest = Extract<AntiEntropyMessage, { type: "handOver" }>;
 
-/** Marks the request of a node that stays, and therefore needs no confirmation. */
+/**
+ * The ticket that marks the request of a node that is not closing, and therefore needs no
+ * confirmation.
+ */
 export const STAYING_TICKET = 0xffff_ffff;
 
-/** Asks a neighbour to fetch the rows that it lacks. */
+/** Builds a request that asks a neighbour to fetch the rows that it lacks. */
 export function pullRequest({ name, index }: MapStore, ticket: number): HandOverRequest {
   const { high, low } = index.tree.total;
   return { type: "handOver", store: name, ticket, high, low };
@@ -41,7 +47,10 @@ export class MapHandOver {
     this.#neighbours = neighbours;
   }
 
-  /** Asks the neighbours that were not asked yet. Returns whether the node may exit. */
+  /**
+   * Sends requests to the neighbours that have not been asked yet. Returns whether the node may
+   * exit.
+   */
   advance(stores: readonly MapStore[], context: RelayContext): boolean {
     const pending = stores.filter((store) => this.#isPending(store));
     for (const store of pending) {

@@ -1,20 +1,21 @@
 /**
- * Replicates maps without a member list. Every node holds every map, so the replicas that a node
- * needs to know are simply its neighbours (neighbours.ts). `AntiEntropy` runs among them, and this
- * machine carries its messages on their links (anti-entropy/neighbours.ts).
+ * Replicates maps without a member list. Every node holds every map, so the only replicas that a
+ * node needs to know are its neighbours (neighbours.ts). `AntiEntropy` runs among the neighbours,
+ * and this machine carries its messages on their links (anti-entropy/neighbours.ts).
  *
- * 1. A node forwards each write that is new to it: rare writes to all neighbours, and frequent
- *    writes along one spanning tree (write-traffic.ts). The map itself detects duplicates, so writes
- *    need no log.
- * 2. Repair: a node compares its maps with one neighbour in each round, and with each new neighbour.
- *    If that brings rows, the node compares with its neighbours in the tree at once. Rounds become
- *    rarer while nothing changes.
+ * 1. A node forwards each write that it has not seen before: rare writes to all neighbours, and
+ *    frequent writes along one spanning tree (write-traffic.ts). The map itself detects duplicates,
+ *    so writes need no log.
+ * 2. Repair: a node compares its maps with one neighbour in each round, and with each new
+ *    neighbour. If a comparison yields new rows, the node immediately compares with its neighbours
+ *    in the tree. Rounds become less frequent while nothing changes.
  * 3. A node opens each map that a neighbour announces, and copies it from one ready neighbour
- *    (copy-source.ts). distances.ts decides when no such neighbour will appear.
+ *    (copy-source.ts). distances.ts decides when to stop waiting for a ready neighbour.
  * 4. A closing node hands its maps over (hand-over.ts).
- * 5. Nodes relay each other's wall clocks, which vote on the cluster time (clock-census.ts).
+ * 5. Nodes relay each other's wall-clock readings, which vote on the cluster time
+ *    (clock-census.ts).
  *
- * A node that has heard of no map sends nothing and sets no timer.
+ * A node that knows of no map sends nothing and sets no timer.
  * @see docs/protocols/map-relay.md
  * @module
  */
@@ -59,28 +60,30 @@ import type { Clocks, RelayMessage, ReplicaStatus } from "./wire.ts";
 import { WriteTraffic } from "./write-traffic.ts";
 
 interface MapRelayOptions extends NeighbourOptions {
-  /** The name of this node on links. */
+  /** The name that this node uses on links. */
   readonly name: string;
   readonly config: MapsConfig;
-  /** Only in a node with a zone. */
+  /**
+   * Whether the node at an address is in this node's zone. It is set only if this node has a zone.
+   */
   readonly isInZone?: ((address: Address) => boolean) | undefined;
-  /** Seconds since 1970 at boot. */
+  /** The boot time in seconds since 1970. */
   readonly epoch: number;
 }
 
 interface Replica extends AnnouncedReplica {
   /** Whether the application has the map open. */
   isUsed: boolean;
-  /** When the replica was last in use, had rows, or was not ready. */
+  /** The last time at which the replica was in use, had rows, or was not ready. */
   neededAt: Instant;
   /** The neighbours that have become ready without a complete copy while this replica waited. */
   readonly partialSources: Set<string>;
-  /** The neighbour from which a comparison has brought rows that the other neighbours may lack. */
+  /** The neighbour from which a comparison has fetched rows that the other neighbours may lack. */
   repairedFrom: PeerId | undefined;
   readonly source: CopySource;
   readonly traffic: WriteTraffic;
   readonly rounds: QuietRounds;
-  /** The store's count of changes in the last round. */
+  /** The value of the store's change counter in the last round. */
   changes: number;
 }
 
@@ -88,17 +91,29 @@ const KIND = KIND_NAMES["last-writer-wins"];
 /** The id of this machine's own commands to anti-entropy. The application's ids are positive. */
 const OWN_COMMAND = 0;
 /**
- * The changes of this time share one status. It also makes distances count slowly enough for a
- * node's first connections to finish.
+ * The delay of a review. Changes within this time are combined into one status message. The delay
+ * also makes the distances count up slowly enough for a node's first connections to open.
  */
 const REVIEW_MS = 25;
-/** A replica that has lost its source waits half a minute, which covers the overlay's repair. */
+/**
+ * With this interval between steps, a replica that has lost its source waits for half a minute,
+ * which is long enough for the overlay to repair itself.
+ */
 const SLOW_STEP_MS = 4 * RESPONSE_MS;
-/** The pause between the rounds of a busy map, as long as a silent neighbour stays. */
+/**
+ * The pause between the rounds of a busy map. It equals the time until a silent neighbour is
+ * removed.
+ */
 const BUSY_PAUSE_MS = 8 * RESPONSE_MS;
-/** One in so many rounds may also use a link of the tree, which can be the only link between two groups. */
+/**
+ * One in this many rounds may also use a link of the tree, because such a link can be the only link
+ * between two groups of nodes.
+ */
 const ROUNDS_PER_ANY_PARTNER = 4;
-/** Each message of a copy costs a timer and a write on both sides, so 256 rows would take a fifth more CPU time. */
+/**
+ * The number of rows in one message of a copy. Each message costs a timer and a write on both
+ * sides, so 256 rows per message would take 20% more CPU time.
+ */
 const ROWS_PER_MESSAGE = 1024;
 /** An empty map that the application does not use is removed after this time. */
 const UNUSED_MS = MINUTE_MS;
@@ -115,15 +130,15 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   readonly antiEntropy: AntiEntropy;
   readonly #options: MapRelayOptions;
   readonly #innerEffects: LinkEffects;
-  /** Set for the current input. */
+  /** The context of the current input. */
   #context!: RelayContext;
-  /** The sender of the current input, if it is a message of a comparison. */
+  /** The sender of the current input, if the input is a comparison message. */
   #comparing: PeerId | undefined;
   private readonly replicas = new Map<string, Replica>();
   private readonly neighbours: MapNeighbours;
   private readonly distances = new Distances();
   private readonly census: ClockCensus;
-  /** The links of peer sampling are replaced too often for a tree. */
+  /** The spanning tree. There is none with peer sampling, whose links are replaced too often. */
   private readonly tree: SpanningTree | undefined;
   readonly #treeEffects: TreeEffects = {
     announce: (peer, route) => {
@@ -137,7 +152,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   private isClosed = false;
   private slowStepAt = 0 as Instant;
   private reviewAt: Instant = NEVER;
-  /** Whether nothing waits for that review. */
+  /** Whether the review at `reviewAt` is routine, which means that nothing is waiting for it. */
   private isRoutine = false;
 
   constructor(options: MapRelayOptions) {
@@ -151,7 +166,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       storesOfRound: (inTurn) => this.#storesOfRound(inTurn),
       mayCompare: (store, peer) => this.#mayCompare(store, peer),
       mayConfirm: () => this.handOver === undefined,
-      // A node has no neighbours before its first map, but is not alone.
+      // Before its first map, a node has no neighbours although it is not alone, so the peers of
+      // its view count instead.
       voters: () => (this.neighbours.size > 0 ? this.neighbours : options.view).members,
     };
     this.antiEntropy = mapMachine(
@@ -170,7 +186,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     if (this.isClosed) return NEVER;
     const { tree, reviewAt, neighbours } = this;
     const next = earlier(this.antiEntropy.deadline, tree?.deadline ?? NEVER);
-    // Routine work shares the wake-up of a round. Without a tree, the sweep detects silent neighbours.
+    // Routine work is deferred to share the wake-up of the next round. Without a tree, the sweep is
+    // not deferred, because it detects silent neighbours.
     const shared = (at: Instant): Instant => (next <= later(at, RESPONSE_MS) ? next : at);
     const sweepAt = tree === undefined ? neighbours.deadline : shared(neighbours.deadline);
     return earlier(next, earlier(this.isRoutine ? shared(reviewAt) : reviewAt, sweepAt));
@@ -181,7 +198,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     return Array.from(this.replicas.values(), ({ store }) => store);
   }
 
-  /** Returns the maps that a node which joins through this seed must wait for. */
+  /** Returns the maps that a node must wait for if it joins through this seed. */
   advertise(): string[] {
     if (this.isClosed) return [];
     return [...this.replicas.values()].filter(leadsToRows).map(({ store }) => store.name);
@@ -256,7 +273,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const { neighbours } = this;
     neighbours.onMessage(peer);
     if (message.type === "join" && !this.isClosed) {
-      // A peer that joins again has forgotten this node's status.
+      // A peer that joins again has forgotten this node's status, so it is treated as a new
+      // neighbour.
       return neighbours.has(peer) ? this.#onNeighbour(peer, true) : neighbours.add(peer, context);
     }
     if (!neighbours.has(peer)) {
@@ -283,7 +301,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
         this.handOver?.onAnswer(message, peer);
         return this.#reviewSoon();
       case "leave":
-        // A neighbour that closes too can confirm and leave between two reviews.
+        // Review first, because a neighbour that is also closing can confirm and leave between two
+        // reviews.
         if (this.handOver !== undefined) this.#review();
         return neighbours.onLost(peer, "closed", context);
       case "confirmed":
@@ -295,9 +314,10 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   #onNeighbour(peer: PeerId, isUp: boolean): void {
     this.handOver?.forget(peer);
-    // Early writes go before the distances, which could end the neighbour's search at once.
+    // Share early writes before sending the distances, because the distances could immediately end
+    // the neighbour's search for a copy.
     if (isUp) for (const replica of this.replicas.values()) this.#share(replica, peer);
-    // A node without maps does not follow its wall clock.
+    // A node without maps does not track its wall clock, so it sends no clock readings.
     const clocks = isUp && this.replicas.size > 0 ? this.census.all(this.#context.now) : undefined;
     if (isUp) this.distances.greet(peer, clocks, this.#context);
     else this.distances.forget(peer);
@@ -315,7 +335,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     this.reviewAt = earlier(this.reviewAt, later(this.#context.now, REVIEW_MS));
   }
 
-  /** Acts on the changes of replicas and neighbours. */
+  /** Processes the changes of replicas and neighbours since the last review. */
   #review(): void {
     const context = this.#context;
     const { neighbours, handOver, replicas } = this;
@@ -350,7 +370,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   #receivers(name: string, from: PeerId, isNew: boolean): PeerId[] {
     const { store, traffic } = this.replicas.get(name) as Replica;
     const delta = from === NO_PEER ? undefined : store.merged;
-    // The tree has carried this node's own write already.
+    // Do not forward a duplicate of this node's own write, because the tree has already carried it.
     if (!isNew && (this.tree === undefined || delta?.replica === store.map.replica)) return [];
     const forwarding = traffic.onWrite(isNew, delta, this.#context.now);
     if (forwarding === "none") return [];
@@ -374,7 +394,10 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   // 2. Repair
 
-  /** A node that hangs cuts the tree, so most rounds use the other links. */
+  /**
+   * Chooses the partner of a round. An unresponsive node splits the tree, so most rounds use a link
+   * outside the tree.
+   */
   #partner(): PeerId | undefined {
     const { now, rng } = this.#context;
     const others = this.neighbours.members.filter(
@@ -384,7 +407,10 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     return others[rng.below(others.length)];
   }
 
-  /** A map whose writes may be stuck in the tree does not wait for its turn. */
+  /**
+   * Returns the maps to compare in this round. A map whose writes may be stuck in the tree is
+   * included even if it is not its turn.
+   */
   #storesOfRound(inTurn: readonly string[]): string[] {
     const names = new Set(inTurn);
     if (this.tree !== undefined) {
@@ -407,7 +433,10 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     return !awaitsCopy(replica) && rounds.begins(now, isBusy ? BUSY_PAUSE_MS : 0);
   }
 
-  /** Compares with a ready neighbour. In a new map, the others pull the writes that they have missed. */
+  /**
+   * Compares the replica with a neighbour whose replica is ready. If the map is new and neither
+   * replica is ready, asks the neighbour to pull the writes that it has missed.
+   */
   #share(replica: Replica, peer: PeerId): void {
     if (awaitsCopy(replica)) return this.#fetchCopy(replica);
     const { store } = replica;
@@ -421,7 +450,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   #onComparison(message: Talk, peer: PeerId): void {
-    // This node may have had no room when the neighbour announced the map.
+    // Try again to open each map, because this node may have had no capacity when the neighbour
+    // announced the map.
     for (const { store } of message.parts) {
       if (this.distances.of(peer, store)?.hasSource === true) this.#hold(store);
       const source = this.replicas.get(store)?.source;
@@ -432,7 +462,10 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     this.#deliver({ ...message, parts }, peer);
   }
 
-  /** Outside the tree, each comparison would overtake writes in flight, and so cause further comparisons. */
+  /**
+   * Passes repaired rows on by comparing with the neighbours in the tree. Comparisons outside the
+   * tree would overtake writes in flight, and so cause further comparisons.
+   */
   #passOnRepair(replica: Replica): void {
     const { store, repairedFrom } = replica;
     if (repairedFrom === undefined || store.transfer.isUnderWay(this.#context.now)) return;
@@ -443,9 +476,10 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   /**
-   * Two replicas that are both not ready do not compare. If one side became ready
-   * meanwhile, the other side would take the end of the comparison for a complete copy. A replica
-   * that waits for a copy chooses its source itself.
+   * Two replicas compare only if at least one of them is ready. Otherwise, if one side became ready
+   * during the comparison, the other side would mistake the end of the comparison for a complete
+   * copy. No comparison is started with a replica that waits for a copy, because such a replica
+   * chooses its source itself.
    */
   #mayCompare(store: string, peer: PeerId): boolean {
     const status = this.distances.of(peer, store);
@@ -482,7 +516,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       }
       if (distance === READY) this.#share(replica, peer);
     } else if (isNeeded) {
-      // The neighbour must not wait for a map that this node has no room for.
+      // Report the map as absent, so that the neighbour does not wait for a map that this node has
+      // no capacity for.
       const replicas = [absent(store, HORIZON)];
       this.#context.effects.sendLinked(peer, { type: "status", replicas });
     }
@@ -511,11 +546,15 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     return this.replicas.get(name);
   }
 
-  /** Makes a replica ready that will get no complete copy. A comparison ends the other searches. */
+  /**
+   * Makes a replica ready if it will not get a complete copy. All other searches end with a
+   * comparison.
+   */
   #reviewSearch(replica: Replica, step: CountStep): void {
     const { store, hasSource } = replica;
     const { name: map, search } = store;
-    // The neighbours of a closing node would hear of a source, and lose it at once.
+    // A closing node does not become ready, because its neighbours would learn of a source and
+    // immediately lose it.
     if (this.handOver !== undefined) return;
     if (store.isReportedFull) search.gap = "full";
     else if (this.distances.next(replica, step) < HORIZON) return;
@@ -604,7 +643,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 }
 
-/** Whether a new replica knows that another replica has rows. */
+/** Whether a new replica is waiting for a copy because it knows that another replica has rows. */
 function awaitsCopy({ store, hasSource }: Replica): boolean {
   return store.search.isOn && hasSource;
 }

@@ -1,9 +1,9 @@
 /**
  * The peers with which a node exchanges its maps. The relation is symmetric, and needs a link.
  *
- * With HyParView, the neighbours are its active view. Peer sampling has no links, so the node links
- * to a few peers of its view, sends heartbeats, and keeps replacing the oldest link, which also
- * joins the sides of a healed partition. A node without maps chooses no neighbours.
+ * With HyParView, the neighbours are the active view. Peer sampling has no links, so the node opens
+ * links to a few peers of its view, sends heartbeats, and periodically replaces the oldest link,
+ * which also reconnects the sides of a healed partition. A node without maps chooses no neighbours.
  * @module
  */
 import { later, NEVER, NO_PEER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
@@ -28,13 +28,22 @@ type ChangeListener = (peer: PeerId, isUp: boolean, context: RelayContext) => vo
 
 interface Neighbour {
   readonly link: PacedLink;
-  /** Sweeps are counted instead of time, so that a pause of this process drops no neighbour. */
+  /**
+   * The number of sweeps since the neighbour's last message. Sweeps are counted instead of time, so
+   * that a pause of this process does not remove any neighbour.
+   */
   silentSweeps: number;
 }
 
-/** Neighbours without HyParView. Without a tree, a write crosses each link, so more would cost traffic. */
+/**
+ * The number of neighbours without HyParView. There is no tree then, so a write crosses every link,
+ * and more neighbours would increase the traffic.
+ */
 const DEGREE = { wanted: 4, most: 12 } as const;
-/** The mean time between two replacements. Each costs a connection and a comparison. */
+/**
+ * The mean time between two replacements of a link. Each replacement costs a connection and a
+ * comparison.
+ */
 const REPLACE_MS = 10 * RESPONSE_MS;
 const SWEEP_MS = RESPONSE_MS;
 const SWEEPS = { perHeartbeat: 2, untilSilent: 6 } as const;
@@ -45,10 +54,10 @@ export class MapNeighbours implements PeerSampler {
   deadline: Instant = NEVER;
   readonly #options: NeighbourOptions;
   readonly #onChange: ChangeListener;
-  /** The oldest first. */
+  /** The linked neighbours, ordered from the oldest to the newest link. */
   private readonly linked = new Map<PeerId, Neighbour>();
   private readonly dialedAt = new Map<PeerId, Instant>();
-  /** Peers that are not dialed again for a while, by address and name. */
+  /** The peers that are temporarily not dialed again, keyed by address and name. */
   private readonly skipped = new Map<string, "untilRetry" | "untilSweep">();
   private replaceAt = 0 as Instant;
   private sweeps = 0;
@@ -74,10 +83,14 @@ export class MapNeighbours implements PeerSampler {
     return sampleOf(this.members, count, except, rng);
   }
 
-  /** Whether a dial is likely to add a neighbour soon, or is the only hope for a neighbour. */
+  /**
+   * Whether a pending dial is likely to add a neighbour soon, or is the node's only way to get a
+   * neighbour.
+   */
   isDialing(now: Instant): boolean {
     const { known, view } = this.#options;
-    // The dials to lost peers can overlap forever, and a first node must be able to run alone.
+    // A first node must be able to run alone, so it does not wait for dials to lost peers, which
+    // can overlap forever.
     const needsDial = this.size === 0 && (view.size > 0 || !known.isFirst);
     return needsDial ? this.dialedAt.size > 0 : this.#recentDials(now) > 0;
   }
@@ -86,7 +99,10 @@ export class MapNeighbours implements PeerSampler {
     this.linked.get(peer)?.link.send(message, context);
   }
 
-  /** Dials the missing neighbours. A closing node without any also tries peers outside its view. */
+  /**
+   * Dials the missing neighbours. A closing node without neighbours also tries peers outside its
+   * view.
+   */
   fill(isClosing: boolean, isSearching: boolean, context: RelayContext): void {
     const { now, rng } = context;
     const { peers, view, overlay, known } = this.#options;
@@ -104,7 +120,8 @@ export class MapNeighbours implements PeerSampler {
         if (this.size >= DEGREE.wanted) this.remove(this.members[0] as PeerId, context);
       }
     }
-    // A view without links can consist of exited jobs and new nodes, which know of no map.
+    // With peer sampling, the view can consist entirely of exited jobs and of new nodes that know
+    // of no map, so a searching node also dials remembered peers.
     const needsSource = isSearching && overlay === undefined;
     if (!needsSource && (!isClosing || this.size > 0)) return;
     for (const { name, address } of known.remembered) {
@@ -114,12 +131,15 @@ export class MapNeighbours implements PeerSampler {
     }
   }
 
-  /** Skipped peers may have restarted. */
+  /** Allows the skipped peers to be dialed again, because they may have restarted. */
   retryAll(): void {
     this.skipped.clear();
   }
 
-  /** Sends heartbeats, and removes silent and surplus neighbours. HyParView does so for its view. */
+  /**
+   * Sends heartbeats, and removes silent and surplus neighbours. Peers in HyParView's active view
+   * are skipped, because HyParView monitors them.
+   */
   sweep(context: RelayContext): void {
     const { now, effects } = context;
     const { view, overlay } = this.#options;

@@ -1,6 +1,7 @@
 /**
- * Sends the writes and comparisons for one neighbour as fast as its link drains. The rest waits
- * here instead of on the link, so that maps neither delay nor displace the messages of topics.
+ * Sends the writes and comparison messages for one neighbour as fast as its link drains. The
+ * backlog is queued here instead of on the link, so that maps neither delay nor displace the
+ * messages of topics.
  * @module
  */
 import { Fifo } from "../../core/kernel/index.ts";
@@ -9,7 +10,7 @@ import { sizeOfMessage } from "../anti-entropy/index.ts";
 import type { AntiEntropyMessage } from "../anti-entropy/index.ts";
 import type { RelayContext } from "./context.ts";
 
-/** A quarter of the backlog at which publishers wait for a link. */
+/** The window is a quarter of the link backlog at which publishers have to wait. */
 const WINDOW_BYTES = 64 << 10;
 /**
  * Bytes of maps that a gossip node queues for one neighbour. Further messages are dropped
@@ -21,7 +22,7 @@ export class PacedLink {
   readonly #peer: PeerId;
   private readonly queue = new Fifo<readonly [message: AntiEntropyMessage, bytes: number]>();
   private queuedBytes = 0;
-  /** Bytes that were sent since the link was last known to be empty. */
+  /** The number of bytes sent since the link was last known to be empty. */
   private sentBytes = 0;
 
   constructor(peer: PeerId) {

@@ -1,10 +1,11 @@
 /**
- * The messages of `MapRelay`. They travel only on links.
+ * The messages of `MapRelay`. They are sent only on links.
  *
- *     08 6e 01 to 05, 0c, 0d                            as in anti-entropy/wire.ts
- *     08 6e 20 []                                       join     the sender has become a neighbour
- *     08 6e 21 []                                       leave    the sender is no neighbour
- *     08 6e 22 [[ReplicaStatus, …], Clocks, Route]      status   changed replicas; none in a heartbeat
+ *     08 6e 01 to 05, 0c, 0d                        as in anti-entropy/wire.ts
+ *     08 6e 20 []                                   join    the sender has become a neighbour
+ *     08 6e 21 []                                   leave   the sender is not a neighbour
+ *     08 6e 22 [[ReplicaStatus, …], Clocks, Route]  status  changed replicas (heartbeat: none)
+ *
  * @module
  */
 import {
@@ -30,8 +31,8 @@ import type { AntiEntropyMessage, ClockReading, RelayedClock } from "../anti-ent
 import type { Route } from "../spanning-tree/index.ts";
 
 /**
- * The letter that gossip nodes advertise since 0.6. Anti-entropy's own letter stays free, because a
- * program can run `AntiEntropy` among its tenants.
+ * The channel letter that gossip nodes advertise since version 0.6. The relay does not use
+ * anti-entropy's own letter, because a program can run `AntiEntropy` as one of its tenants.
  */
 export const RELAY_CHANNEL: Channel = registeredChannel("addressed");
 
@@ -40,26 +41,35 @@ export interface ReplicaStatus {
   readonly store: string;
   /** `READY`, `REMOVED`, or a lower bound of the hops to the nearest ready replica. */
   readonly distance: number;
-  /** Whether the sender is, or has heard of, a ready replica with rows. */
+  /** Whether the sender's replica is ready and has rows, or the sender knows of such a replica. */
   readonly hasSource: boolean;
   /** Whether the replica has become ready without a complete copy. */
   readonly isPartial: boolean;
-  /** Whether a copy is worth a wait for a source in the same zone. A node of 0.6 ignores this field. */
+  /**
+   * Whether the map is large enough that waiting for a source in the same zone pays off. Version
+   * 0.6 ignores this field.
+   */
   readonly isLarge?: boolean | undefined;
 }
 
 export const READY = 0;
 export const REMOVED = 0xff;
 
-/** The status of a map that the sender does not hold. */
+/** Returns the status of a map of which the sender has no replica. */
 export function absent(store: string, distance: number): ReplicaStatus {
   return { store, distance, hasSource: false, isPartial: false };
 }
 
-/** Entries of one status, and maps of one neighbour. A node holds at most half as many maps. */
+/**
+ * The maximum number of entries in one status message, and of maps tracked for one neighbour. A
+ * node holds at most half as many maps.
+ */
 export const STATUS_ENTRIES: number = 2 * ANTI_ENTROPY_DEFAULTS.maxStores;
 
-/** Wall clocks that gossip nodes relay. In a larger cluster, a sample of this size votes on the cluster time. */
+/**
+ * Wall clocks that gossip nodes relay. In a larger cluster, a sample of this size votes on the
+ * cluster time.
+ */
 export const MAX_RELAYED_CLOCKS = 64;
 
 export interface Clocks {
@@ -70,7 +80,7 @@ export interface Clocks {
 interface Status {
   readonly type: "status";
   readonly replicas: readonly ReplicaStatus[];
-  /** A node of 0.6 ignores this field and the next. */
+  /** Version 0.6 ignores `clocks` and `route`. */
   readonly clocks?: Clocks | undefined;
   readonly route?: Route | undefined;
 }
@@ -81,7 +91,7 @@ export type RelayMessage =
   | Status
   | AntiEntropyMessage;
 
-/** The messages of anti-entropy that need no directory. */
+/** The anti-entropy messages that the relay carries, which are those that need no directory. */
 const CARRIED = new Set<AntiEntropyMessage["type"]>([
   "talk",
   "news",

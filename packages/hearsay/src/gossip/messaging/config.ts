@@ -8,19 +8,22 @@ import { MAX_USER_MESSAGE_BYTES } from "./wire.ts";
 
 export interface MessagingConfig {
   /**
-   * Bytes of the largest datagram message, including its header. It equals `packetBytes` minus 16.
+   * The maximum size of a datagram message in bytes, including its header. It equals `packetBytes`
+   * minus 16.
    * @default 1384
    */
   readonly datagramBytes: number;
   /**
-   * Bytes of the largest reliable message, up to 20 MiB as in memberlist. A larger message is
-   * rejected with `ERR_MESSAGE_TOO_LARGE`, or as `tooLarge` if it is received.
+   * The maximum size of a reliable message in bytes, up to 20 MiB as in memberlist. A larger
+   * message is rejected with `ERR_MESSAGE_TOO_LARGE` when it is sent, or as `tooLarge` when it is
+   * received.
    * @default 1 MiB
    */
   readonly reliableBytes: number;
   /**
-   * Each node sends a broadcast `retransmitMult * ceil(log10(n + 1))` times. @default
-   * 4
+   * Each node sends a broadcast `retransmitMult * ceil(log10(n + 1))` times, where n is the number
+   * of members.
+   * @default 4
    */
   readonly retransmitMult: number;
   /**
@@ -30,19 +33,19 @@ export interface MessagingConfig {
    */
   readonly maxReliableSends: number;
   /**
-   * Bytes of outgoing reliable messages that may be in flight. Further messages are rejected with
-   * `ERR_QUEUE_FULL`.
+   * The maximum total bytes of outgoing reliable messages in flight. Further messages are rejected
+   * with `ERR_QUEUE_FULL`.
    * @default 16 MiB, or `reliableBytes` if that is more
    */
   readonly maxOutboundBytes: number;
   /**
-   * Bytes of incoming reliable messages that may be in flight. A message that exceeds the limit is
-   * aborted (`receiverFull`), and its sender is notified.
+   * The maximum total bytes of incoming reliable messages in flight. A message that exceeds the
+   * limit is aborted (`receiverFull`), and its sender is notified.
    * @default 16 MiB, or `reliableBytes` if that is more
    */
   readonly maxInboundBytes: number;
   /**
-   * Limits of the queue for broadcasts, including those that this node forwards.
+   * The limits of the broadcast queue, which also holds the broadcasts that this node forwards.
    * @default the composition's `queue`
    */
   readonly broadcastQueue: QueueLimits | undefined;
@@ -59,10 +62,10 @@ const BUFFER_BYTES = 16 << 20;
 
 export const MESSAGING_OPTIONS: OptionTable<MessagingConfig> = optionTable<MessagingConfig>(
   {
-    // memberlist's `UDPBufferSize` less 16.
+    // The default is memberlist's `UDPBufferSize` minus 16.
     datagramBytes: option.integer(128, 65_507, 1384),
     reliableBytes: option.integer(1, MAX_USER_MESSAGE_BYTES - 256, 1 << 20),
-    // memberlist's `RetransmitMult`.
+    // The default is memberlist's `RetransmitMult`.
     retransmitMult: option.integer(1, 32, 4),
     maxReliableSends: option.integer(1, 4096, 64),
     maxOutboundBytes: option.integer(1, 1 << 30, BUFFER_BYTES),
@@ -86,7 +89,7 @@ export const MESSAGING_OPTIONS: OptionTable<MessagingConfig> = optionTable<Messa
 );
 
 /**
- * Fills defaults and checks every rule.
+ * Fills in the defaults and validates the options.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveMessagingConfig(partial: Partial<MessagingConfig> = {}): MessagingConfig {

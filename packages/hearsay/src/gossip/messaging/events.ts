@@ -5,7 +5,10 @@
 import type { Address, ErrorCode, Instant } from "../../core/kernel/index.ts";
 
 export type MessagingCommand =
-  /** The outcome, a `SendOutcome`, repeats `id`. Do not change the bytes afterwards. */
+  /**
+   * Sends a message to one member. The result is a `SendOutcome` event with the same `id`. Do not
+   * modify `payload` afterwards.
+   */
   | {
       readonly type: "send";
       readonly id: number;
@@ -13,7 +16,7 @@ export type MessagingCommand =
       readonly payload: Uint8Array;
       readonly reliable: boolean;
     }
-  /** Must fit: see `maxBroadcastBytes`. */
+  /** Broadcasts a message to all members. The payload must not exceed `maxBroadcastBytes`. */
   | { readonly type: "broadcast"; readonly payload: Uint8Array };
 
 /** An event of `Messaging`. */

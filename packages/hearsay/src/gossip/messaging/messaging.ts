@@ -1,14 +1,15 @@
 /**
- * User messages: from one member to another, and from one to all.
+ * User messages, sent from one member to another member or to all members.
  *
- * - `send`, best effort: one datagram; lost when the network loses it.
- * - `send`, reliable: one stream; its outcome is known when the receiver has read it all and
- *   closed, or the stream has failed. Read does not mean handled.
- * - `broadcast`: piggybacks on the node's packets up to the retransmit limit. Each receiver delivers
- *   it once and passes it on once, to peers that understand it. Best effort: a node that is partitioned
- *   meanwhile never gets it.
+ * - A best-effort `send` uses one datagram, which the network may lose.
+ * - A reliable `send` uses one stream. Its outcome is known when the receiver has read the whole
+ *   message and closed the stream, or when the stream has failed. Success does not mean that the
+ *   receiver has handled the message.
+ * - A `broadcast` is piggybacked on the node's packets, up to the retransmit limit. Each receiver
+ *   delivers it once and forwards it once, to the peers that support user messages. Delivery is
+ *   best effort: a node that is partitioned while the broadcast spreads never receives it.
  *
- * This protocol learns of members only by signals, so it works with any membership protocol.
+ * This protocol learns of members only through signals, so it works with any membership protocol.
  * @module
  */
 import { NO_BYTES, TYPE_BYTE } from "../../core/codec/index.ts";
@@ -48,8 +49,8 @@ export interface MessagingOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot, which distinguishes this process's broadcasts from those before a
-   * restart.
+   * The boot time in seconds since 1970. It distinguishes this process's broadcasts from those sent
+   * before a restart.
    */
   readonly epoch: number;
   /** The peer table that all protocols of a node share. */
@@ -60,16 +61,16 @@ export interface MessagingOptions {
   readonly members?: LivingMembers;
 }
 
-/** No key: broadcasts do not replace each other. */
+/** Broadcasts are queued without a key, so that they do not replace each other. */
 const UNIQUE = "";
 
 export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   readonly name = "messaging";
   readonly wire: TenantWire<MessagingMessage>;
-  /** It has no timers: the node times out its streams. */
+  /** This protocol has no timers, because the node enforces the timeouts of streams. */
   readonly deadline: Instant = NEVER;
   readonly #name: string;
-  /** Distinguishes broadcasts of this run from those of an earlier one. */
+  /** Distinguishes the broadcasts of this process from those of an earlier process. */
   private epoch: number;
   readonly #peers: Peers;
   readonly #config: MessagingConfig;
@@ -97,7 +98,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     this.receiver = new ReliableReceiver(this.#config);
   }
 
-  /** Largest payload of a broadcast. */
+  /** The maximum payload size of a broadcast, in bytes. */
   get maxBroadcastBytes(): number {
     const empty = BROADCAST.sizeOf(this.#broadcastOf(0xffffffff, undefined));
     return this.#config.datagramBytes - empty - RAW_HEADER_BYTES;
@@ -108,7 +109,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     return this.members.get(name) !== undefined;
   }
 
-  /** Largest payload of a `send`. */
+  /** Returns the maximum payload size of a `send`, in bytes. */
   maxSendBytes(reliable: boolean): number {
     const empty = DIRECT.sizeOf({ type: "direct", from: this.#name, payload: undefined });
     const limit = reliable ? this.#config.reliableBytes : this.#config.datagramBytes;
@@ -239,7 +240,10 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   }
 }
 
-/** Extra bytes of msgpack's longest raw header (5) over the nil (1) of an empty message. */
+/**
+ * The difference between msgpack's longest raw header (5 bytes) and the nil (1 byte) that encodes
+ * an empty payload.
+ */
 const RAW_HEADER_BYTES = 4;
 
 function notify(

@@ -37,7 +37,7 @@ export class ReliableSender {
     this.#config = config;
   }
 
-  /** Starts a send. Returns false if too many are in flight. */
+  /** Starts sending a message. Returns false if too many messages or bytes are in flight. */
   send(
     id: number,
     to: Address,
@@ -82,7 +82,9 @@ function bytesOf({ payload }: Direct): number {
   return payload?.length ?? 0;
 }
 
-/** The whole stream: type byte, header, message without its own type byte. */
+/**
+ * Encodes the whole stream: the type byte, the header, and the message without its own type byte.
+ */
 function userStream(message: Direct): Uint8Array {
   const encoded = encode(DIRECT, message);
   const header = { bytes: encoded.length - 1 };

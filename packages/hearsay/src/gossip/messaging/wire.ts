@@ -1,9 +1,9 @@
 /**
- * User messages on the wire.
+ * The wire format of user messages. A reliable message uses memberlist's user stream.
  *
- *     datagram   08 6d 01 [from, payload]                       direct
- *     datagram   08 6d 02 [origin, epoch, number, payload]      broadcast
- *     stream     08 {UserMsgLen} 6d 01 [from, payload]          direct, reliable: memberlist's user stream
+ *     datagram   08 6d 01 [from, payload]                    direct
+ *     datagram   08 6d 02 [origin, epoch, number, payload]   broadcast
+ *     stream     08 {UserMsgLen} 6d 01 [from, payload]       direct, reliable
  *
  * @module
  */
@@ -14,13 +14,13 @@ import type { Channel, MessageType } from "../../core/kernel/index.ts";
 
 export const MESSAGING_CHANNEL: Channel = registeredChannel("messaging");
 
-/** Bytes of a user message on a stream: memberlist's `maxUserMsgBytes`. */
+/** Bytes of a user message on a stream. The value is memberlist's `maxUserMsgBytes`. */
 export const MAX_USER_MESSAGE_BYTES: number = 20 * 1024 * 1024;
 
 /** A message from one member to another. */
 export interface Direct {
   readonly type: "direct";
-  /** Name of the sender; not verified. */
+  /** The name of the sender, which is not verified. */
   readonly from: string;
   readonly payload: Uint8Array | undefined;
 }
@@ -29,9 +29,12 @@ export interface Direct {
 export interface Broadcast {
   readonly type: "broadcast";
   readonly origin: string;
-  /** The origin's boot, in seconds: a restarted origin counts from 1 again. */
+  /**
+   * The origin's boot time in seconds. It is needed because a restarted origin numbers its
+   * broadcasts from 1 again.
+   */
   readonly epoch: number;
-  /** Counts the origin's broadcasts from 1. */
+  /** The sequence number among the origin's broadcasts, starting at 1. */
   readonly number: number;
   readonly payload: Uint8Array | undefined;
 }
@@ -39,13 +42,13 @@ export interface Broadcast {
 /** A message of `Messaging`. */
 export type MessagingMessage = Direct | Broadcast;
 
-/** A message to one member. */
+/** The codec of a message to one member. */
 export const DIRECT: WireMessage<Direct> = channelMessage<Direct>(MESSAGING_CHANNEL, 1, "direct", {
   from: text(MAX_NAME_BYTES),
   payload: bytes(MAX_USER_MESSAGE_BYTES),
 });
 
-/** A message to all members. */
+/** The codec of a message to all members. */
 export const BROADCAST: WireMessage<Broadcast> = channelMessage<Broadcast>(
   MESSAGING_CHANNEL,
   2,
@@ -61,7 +64,7 @@ export const BROADCAST: WireMessage<Broadcast> = channelMessage<Broadcast>(
 /** The messages of `Messaging`. */
 export const MESSAGING_MESSAGES: readonly MessageType<MessagingMessage>[] = [DIRECT, BROADCAST];
 
-/** Follows the type byte of a user message on a stream; the message follows it. */
+/** The header of a user message on a stream, between the type byte and the message. */
 export interface UserMessageHeader {
   readonly bytes: number;
 }

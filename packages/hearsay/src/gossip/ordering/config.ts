@@ -18,7 +18,10 @@ export interface OrderOptions {
    * @default 4096
    */
   readonly maxHeld?: number;
-  /** Bytes of messages that may be held while an earlier message is missing. @default 16 MiB */
+  /**
+   * The maximum total bytes of messages that are held while an earlier message is missing.
+   * @default 16 MiB
+   */
   readonly maxHeldBytes?: number;
   /** The maximum number of publishers whose order is tracked. @default 4096 */
   readonly maxOrigins?: number;
@@ -29,7 +32,7 @@ export interface OrderOptions {
 export const ORDER_OPTIONS: OptionTable<Required<OrderOptions>> = optionTable<
   Required<OrderOptions>
 >({
-  // Five rounds of repair, and the limits of the repair's log.
+  // The default wait covers five repair rounds. The other limits equal those of the repair log.
   waitMs: option.integer(1, DAY_MS, 10_000),
   maxHeld: option.integer(1, 1 << 20, 4096),
   maxHeldBytes: option.integer(1024, 1 << 30, 16 << 20),

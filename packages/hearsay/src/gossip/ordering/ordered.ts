@@ -2,19 +2,19 @@
  * FIFO order for each sender: all nodes deliver a node's publications in the order in which it
  * published them.
  *
- *     comes      1  2     4  5        3
- *     delivered  1  2  .  .  .  3 4 5           the gap is waited for
- *     or         1  2  .  .  .  skipped 3, 4 5      … for `waitMs`, or until too much is held back
+ *     received   1  2     4  5  3
+ *     delivered  1  2  .  .  .  3 4 5            if 3 arrives in time
+ *     or         1  2  .  .  .  skipped 3, 4 5   after `waitMs`, or if too much is held back
  *
- * Either all topics are ordered, or those that a command `order` has named. Messages on other
- * topics are not held back.
+ * Either all topics are ordered, or only the topics that an `order` command has named. Messages on
+ * other topics are not held back.
  *
- * Guarantee: FIFO order for each sender. Within one process of one origin, a publication is never
- * delivered after a later one. Publications that were given up are reported by the event `skipped`,
- * and dropped if they come later. There is no order between origins. It repairs nothing: put
- * `Repaired` between it and the inner protocol.
+ * Guarantee: within one process of one origin, a publication is never delivered after a later
+ * publication. If the node stops waiting for a publication, it emits the event `skipped`, and drops
+ * the publication if it arrives later. There is no order between origins. `Ordered` does not
+ * recover lost messages; to recover them, put `Repaired` between `Ordered` and the inner protocol.
  *
- * It wraps any broadcast protocol, and sends no messages of its own.
+ * `Ordered` wraps any broadcast protocol, and sends no messages of its own.
  * @module
  */
 import {
@@ -46,12 +46,12 @@ import type { Delivered, FetchedPublication, PublishCommand } from "../broadcast
 import { resolveOrderOptions } from "./config.ts";
 import type { OrderOptions } from "./config.ts";
 
-/** Whether messages on a topic are delivered in order. */
+/** A command that sets whether messages on a topic are delivered in order. */
 export interface OrderCommand extends Command {
   readonly type: "order";
   readonly topic: string;
   readonly isOrdered: boolean;
-  /** Whether its subscribers also want earlier publications. */
+  /** Whether the topic's subscribers also want earlier publications. */
   readonly history: boolean;
 }
 
@@ -63,28 +63,31 @@ export interface Skipped extends NodeEvent {
   readonly from: number;
   readonly to: number;
   /**
-   * The topic of the missing messages. A node's topics report it, but the `Ordered` protocol does
-   * not know it.
+   * The topic of the missing messages. It is set when a node's topic emits the event, but not when
+   * the `Ordered` protocol does, because `Ordered` does not know the topic.
    */
   readonly topic?: string;
   readonly count?: number;
 }
 
-/** The publications of one origin that wait for an earlier one. */
+/** The publications of one origin that are held until an earlier publication arrives. */
 interface OriginBuffer {
   readonly epoch: number;
-  /** The number that is delivered next. */
+  /** The number of the next publication to deliver. */
   next: number;
-  /** Time of its latest message. */
+  /** The time at which the origin's latest message arrived. */
   at: Instant;
-  /** By number; `undefined` for what has been delivered already, because its topic is not ordered. */
+  /**
+   * The held publications by number. The value is `undefined` if the publication has already been
+   * delivered because its topic is not ordered.
+   */
   readonly held: Map<number, Delivered | undefined>;
 }
 
 /**
- * With named topics, the wait at the first gap of a new origin. It is short, because neighbours
- * keep only recent publications. Time for a new neighbour's repair, and with history, for one
- * regular round of 2 s.
+ * The wait at the first gap of a new origin, if only named topics are ordered. The wait is short,
+ * because neighbours keep only recent publications. It covers the repair with a new neighbour and,
+ * if history is wanted, one regular repair round of 2 s.
  */
 const FIRST_WAIT_MS = 250;
 const HISTORY_WAIT_MS = 2500;
@@ -93,16 +96,22 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   readonly wire: TenantWire<M>;
   private readonly inner: Broadcaster<M>;
   readonly #options: Required<OrderOptions>;
-  /** The origin that has been silent longest first. */
+  /** The buffer of each origin, ordered from the least to the most recently active origin. */
   private readonly buffers = new LazyMap<string, OriginBuffer>();
-  /** The topics that are ordered, if not all are, and whether their history is wanted. */
+  /**
+   * The ordered topics, if only named topics are ordered. The value says whether the topic's
+   * history is wanted.
+   */
   private readonly named = new LazyMap<string, boolean>();
-  /** When the gap of an origin is given up, the longest waited for first. */
+  /**
+   * For each origin with a gap, the time at which the node stops waiting. The gap with the longest
+   * wait comes first.
+   */
   private readonly gaps = new Deadlines<string>();
   readonly #intercepted: InterceptedEffects<M>;
   private heldCount = 0;
   private heldBytes = 0;
-  /** Set for the current input. */
+  /** The time of the current input. */
   #now = 0 as Instant;
   #effects: TenantEffects<M> | undefined;
 
@@ -189,8 +198,8 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   }
 
   /**
-   * An origin numbers its publications across all topics. So one on an unordered topic must fill
-   * its gap, too.
+   * Adds a publication to its origin's sequence. An origin numbers its publications across all
+   * topics, so a publication on an unordered topic must also fill its place in the sequence.
    */
   #take(event: Delivered, isOrdered: boolean): void {
     const { origin, epoch, number } = event;
@@ -211,7 +220,10 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     this.#release(origin, buffer);
   }
 
-  /** The buffer for one run of an origin. A new run ends the buffer of the previous one. */
+  /**
+   * Returns the buffer for one process of an origin. A new process ends the buffer of the previous
+   * process.
+   */
   #bufferOf(origin: string, epoch: number): OriginBuffer | undefined {
     const known = this.buffers.get(origin);
     if (known?.epoch === epoch) {
@@ -228,8 +240,8 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   }
 
   /**
-   * Makes room for an origin: evicts the one that has been silent longest, if that is long enough
-   * and nothing of it waits.
+   * Frees capacity for a new origin. The least recently active origin is evicted if it has been
+   * silent for long enough and has no held publications. Returns whether there is capacity.
    */
   #evictOrigin(): boolean {
     if (this.buffers.size < this.#options.maxOrigins) return true;
@@ -241,7 +253,10 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     return false;
   }
 
-  /** An origin has restarted: delivers its waiting publications in order, and reports the gaps. */
+  /**
+   * Ends the buffer of an origin that has restarted: delivers the held publications in order, and
+   * reports the gaps.
+   */
   #end(origin: string, buffer: OriginBuffer): void {
     while (buffer.held.size > 0) this.#skip(origin, buffer);
     this.buffers.delete(origin);
@@ -275,7 +290,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     this.#release(origin, buffer);
   }
 
-  /** Delivers what follows without a gap, and waits for the next. */
+  /** Delivers the held publications up to the next gap, and starts the wait for that gap. */
   #release(origin: string, buffer: OriginBuffer): void {
     if (buffer.held.size === 0) return;
     const { next } = buffer;

@@ -2,8 +2,8 @@
  * Probes a node's contacts and lost peers, to join an overlay and to heal it after a partition.
  *
  * Views forget unreachable peers, so after a long partition neither side would know the other. A
- * node therefore keeps probing its contacts and a few lost peers, without a time limit. A probe also
- * finds the name of a contact that was given by its address alone.
+ * node therefore keeps probing its contacts and a few lost peers, without a time limit. A probe
+ * also finds the name of a contact that was given by its address alone.
  * @see docs/protocols/hyparview.md, Contacts and partitions
  * @module
  */
@@ -16,7 +16,7 @@ import type { PeerEntry, ZonedEntry } from "./peer-entry.ts";
 /** A node through which another node joins an overlay. */
 export interface Contact {
   readonly address: Address;
-  /** The contact's name. @default the node asks the contact, with a datagram */
+  /** The contact's name. @default the node asks the contact for its name in a datagram */
   readonly name?: string;
   /** The only name that is trusted at this address. @internal */
   readonly expects?: string;
@@ -36,7 +36,7 @@ interface Target {
   name: string | undefined;
   /** The only name that is trusted at this address, if there is one. */
   readonly expects: string | undefined;
-  /** The number of the probes that await a reply. */
+  /** The random number that identifies the probes that await a reply. */
   number: number | undefined;
   unanswered: number;
 }
@@ -45,11 +45,20 @@ type Effects = TenantEffects<ContactMessage>;
 
 /** Contacts that an overlay remembers. Further contacts are ignored. One live contact is enough. */
 const MAX_CONTACTS = 16;
-/** Lost peers that an overlay keeps probing. Beyond the limit, a peer that is known to be gone is forgotten, or else a random one. */
+/**
+ * Lost peers that an overlay keeps probing. Beyond the limit, the overlay forgets a peer that is
+ * known to have exited, or otherwise a random peer.
+ */
 const MAX_LOST_PEERS = 8;
-/** A contact was unreachable if it needs this many probes, so one lost datagram changes nothing. */
+/**
+ * A contact counts as unreachable after this many unanswered probes, so that a single lost datagram
+ * has no effect.
+ */
 const UNREACHABLE_PROBES = 3;
-/** A reachable contact is probed in one of this many rounds, because all nodes may share it. */
+/**
+ * A reachable contact is probed only once in this many rounds, because all nodes may share the same
+ * contact.
+ */
 const ROUNDS_PER_CONTACT = 6;
 /** The interval at which a node without any peer probes its contacts. */
 const RETRY_MS = 500;
@@ -125,7 +134,8 @@ export class Contacts {
     this.forgetLost(address);
     const { length } = this.lost;
     let place = length < MAX_LOST_PEERS ? length : rng.below(length);
-    // A node that forgot a silent peer would take itself for the last node when the others close.
+    // Prefer to forget a peer that is known to have exited. A node that forgot a silent peer would
+    // wrongly consider itself the last node when the other nodes close.
     if (place < length && !this.#isGone(this.lost[place] as PeerEntry)) {
       const gone = this.lost.findIndex((one) => this.#isGone(one as PeerEntry));
       if (gone < 0 && this.#isGone({ name, address })) return;
@@ -164,8 +174,9 @@ export class Contacts {
   }
 
   /**
-   * Returns `found` if the sender is new or was unreachable, so that it may be in another overlay,
-   * and `undefined` if the reply must be ignored.
+   * Handles the reply to a probe. Returns `found` if the sender is new or was unreachable, and so
+   * may be in another overlay, `known` for any other valid reply, and `undefined` if the reply must
+   * be ignored.
    */
   onReply({ number, sender }: ProbeReply, effects: Effects): "found" | "known" | undefined {
     const lost = this.lost.find((one) => one.number === number);
@@ -198,7 +209,8 @@ export class Contacts {
     const number = (target.number ??= rng.below(0x1_0000_0000));
     target.unanswered++;
     const { address, expects } = target;
-    // Where UDP is blocked, the node needs a peer at this address to send the probe on a link.
+    // Intern a peer for this address, because where UDP is blocked, the probe is sent on a link,
+    // which requires a peer.
     const peer = expects === undefined ? NO_PEER : this.#peers.intern(expects, address);
     effects.sendTo(
       address,

@@ -18,7 +18,7 @@ export interface NeighbourEvent extends NodeEvent {
   readonly name: string;
 }
 
-/** A contact has answered a probe: its name is new, or it was unreachable before. */
+/** A contact has answered a probe, and either has a new name or was unreachable before. */
 export interface ContactAnswered extends NodeEvent {
   readonly type: "contactAnswered";
   readonly name: string;
@@ -26,7 +26,11 @@ export interface ContactAnswered extends NodeEvent {
   readonly address: Address;
 }
 
-/** Another node has answered at the address of a contact with `expects`. The overlay has dropped the contact. @internal */
+/**
+ * A node with a different name than `expects` has answered at a contact's address, so the overlay
+ * has dropped the contact.
+ * @internal
+ */
 export interface ContactReplaced extends NodeEvent {
   readonly type: "contactReplaced";
   readonly address: Address;

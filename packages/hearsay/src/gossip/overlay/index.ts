@@ -6,8 +6,8 @@
  *     ../peer-sampling/   a changing random view without links, such as Cyclon and Newscast
  *     ../random-links/    links to random members of a member list
  *
- * This folder has their views, pending link requests and events, the probes that join an overlay and
- * heal partitions, and the refusal of old gossip nodes.
+ * This folder has their views, pending link requests and events, the probes that join an overlay
+ * and heal partitions, and the refusal of old gossip nodes.
  * @module
  */
 export type { Contact } from "./contacts.ts";

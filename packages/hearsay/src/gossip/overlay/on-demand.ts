@@ -12,7 +12,10 @@ import type { DirectoryEffects, DirectoryInput, DirectoryView } from "../../core
 import type { Instant, Rng, Saved } from "../../core/kernel/index.ts";
 import type { Message, Tenant, TenantInput, TenantWire } from "../../core/kernel/index.ts";
 
-/** This node is going to flood. The event `overlayStarted` follows when `hasStarted` turns true. */
+/**
+ * Announces that this node is going to flood. The event `overlayStarted` follows when `hasStarted`
+ * becomes true.
+ */
 interface FloodCommand {
   readonly type: "flood";
 }
@@ -30,7 +33,10 @@ export class OnDemandOverlay implements Tenant<Message, FloodCommand> {
   private phase: "unused" | "declaring" | "linking" | "started" = "unused";
   private linkedAt: Instant = NEVER;
 
-  /** @param overlay opens no link before the command `wake`, or a peer's request */
+  /**
+   * @param overlay an overlay that opens no link until it receives the command `wake` or a request
+   * from a peer
+   */
   constructor(overlay: Tenant, directory: DirectoryView) {
     this.overlay = overlay;
     this.#directory = directory;
@@ -69,7 +75,8 @@ export class OnDemandOverlay implements Tenant<Message, FloodCommand> {
 
   handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: DirectoryEffects): void {
     if (input.type === "settled") {
-      // A node that was alone declares its names again when it finds others.
+      // A node that was alone declares its names again when it finds other nodes, so return to the
+      // declaring phase.
       if (input.isFirst && this.phase !== "unused") this.phase = "declaring";
       if (this.phase !== "declaring" || !this.#directory.isSettled("flood", "")) return;
       this.phase = "linking";

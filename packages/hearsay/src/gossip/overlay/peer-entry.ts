@@ -22,7 +22,7 @@ export interface ZonedEntry extends PeerEntry {
   readonly zone?: number | undefined;
 }
 
-/** Without a zone, it has the same bytes as `PEER_ENTRY`. */
+/** An entry without a zone has the same encoding as `PEER_ENTRY`. */
 export const ZONED_ENTRY: Field<ZonedEntry> = record<ZonedEntry>(
   { name: text(MAX_NAME_BYTES), address: address(), zone: optional(uint32()) },
   1,

@@ -5,7 +5,8 @@
  *                   └───────────── timeout ──────────────┘
  *
  * A peer that has refused is not asked again until the overlay clears its backoffs, which HyParView
- * does at each shuffle. If all candidates have full views, a node thus asks each once, and then waits.
+ * does at each shuffle. If all candidates have full views, a node therefore asks each candidate
+ * once, and then waits.
  * @module
  */
 import { later, NEVER, NO_PEER } from "../../core/kernel/index.ts";
@@ -31,15 +32,17 @@ export interface PendingRequestsConfig {
 }
 
 /**
- * Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). The
- * limit equals the size of the largest active view.
+ * Peers that a node asks concurrently to become its neighbours. Further peers are not asked
+ * (`tooManyPetitions`). The limit equals the size of the largest active view.
  */
 const MAX_PENDING_REQUESTS = 64;
 
 export class PendingRequests {
   readonly #config: PendingRequestsConfig;
   readonly #peers: Peers;
-  /** Ordered by deadline, because all requests have the same timeout. */
+  /**
+   * The pending requests. They are ordered by deadline, because all requests have the same timeout.
+   */
   private waiting: PendingRequest[] = [];
   private backedOff: PeerId[] = [];
 
@@ -65,7 +68,10 @@ export class PendingRequests {
     return this.waiting[0]?.endsAt ?? NEVER;
   }
 
-  /** Records a request, unless one to this peer is pending. Returns false if there are too many. */
+  /**
+   * Records a request, unless a request to this peer is already pending. Returns false if too many
+   * requests are pending.
+   */
   begin(peer: PeerId, priority: number, now: Instant): boolean {
     if (this.waiting.some((one) => one.peer === peer)) return true;
     if (this.waiting.length >= MAX_PENDING_REQUESTS) return false;
@@ -75,7 +81,7 @@ export class PendingRequests {
     return true;
   }
 
-  /** Like `begin`, and opens the link. */
+  /** Records a request as `begin` does, and opens the link. */
   request(
     peer: PeerId,
     priority: number,
@@ -86,7 +92,10 @@ export class PendingRequests {
     else effects.drop("tooManyPetitions");
   }
 
-  /** The link is up. Returns the request's priority if it must be sent now. */
+  /**
+   * Called when the link to a peer is up. Returns the priority of the request if the request must
+   * be sent now.
+   */
   linked(peer: PeerId): number | undefined {
     const request = this.waiting.find((one) => one.peer === peer);
     if (request === undefined || request.asked) return undefined;

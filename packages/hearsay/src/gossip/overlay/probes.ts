@@ -1,5 +1,6 @@
 /**
- * The probes that `contacts.ts` sends, and their replies: datagrams on the channel of their overlay.
+ * The probes that `contacts.ts` sends, and their replies: datagrams on the channel of their
+ * overlay.
  *
  *     08 id e0 [number, sender, target?]             probe
  *     08 id e1 [number, sender, busy, referrals]     probeReply
@@ -13,7 +14,7 @@ import type { Channel, MessageType, Instant, Rng } from "../../core/kernel/index
 import { ZONED_ENTRY } from "./peer-entry.ts";
 import type { ZonedEntry } from "./peer-entry.ts";
 
-/** Peers that the reply to a probe names. A reply with more is invalid (`tooMany`). */
+/** Peers that the reply to a probe names. A reply with more peers is invalid (`tooMany`). */
 const MAX_REFERRALS = 5;
 
 interface ContactProbe {
@@ -30,7 +31,7 @@ export interface ProbeReply {
   readonly sender: ZonedEntry;
   /** Whether the sender gets so many probes that a newcomer should join through a referral. */
   readonly isBusy: boolean;
-  /** A random sample of the sender and the nodes that have probed it recently. */
+  /** A random sample drawn from the sender itself and the nodes that have probed it recently. */
   readonly referrals: readonly ZonedEntry[];
 }
 
@@ -55,11 +56,18 @@ export function contactMessages(channel: Channel): readonly MessageType<ContactM
   ];
 }
 
-/** Senders of recent probes that a node remembers. Beyond the limit, the oldest is forgotten. */
+/**
+ * Senders of recent probes that a node remembers. Beyond the limit, the oldest sender is forgotten.
+ */
 const MAX_VISITORS = 1024;
-/** A node that probed longer ago than this is too likely to have exited. */
+/**
+ * The sender of a probe is forgotten after this time, because it is then too likely to have exited.
+ */
 const VISITOR_MS = 5000;
-/** A contact is busy after `MAX_REFERRALS` probes within this time, which covers a join's walks. */
+/**
+ * A contact is busy if it has received `MAX_REFERRALS` probes within this time, which covers the
+ * random walks of a join.
+ */
 const BUSY_MS = 500;
 
 /**
@@ -68,7 +76,7 @@ const BUSY_MS = 500;
  */
 export class Referrals {
   readonly #self: ZonedEntry;
-  /** The senders of recent probes, the oldest first. */
+  /** The senders of recent probes, ordered from the oldest to the newest probe. */
   private readonly visitors: { readonly entry: ZonedEntry; readonly at: Instant }[] = [];
 
   constructor({ name, address, zone }: ZonedEntry) {
@@ -84,7 +92,8 @@ export class Referrals {
       if (entry.address !== sender.address) referrals.add(entry);
     }
     const isBusy = now - (visitors.at(-MAX_REFERRALS)?.at ?? -Infinity) < BUSY_MS;
-    // A probe for an earlier node at this address may come from an unrelated overlay.
+    // Do not remember the sender of a probe that was meant for an earlier node at this address,
+    // because the sender may belong to an unrelated overlay.
     const isVisitor = target === undefined || target === this.#self.name;
     if (isVisitor && visitors.push({ entry: sender, at: now }) > MAX_VISITORS) visitors.shift();
     return { type: "probeReply", number, sender: this.#self, isBusy, referrals: [...referrals] };

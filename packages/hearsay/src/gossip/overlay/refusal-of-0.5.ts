@@ -1,13 +1,14 @@
 /**
- * Refuses gossip nodes of 0.5, and halts a starting node that has met one.
+ * Refuses gossip nodes that run version 0.5, and halts a starting node that has met such a node.
  *
- * Only bytes that no later gossip node sends identify such a node, so delays and losses cannot:
+ * A 0.5 node is identified only by bytes that no later version sends, so delays and packet loss
+ * cannot cause a false match:
  *
  *     an inquiry without `readsMaps`, or a reply without `time`    ../peer-finder/inquiries.ts
- *     the hello of a link without the letter of `addressed`
+ *     the hello of a link without the channel letter of `addressed`
  *
- * Datagrams identify nothing, because a hand-composed overlay sends the same probes and requests as
- * 0.5. They are ignored only while a node of 0.5 is known to be running.
+ * Datagrams do not identify the version, because a hand-composed overlay sends the same probes and
+ * requests as version 0.5. Such datagrams are ignored only while a 0.5 node is known to be running.
  *
  * A halted node refuses all peers, because new nodes would otherwise form a second cluster.
  * @see docs/protocols/reliable-broadcast.md, Nodes of 0.5
@@ -31,7 +32,7 @@ import type {
 } from "../../core/kernel/index.ts";
 import type { ContactMessage } from "./probes.ts";
 
-/** The node has refused a node of 0.5. The event occurs at most once a minute. */
+/** This node has refused a node that runs version 0.5. The event occurs at most once a minute. */
 export interface OldNodeRefused extends NodeEvent {
   readonly type: "oldNodeRefused";
   readonly address: Address;
@@ -42,16 +43,25 @@ interface ReadyCommand {
   readonly type: "ready";
 }
 
-/** Longer than the pauses between the attempts of a node of 0.5 to join. */
+/**
+ * A 0.5 node is assumed to be running for this long after it was last seen. The time exceeds the
+ * pauses between its attempts to join.
+ */
 const QUIET_MS = MINUTE_MS;
-/** Senders of probes that a gossip node remembers as 0.6 or later. Beyond the limit, the oldest is forgotten. */
+/**
+ * Senders of probes that a gossip node remembers as running version 0.6 or later. Beyond the limit,
+ * the oldest sender is forgotten.
+ */
 const MAX_PROBERS = 64;
 
 export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
   readonly name = "hearsay.refusal";
   readonly wire: TenantWire = { messages: [] };
   readonly deadline: Instant = NEVER;
-  /** Only a restart ends a halt, because a silent old node may be paused or partitioned. */
+  /**
+   * Whether the node is halted. Only a restart ends a halt, because a 0.5 node that is silent may
+   * only be paused or partitioned.
+   */
   isHalted = false;
   readonly #overlay: Tenant;
   readonly #addressedBytes: number;
@@ -71,7 +81,7 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
     if (input.type === "command") this.isReady = true;
   }
 
-  /** Whether a node of 0.5 was met so recently that it may still be running. */
+  /** Whether a 0.5 node was seen so recently that it may still be running. */
   hasOldNode(now: Instant): boolean {
     return now < this.quietAt;
   }
@@ -95,7 +105,8 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
   ): boolean {
     const has = (protocol: RegisteredProtocol): boolean =>
       includesChannels(hello.channels, channelBit(registeredChannel(protocol)));
-    // Every gossip node advertises the first letter, which is the channel of inquiries.
+    // Every gossip node advertises the letter of `serfMulticast`, because inquiries use that
+    // channel.
     const isOld = has("serfMulticast") && !has("addressed");
     if (isOld) this.onOldNode(hello.address, context);
     return !isOld;
@@ -117,9 +128,10 @@ export class RefusalOf05 implements Tenant<Message, ReadyCommand>, Admission {
   }
 
   /**
-   * A request of peer sampling without an addressee proves nothing, because later versions also omit
-   * the addressee from a full packet, and their packets may be smaller than this node's. The sender
-   * of an unanswered request probes this node, which shows the sender's version.
+   * Whether a later version may have sent this peer sampling request without an addressee. Later
+   * versions also omit the addressee from a full packet, and their packets may be smaller than this
+   * node's. The sender of an unanswered request probes this node, and the probe reveals the
+   * sender's version.
    */
   #mayOmitAddressee(request: Message, from: Address): boolean {
     const codec = this.#overlay.wire.messages.find(({ type }) => type === request.type);

@@ -23,7 +23,10 @@ export class Speakers implements PeerSampler {
     this.#all = all;
   }
 
-  /** An upper bound, because only sampled members are checked for the channel. */
+  /**
+   * An upper bound of the number of members that support the channel, because only sampled members
+   * are checked.
+   */
   get size(): number {
     return this.#all.size;
   }

@@ -29,7 +29,7 @@ export class View implements PeerSampler {
     return this.members.includes(peer);
   }
 
-  /** Adds a peer. The peer must be new, and the view must have room. */
+  /** Adds a peer. The peer must be new, and the view must not be full. */
   add(peer: PeerId): void {
     this.#peers.retain(peer);
     this.members.push(peer);

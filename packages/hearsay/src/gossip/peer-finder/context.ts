@@ -1,5 +1,6 @@
 /**
- * The commands and events of `PeerFinder`, and what its parts get with each input.
+ * The commands and events of `PeerFinder`, and the context that its components receive with each
+ * input.
  * @module
  */
 import type { Address, Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
@@ -12,7 +13,7 @@ export interface SeedFailure {
 }
 
 export interface SeedPage {
-  /** Absent if the lookup has failed. */
+  /** The addresses that were found. The field is absent if the lookup has failed. */
   readonly addresses?: readonly Address[];
   readonly unresolved: readonly SeedFailure[];
   /** The cursor of the next page. */
@@ -23,17 +24,21 @@ export type FinderCommand =
   | InquireCommand
   /** The answer to `lookUp`. */
   | ({ readonly type: "listed" } & SeedPage)
-  /** Makes seeds of the addresses that answer. `joinEnded` follows. */
+  /**
+   * Contacts the addresses, and adds those that answer to the seeds. The event `joinEnded` follows.
+   */
   | { readonly type: "join"; readonly id: number; readonly addresses: readonly Address[] }
   /** A call of `join()` has begun or ended. */
   | { readonly type: "joining"; readonly change: 1 | -1 }
-  /** The overlay has found another run at a contact's address. */
+  /** The overlay has found a different process at a contact's address. */
   | { readonly type: "replaced"; readonly address: Address }
-  /** The view or a hand-over has changed. */
+  /** The view or the state of a hand-over has changed. */
   | { readonly type: "review" }
-  /** The hand-overs begin. */
+  /** The node is closing, and starts to hand over its maps and messages. */
   | { readonly type: "close" }
-  /** The hand-overs have ended. `left` follows. */
+  /**
+   * The hand-overs have ended, so the node can announce its departure. The event `left` follows.
+   */
   | { readonly type: "leave" };
 
 /** Events are wrapped, because the application's own protocols can emit the same types. */
@@ -42,7 +47,9 @@ export interface FinderEvent {
   readonly event:
     | { readonly type: "ready" }
     | { readonly type: "left" }
-    /** Another machine has changed the known peers. `review` must follow. */
+    /**
+     * Another machine has changed the known peers. The host must answer with the command `review`.
+     */
     | { readonly type: "changed" }
     | { readonly type: "lookUp"; readonly from: string | undefined }
     | { readonly type: "contacts"; readonly contacts: readonly Contact[] }

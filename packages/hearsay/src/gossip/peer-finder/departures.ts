@@ -1,13 +1,16 @@
 /**
- * The runs that are known to have closed gracefully. Nodes pass these records on in inquiries,
- * because a closing node cannot tell everybody who remembers it.
+ * Records of the processes that are known to have closed gracefully. Nodes pass these records on in
+ * inquiries, because a closing node cannot notify every node that remembers it.
  * @module
  */
 import { HASHER, later, nameWithoutRun, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
 
-/** The address, the name and the run are hashes, so that many records fit an inquiry. */
+/**
+ * The record of a closed process. Its address, name and process id are hashed, so that many records
+ * fit into an inquiry.
+ */
 export interface Departure {
   readonly address: number;
   readonly name: number;
@@ -19,32 +22,37 @@ interface Closed extends Departure {
   readonly at: Instant;
 }
 
-/** Closed runs, and senders of messages, that a gossip node remembers. Beyond the limit, the oldest is forgotten. */
+/**
+ * Closed processes, and senders of messages, that a gossip node remembers. Beyond the limit, the
+ * oldest entry is forgotten.
+ */
 const MAX_DEPARTURES = 512;
-/** A run still sends messages for a moment after it has announced its departure. */
+/** A process may still send messages for this long after it has announced its departure. */
 const LINGER_MS = RESPONSE_MS;
 
 export function hashOf(text: string): number {
   return HASHER.begin(0).text(text).low >>> 0;
 }
 
-/** Whether a later run can have this name too. */
+/** Whether a later process can have the same name. */
 export function canReturn(name: string): boolean {
   return nameWithoutRun(name) === name;
 }
 
 export class Departures {
-  /** By run, the oldest first. */
+  /** The records by process id, ordered from the oldest to the newest. */
   readonly #closed = new Map<number, Closed>();
   readonly #heard = new Map<Address, Instant>();
-  /** The run that has last identified itself at each address of `#heard`. */
+  /**
+   * The process that has last identified itself at each address from which a message was received.
+   */
   readonly #runs = new Map<Address, number>();
 
   has(run: number): boolean {
     return this.#closed.has(run);
   }
 
-  /** Returns whether a record was new. */
+  /** Adds records, and returns whether any of them was new. */
   add(departures: readonly Departure[], now: Instant): boolean {
     const added = departures.filter(({ run }) => run !== 0 && !this.has(run));
     for (const one of added.toReversed())
@@ -57,7 +65,11 @@ export class Departures {
     if (run !== undefined) this.#runs.set(address, run);
   }
 
-  /** When this peer, or any node at the address, has closed, unless a later run has appeared there. */
+  /**
+   * Returns the time at which this peer closed or, without a name, at which any node at the address
+   * closed. Returns `undefined` if there is no record, or if a later process has appeared at the
+   * address.
+   */
   closedAt({
     address,
     name,
@@ -75,12 +87,16 @@ export class Departures {
     if (at === -Infinity) return undefined;
     if (name !== undefined && !canReturn(name)) return at;
     const run = this.#runs.get(address);
-    // An age lacks the time in transit, so another run wins if the order is in doubt.
+    // The age of a record does not include its time in transit, so if the order is uncertain, a
+    // sign of life from another process overrides the record.
     const margin = run === undefined || this.has(run) ? LINGER_MS : -LINGER_MS;
     return (this.#heard.get(address) ?? -Infinity) > at + margin ? undefined : at;
   }
 
-  /** The record of `ownRun` first, then those of the preferred addresses, and then the latest. */
+  /**
+   * Returns up to `count` records: first the record of this node's own process, then the records of
+   * the preferred addresses, and then the most recent records.
+   */
   latest(
     count: number,
     preferred: () => readonly Address[],
@@ -100,7 +116,9 @@ export class Departures {
       .map(({ address, name, run, at }) => ({ address, name, run, ageMs: Math.ceil(now - at) }));
   }
 
-  /** Applies the limit, but keeps the latest evidence about these addresses. */
+  /**
+   * Enforces `MAX_DEPARTURES`, but keeps the latest evidence about the addresses that are in use.
+   */
   trim(inUse: () => readonly Address[], now: Instant): void {
     if (Math.max(this.#closed.size, this.#heard.size) <= MAX_DEPARTURES) return;
     const kept = new Set(this.latest(MAX_DEPARTURES / 2, inUse, now).map(({ run }) => run));
@@ -108,7 +126,8 @@ export class Departures {
     const forgotten = new Set<number>();
     for (const address of this.#heard.keys()) {
       if (used.has(address)) continue;
-      // Without the sign of life, an outdated record would apply again.
+      // Forget the outdated record together with the sign of life, because the record would
+      // otherwise apply again.
       if (this.closedAt({ address }) === undefined) forgotten.add(hashOf(address));
       this.#heard.delete(address);
       this.#runs.delete(address);

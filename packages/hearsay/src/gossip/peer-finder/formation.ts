@@ -1,11 +1,14 @@
 /**
- * Decides from the rounds of the search when a starting node knows its cluster.
+ * Decides from the rounds of the seed search when a starting node knows its cluster, and so becomes
+ * ready. There are three cases:
  *
- *     joined    it has a peer, and a ready node has answered
- *     first     no other node is listed; with discovery for 5 s, or all refuse connections for 45 s
- *     group     it has a peer, has tried the whole list, and no address is silent or 30 s have passed
+ *     joined   The node has a peer, and a ready node has answered.
+ *     first    No other node is listed. With discovery, the list must stay empty for 5 s, or all
+ *              listed instances must refuse connections for 45 s.
+ *     group    Several nodes start together. The node has a peer and has tried the whole list,
+ *              and either no address is silent or 30 s have passed.
  *
- * The margins and the rule for groups are those of `Bootstrap`.
+ * The time margins and the rule for groups are the same as in `Bootstrap`.
  * @module
  */
 import { earlier, later, NEVER } from "../../core/kernel/index.ts";
@@ -26,9 +29,12 @@ export function hasOnly({ outcomes }: Round, ...allowed: Outcome[]): boolean {
 export class Formation {
   isReady = false;
   isFirst = false;
-  /** Whether the latest round has found that nobody runs, which is no reason for a report. */
+  /**
+   * Whether the latest round has found that no listed node is running. That result is not reported
+   * as a failure.
+   */
   isListAbsent = false;
-  /** Whether the latest round has left no address in doubt. */
+  /** Whether the latest round has produced a definite outcome for every address. */
   hasSearched = false;
   hasMetReady = false;
   startedAt = 0;
@@ -36,36 +42,48 @@ export class Formation {
   #askPeerAt = 0;
   #hasMetSearched = false;
   #listedAt = -Infinity;
-  /** From when on a list counts as whole, and as proof that this node is the first. */
+  /**
+   * The times from which a list counts as complete (`#wholeAt`), and as proof that this node is the
+   * first (`#emptyAt`, `#refusedAt`).
+   */
   #wholeAt: Instant = NEVER;
   #emptyAt: Instant = NEVER;
   #refusedAt: Instant = NEVER;
-  /** When a group stops waiting for silent addresses. */
+  /** The time at which a group stops waiting for silent addresses. */
   #groupAt: Instant = NEVER;
-  /** A group needs a list that is newer than its first peer, because that peer may have a newer list. */
+  /**
+   * The time at which the node got its first peer. A group needs a list that was read after this
+   * time, because the peer may have read a newer list.
+   */
   #peerAt: Instant = NEVER;
 
   constructor(hasDiscovery: boolean) {
     this.#hasDiscovery = hasDiscovery;
   }
 
-  /** The times at which a node with a peer asks that peer, or stops waiting for silent addresses. */
+  /**
+   * The times at which a node with a peer next asks a peer whether it is ready, and stops waiting
+   * for silent addresses.
+   */
   get deadlines(): number[] {
     return this.isReady ? [] : [this.#askPeerAt, this.#groupAt];
   }
 
-  /** When a new list could end the wait. */
+  /** The earliest time at which a new list could make the node ready. */
   get listWantedAt(): number {
     const times = this.isReady ? [] : [this.#peerAt, this.#wholeAt, this.#emptyAt, this.#refusedAt];
     return Math.min(NEVER, ...times.filter((at) => at > this.#listedAt));
   }
 
-  /** The pause for each page of the list, while the node is not ready. */
+  /** Returns the pause between lookups, per page of the list, while the node is not ready. */
   lookUpMs(now: Instant): number {
     return now < this.startedAt + MARGIN_MS ? ASK_MS.starting : ASK_MS.min;
   }
 
-  /** Returns whether the node asks a peer now whether that peer is ready. */
+  /**
+   * Returns whether it is time to ask a peer whether it is ready, and if so schedules the next
+   * inquiry.
+   */
   takeTurnToAsk(now: Instant): boolean {
     if (now < this.#askPeerAt) return false;
     this.#askPeerAt = now + Math.min(ASK_MS.starting, Math.max(FIRST_ASK_MS, now - this.startedAt));
@@ -91,7 +109,8 @@ export class Formation {
     const after = (ms: number): Instant => later(startedAt, hasDiscovery && !this.isReady ? ms : 0);
     const isEmpty = isRead && hasOnly(round, "own");
     // A provider also lists instances that have exited or not started, whereas a seed must answer.
-    // Only a seed may outlive the other seeds, because their next runs will ask it.
+    // Only a node that is itself a seed may continue after the other seeds have closed, because
+    // their next processes will contact it.
     const areGone = hasDiscovery
       ? hasOnly(round, "own", "closed", "refused")
       : this.isReady && outcomes.has("own") && hasOnly(round, "own", "closed");
@@ -106,7 +125,10 @@ export class Formation {
     this.hasSearched = !isInDoubt && (isRead || !hasDiscovery);
   }
 
-  /** Whether a node with a peer may be ready. A peer that still searches may have another list. */
+  /**
+   * Whether a node with a peer may become ready. The peer must have finished its own search too,
+   * because it may have a different list.
+   */
   mayJoin(now: Instant): boolean {
     const isGroup = this.hasSearched && this.#hasMetSearched && this.#listedAt >= this.#wholeAt;
     return (

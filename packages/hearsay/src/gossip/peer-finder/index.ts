@@ -1,5 +1,5 @@
 /**
- * Decides for a gossip node who else may be running.
+ * Determines which other nodes may be running, for a gossip node that has no member list.
  * @see docs/protocols/peer-finder.md
  * @module
  */

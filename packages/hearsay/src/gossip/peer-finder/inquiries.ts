@@ -1,5 +1,6 @@
 /**
- * Asks the node at an address for its identity, and answers such inquiries. A node of 0.5 is refused.
+ * Asks the node at an address for its identity, and answers such inquiries. A node that runs
+ * version 0.5 is refused.
  * @module
  */
 import { DecodeError } from "../../core/kernel/index.ts";
@@ -19,7 +20,10 @@ import type { KnownPeers } from "./known-peers.ts";
 import { DEPARTURES, INQUIRY, REPLY } from "./wire.ts";
 import type { Identity, Inquired, InquiryReply, Introduction } from "./wire.ts";
 
-/** Bytes of the reply to an inquiry: room for the names of all maps. A longer stream is closed (`badInquiry`). */
+/**
+ * Bytes of the reply to an inquiry, which is enough for the names of all maps. A longer stream is
+ * closed (`badInquiry`).
+ */
 const MAX_INQUIRY_REPLY_BYTES = 68 << 10;
 /** Bytes of an inquiry between gossip nodes. A longer stream is closed (`badInquiry`). */
 const MAX_INQUIRY_BYTES = 8 << 10;
@@ -39,7 +43,10 @@ interface InquiriesOptions {
   readonly overlay: string;
   readonly known: KnownPeers;
   readonly refusal: RefusalOf05;
-  /** The listed addresses, whose departures matter to the most nodes. */
+  /**
+   * Returns the listed addresses. Departures from these addresses are sent first, because they
+   * matter to the most nodes.
+   */
   readonly seeds: () => readonly Address[];
   readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps" | "phase">;
 }
@@ -48,7 +55,7 @@ interface Question extends Partial<Introduction> {
   readonly to: Address;
   /** Whether this node will join whichever node answers. */
   readonly isJoin?: boolean;
-  /** How many departures the inquiry carries at most. */
+  /** The maximum number of departures that the inquiry carries. */
   readonly departures?: number;
 }
 
@@ -63,10 +70,10 @@ interface Exchange {
 }
 
 export class PeerInquiries {
-  /** How long the latest reply has taken. */
+  /** The round-trip time of the latest inquiry that was answered. */
   replyMs = 0;
   readonly #options: InquiriesOptions;
-  /** Accepted exchanges have negative ids. */
+  /** The open exchanges. Exchanges that this node has accepted have negative ids. */
   readonly #exchanges = new Map<ExchangeId, Exchange>();
   #lastId = 0;
 
@@ -103,7 +110,8 @@ export class PeerInquiries {
     switch (input.type) {
       case "opened":
         exchange.isOpen = true;
-        // A new run may be too busy to answer.
+        // An accepted connection counts as a sign of life, because a new process may be too busy to
+        // answer.
         return this.#options.known.departures.onSignOfLife(exchange.remote, context.now);
       case "chunk": {
         const limit = id > 0 ? MAX_INQUIRY_REPLY_BYTES : MAX_INQUIRY_BYTES;

@@ -1,9 +1,9 @@
 /**
  * The peers that a gossip node knows, and the evidence that they are gone. Publishing, maps and the
- * hand-overs put their questions to this part of `PeerFinder`, and report their failed dials to it.
+ * hand-overs query this part of `PeerFinder`, and report their failed dials to it.
  *
- * A peer is gone if it has closed gracefully, if its port refuses connections, or if another run
- * answers at its address. After any other failure, the peer may be running.
+ * A peer is gone if it has closed gracefully, if its port refuses connections, or if another
+ * process answers at its address. After any other failure, the peer may still be running.
  * @module
  */
 import { OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -21,11 +21,13 @@ import type { PeerEntry } from "../overlay/index.ts";
 import { notify } from "./context.ts";
 import { canReturn, Departures } from "./departures.ts";
 
-/** What the search of the seeds has found. */
+/** The results of the seed search. */
 export interface SeedFindings {
   /** Whether the node knows its cluster. */
   readonly isReady: boolean;
-  /** Whether no other listed node runs, so that this node waits to be joined. */
+  /**
+   * Whether no other listed node is running, so that this node waits for other nodes to join it.
+   */
   readonly isFirst: boolean;
   /** Whether a node may be running that the overlay does not know. */
   mayFindPeer(now: Instant): boolean;
@@ -41,23 +43,32 @@ interface KnownPeersOptions {
 
 type Notifier = Pick<TenantEffects, "notify">;
 
-/** The time in which a node of 0.6, whose inquiry has no name, becomes a neighbour. */
+/**
+ * The time that a 0.6 node needs to become a neighbour. Its inquiry has no name, so it cannot be
+ * tracked as a peer until then.
+ */
 const JOIN_MS = 2 * RESPONSE_MS;
-/** Senders of inquiries that a gossip node tells when it closes. Beyond the limit, the oldest is forgotten. */
+/**
+ * Senders of inquiries that a gossip node notifies when it closes. Beyond the limit, the oldest
+ * sender is forgotten.
+ */
 const MAX_ASKERS = 32;
 
 export class KnownPeers {
   readonly departures: Departures = new Departures();
-  /** Changes whenever an earlier search of the seeds may be outdated. */
+  /** A counter that is incremented whenever an earlier seed search may have become outdated. */
   version = 0;
   recheckedAt: number = -Infinity;
   isClosing = false;
   readonly #options: KnownPeersOptions;
-  /** The peers whose address refuses connections or has another run. */
+  /** The peers whose address refuses connections or belongs to another process. */
   readonly #exited = new Map<string, PeerEntry>();
-  /** The oldest first. */
+  /** The nodes that have asked to join this node, ordered from the oldest to the newest request. */
   #askers: readonly (PeerEntry & { readonly at: Instant })[] = [];
-  /** The askers after this time count as peers, because the overlay may not know them yet. */
+  /**
+   * Nodes that asked to join after this time count as peers, because the overlay may not know them
+   * yet.
+   */
   #joiningSince = -Infinity;
   #joinExpectedUntil = -Infinity;
   #hasHadPeer = false;
@@ -76,7 +87,10 @@ export class KnownPeers {
     return this.#options.findings().isFirst;
   }
 
-  /** Whether the node has known a peer. Other senders do not count, because no hand-over asks them. */
+  /**
+   * Whether the node has ever known a peer. Other senders of messages do not count, because a
+   * hand-over never contacts them.
+   */
   get hasHadPeer(): boolean {
     return (this.#hasHadPeer ||= this.all.length > 0);
   }
@@ -99,8 +113,8 @@ export class KnownPeers {
   }
 
   /**
-   * The peers and askers that are not gone, some of them twice. The latest nodes to join come first,
-   * because a rollout closes the older nodes.
+   * The peers and requesters that are not gone, possibly with duplicates. The nodes that joined
+   * most recently come first, because a rollout closes the older nodes.
    */
   get running(): PeerEntry[] {
     const askers = this.#askers.toReversed();
@@ -113,7 +127,10 @@ export class KnownPeers {
     return (this.#exited.size > 0 && this.#exited.has(keyOf(peer))) || this.hasClosed(peer);
   }
 
-  /** The address of such a peer is often silent, so a dial would only delay the caller. */
+  /**
+   * Whether the peer has closed gracefully. The address of such a peer is often silent, so a dial
+   * would only delay the caller.
+   */
   hasClosed(peer: PeerEntry): boolean {
     return this.departures.closedAt(peer) !== undefined;
   }
@@ -125,17 +142,20 @@ export class KnownPeers {
     return view.members.some((peer) => !this.isGone(entryOf(peer, peers)));
   }
 
-  /** Returns `hasPeer` to `PeerFinder`, which gets `changed` when the result no longer holds. */
+  /**
+   * Returns the result of `hasPeer` to `PeerFinder`, and records it so that `changed` is emitted
+   * when the result changes.
+   */
   review(): boolean {
     return (this.#isReviewedWithPeer = this.hasPeer());
   }
 
-  /** The overlay has handled an input, which may have changed its view. */
+  /** Called after the overlay has handled an input, which may have changed its view. */
   onOverlayInput(effects: Notifier): void {
     if (this.hasPeer() !== this.#isReviewedWithPeer) notify({ effects }, { type: "changed" });
   }
 
-  /** Whether there is evidence that no other node runs. */
+  /** Whether there is evidence that no other node is running. */
   isAlone(now: Instant): boolean {
     if (this.hasPeer() || this.#options.findings().mayFindPeer(now)) return false;
     const areGone =
@@ -143,7 +163,10 @@ export class KnownPeers {
     return areGone && (this.hasHadPeer || this.isFirst);
   }
 
-  /** The application may exit next, so peers that can have restarted are tried again. */
+  /**
+   * Discards the evidence about peers that may have restarted, so that they are tried again,
+   * because the application may exit next.
+   */
   recheck(now: Instant): void {
     if (this.isClosing) return;
     for (const [key, { name }] of this.#exited) if (canReturn(name)) this.#exited.delete(key);
@@ -151,15 +174,16 @@ export class KnownPeers {
     this.version++;
   }
 
-  /** Both hand-overs share one `recheck`. */
+  /** Marks the node as closing. The hand-overs of maps and messages share one `recheck`. */
   onClosing(now: Instant): void {
     this.recheck(now);
     this.isClosing = true;
   }
 
-  /** Returns whether the failure proves that the peer is gone. */
+  /** Records a failed dial. Returns whether the failure proves that the peer is gone. */
   onDialFailed(peer: PeerEntry, reason: StreamFailure | "closed", effects: Notifier): boolean {
-    // A dial ends as `malformed` if another node answers, and as `undecryptable` if that node has another label.
+    // A dial ends as `malformed` if another node answers, and as `undecryptable` if that node has
+    // another label.
     if (reason !== "refused" && reason !== "malformed" && reason !== "undecryptable") return false;
     if (this.#exited.has(keyOf(peer))) return true;
     this.#exited.set(keyOf(peer), peer);
@@ -174,7 +198,7 @@ export class KnownPeers {
     if (this.#exited.size > 0) this.#exited.delete(keyOf(peer));
   }
 
-  /** A node is about to join this node. */
+  /** Records that a node is about to join this node. */
   onAsked(asker: PeerEntry | undefined, now: Instant): void {
     if (asker === undefined) return void (this.#joinExpectedUntil = now + JOIN_MS);
     const { name, address } = asker;

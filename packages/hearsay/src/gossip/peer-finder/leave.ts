@@ -1,9 +1,10 @@
 /**
- * Tells the nodes that may remember this node that it closes gracefully, and introduces them to each
- * other, because this node may be their only connection.
+ * Notifies the nodes that may remember this node that it is closing gracefully, and introduces them
+ * to each other, because this node may be the only connection between them.
  *
- * Nodes that close together learn of each other, and of each other's peers, only now. So the node
- * then passes all that it knows to a few nodes that stay.
+ * Nodes that close at the same time learn of each other's departures and peers only through these
+ * notifications. A node that learns of another departure therefore repeats its inquiry to a few
+ * nodes that keep running, and passes on everything that it knows.
  * @module
  */
 import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
@@ -14,10 +15,16 @@ import { DEPARTURES, MAX_INTRODUCED } from "./wire.ts";
 import type { PeerInquiries } from "./inquiries.ts";
 import type { KnownPeers } from "./known-peers.ts";
 
-/** Nodes that a closing gossip node tells of its departure. The others learn it from these nodes. */
+/**
+ * Nodes that a closing gossip node notifies of its departure. Further nodes learn of the departure
+ * from the notified nodes.
+ */
 const MAX_TOLD = 64;
 const WITNESSES = 4;
-/** The contents of the first and the repeated inquiry. Both fit the 8 KiB that a node accepts. */
+/**
+ * The numbers of departures and peers in the first and in the repeated inquiry. Both inquiries fit
+ * into the 8 KiB that a node accepts.
+ */
 export const FIRST: Counts = { departures: DEPARTURES.few, peers: MAX_INTRODUCED };
 export const REPEATED: Counts = { departures: DEPARTURES.most, peers: MAX_INTRODUCED / 2 };
 

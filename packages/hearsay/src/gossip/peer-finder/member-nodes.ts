@@ -1,9 +1,11 @@
 /**
- * Detects a join between a gossip node and a node with a member list. Such a join cannot succeed, so
- * the joining node must be able to report the reason.
+ * Detects a join between a gossip node and a node with a member list. Such a join cannot succeed,
+ * so the joining node must be able to report the reason.
  *
- *     the other node joins    its state ──▶            ◀── memberlist's error message
- *     this node joins         memberlist's ping ──▶    ◀── an ack, which only a node with a member list sends
+ *     the other node joins   its state ──▶           ◀── memberlist's error message
+ *     this node joins        memberlist's ping ──▶   ◀── an ack
+ *
+ * Only a node with a member list answers the ping with an ack.
  * @module
  */
 import { memberlistMessage, named, text, TYPE_BYTE, uint32 } from "../../core/codec/index.ts";

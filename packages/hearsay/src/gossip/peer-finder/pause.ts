@@ -1,9 +1,11 @@
 /**
- * The pause between two rounds of the search. The node's phase decides when the pause ends.
+ * The pause between two rounds of the seed search. The node's phase determines when the pause ends.
  *
- *     searching   the node needs a peer, or a ready node: after a backoff
- *     joined      the node has a peer: after minutes, to replace contacts and to find other groups
- *     closing     the hand-overs need a peer: after a moment, because `close()` has a timeout
+ *     searching   The node needs a peer or a ready node. The pause is a backoff.
+ *     joined      The node has a peer. The pause lasts minutes, because a round only replaces
+ *                 contacts and looks for other groups.
+ *     closing     The hand-overs need a peer. The pause is short, because `close()` has a timeout.
+ *
  * @module
  */
 import { ROUND_TRIP_MS } from "../../core/kernel/index.ts";
@@ -12,7 +14,7 @@ import type { Round } from "./seed-search.ts";
 
 export type Phase = "searching" | "joined" | "closing";
 
-/** Changes of the known peers come in bursts, which share one round. */
+/** The known peers change in bursts. Waiting this long lets one round handle a whole burst. */
 const BURST_MS = 25;
 
 export class Pause {
@@ -28,9 +30,10 @@ export class Pause {
   }
 
   /**
+   * Returns the time at which the pause ends in the given phase.
    * @param version the current version of the known peers
-   * @param isReplaced whether a new run at a contact's address calls for a new list
-   * @param listWantedAt when a new list could make the node ready
+   * @param isReplaced whether a new process at a contact's address requires a new list
+   * @param listWantedAt the time at which a new list could make the node ready
    */
   endIn(phase: Phase, version: number, isReplaced: boolean, listWantedAt: number): number {
     if (phase !== "joined" && version !== this.round.version) return this.since + BURST_MS;

@@ -1,13 +1,14 @@
 /**
- * The machine that knows who else may be running.
+ * The machine that determines which other nodes may be running.
  *
- *     who is listed, and who answers there     seed-search.ts, seed-table.ts, inquiries.ts
- *     whether this node knows its cluster      formation.ts
- *     which known peers are gone               known-peers.ts, departures.ts, leave.ts
- *     when the next search begins              pause.ts
+ *     which nodes are listed, and which answer   seed-search.ts, seed-table.ts, inquiries.ts
+ *     whether this node knows its cluster        formation.ts
+ *     which known peers are gone                 known-peers.ts, departures.ts, leave.ts
+ *     when the next search begins                pause.ts
  *
- * This file determines the phase, and watches the contacts between the rounds. It reviews the phase
- * after each input, and `KnownPeers` asks for a review when a view or the evidence changes.
+ * This file determines the node's phase, and monitors the contacts between the rounds of the
+ * search. It reviews the phase after each input, and `KnownPeers` requests a review when a view or
+ * the evidence changes.
  * @see docs/protocols/peer-finder.md
  * @module
  */
@@ -51,14 +52,17 @@ interface FinderOptions extends SeedTableOptions {
   /** The origin id of this process, which is unique. */
   readonly origin: string;
   readonly refusal: RefusalOf05;
-  /** The pause after so many searches in a row. */
+  /** Returns the pause after the given number of consecutive searches. */
   readonly retryMs: (searches: number, rng: Rng) => number;
   readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps">;
 }
 
 /** The pause between two inquiries to a silent contact. It is longer than the timeout of a dial. */
 const WATCH_MS = 15 * RESPONSE_MS;
-/** A node with all its contacts tries another address in one of so many minutes, because an answer replaces a link. */
+/**
+ * A node that has all its contacts tries another address only once in this many minutes, because an
+ * answer causes a link to be replaced.
+ */
 const MINUTES_PER_TRY = 3;
 
 export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings {
@@ -71,9 +75,9 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   readonly #search: SeedSearch;
   readonly #formation: Formation;
   #leave: Leave | undefined;
-  /** Follows the latest round that has ended. */
+  /** The pause after the latest round that has ended. */
   #pause: Pause | undefined;
-  /** The version of the known peers for which a search has found that no listed node runs. */
+  /** The version of the known peers at which a search found that no listed node is running. */
   #emptyVersion = -1;
   #searches = 0;
   #openJoins = 0;
@@ -92,7 +96,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       seeds: this.#seedAddresses,
       describe: (now) => {
         const { time, maps } = options.describe(now);
-        // A node that has handed its maps over names none, which must not prove that none exist.
+        // A node that has handed over its maps lists no maps. It reports itself as not ready, so
+        // that its reply is not taken as proof that no maps exist.
         const mayHideMaps = options.known.isClosing && maps.length === 0;
         return { time, maps, phase: mayHideMaps ? PHASE.searching : this.#progress };
       },
@@ -105,7 +110,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       onAnswer: (...answer) => this.#onAnswer(...answer),
       onReplaced: (seed, wasSilent) => {
         this.#onReplaced((seed.reply ?? seed).address);
-        // A partition may have healed, and only a lookup lets this node join the other side.
+        // Look up the list sooner, because a partition may have healed and this node can join the
+        // other side only after a lookup.
         if (wasSilent) this.#pause?.shorten("joined", MINUTE_MS);
       },
     });
@@ -130,7 +136,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
 
   mayFindPeer(now: Instant): boolean {
     const { refusal, known } = this.#options;
-    // A refused node has not exited, so `close()` must report what no peer has confirmed.
+    // A refused node has not exited, so this node is not alone, and `close()` must report any data
+    // that no peer has confirmed.
     if (this.#openJoins > 0 || refusal.isHalted || refusal.hasOldNode(now)) return true;
     return !this.#hasNoList && this.#emptyVersion !== known.version;
   }
@@ -224,7 +231,10 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     return isJoined && now < this.#joinedUntil ? "joined" : "closing";
   }
 
-  /** The view of a closing node can consist of nodes that are silent, or that close too. */
+  /**
+   * The time until which a closing node counts as joined. After that it searches again, because its
+   * view can consist of nodes that are silent or also closing.
+   */
   get #joinedUntil(): number {
     const { isClosing, recheckedAt } = this.#options.known;
     return isClosing ? recheckedAt + ROUND_TRIP_MS : NEVER;
@@ -261,7 +271,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       joined: now + (isRare ? RARE_LOOKUP_MS : MINUTE_MS) * (0.5 + rng.unit()),
       closing: now + ASK_MS.starting,
     });
-    // A round that has skipped addresses has only old outcomes for them.
+    // A round that has skipped addresses is not reported, because it has only old outcomes for
+    // them.
     const hasSkipped =
       !round.hasFailed &&
       [...round.listed].some(
@@ -276,16 +287,18 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const { known, refusal } = this.#options;
     const table = this.#table;
     round.reportAt = NEVER;
-    // The seeds of a node that closes after it has joined may be closing too.
+    // A node that closes after it has joined reports no failures, because its seeds may be closing
+    // too.
     if (refusal.isHalted || (known.isClosing && known.hasHadPeer)) return;
-    // A node that others have joined reports only a list that is useless as a whole.
+    // A node that other nodes have joined reports a failure only if the entire list is useless.
     const isUseless =
       outcomes.size + unresolved.length > 0 &&
       !outcomes.has("untried") &&
       table.contacts.length === 0;
     if (table.liveContacts.length > 0 || (known.hasPeer() && !isUseless)) return;
     const seeds = table.all.filter(({ outcome }) => outcome !== "own" && outcome !== "untried");
-    // A list of instances that refuse connections is no failure, even before it has been read to its end.
+    // With discovery, instances that refuse connections are not a failure, even if the list has not
+    // been read to its end.
     const inDoubt = seeds.filter((seed) => ["silent", "foreign"].includes(table.outcomeOf(seed)));
     const failed = [...unresolved, ...(this.#options.source === "discovery" ? inDoubt : seeds)]
       .slice(0, MAX_GOSSIP_SEEDS)
@@ -307,7 +320,10 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     this.#emptyVersion = -1;
   }
 
-  /** A peer may be ready although no list names it, and may know that a silent seed has closed. */
+  /**
+   * Sends an inquiry to a random peer. The peer may be ready although no list names it, and may
+   * know that a silent seed has closed.
+   */
   #askPeer(context: FinderContext): void {
     const { now, rng } = context;
     const { inView } = this.#options.known;
@@ -320,7 +336,10 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     });
   }
 
-  /** Asks a contact that has missed the overlay's probes, which cannot tell an exit from a partition. */
+  /**
+   * Sends an inquiry to a contact that has missed the overlay's probes, because probes cannot
+   * distinguish an exit from a partition.
+   */
   #watchContacts(context: FinderContext): void {
     const { now } = context;
     const { known } = this.#options;
@@ -338,7 +357,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       this.#search.ask(next, false, context);
     if (silent.length === 0) return;
     this.#askPeer(context);
-    // The instance may have been removed. The lookups become rarer while it stays listed.
+    // Repeat the lookup, because the silent instance may have been removed. The lookups become less
+    // frequent while it stays listed.
     const listedAt = this.#pause?.since ?? now;
     const silentMs = listedAt - Math.max(...silent.map(({ silentSince = 0 }) => silentSince));
     this.#pause?.shorten("joined", Math.max(MINUTE_MS, silentMs / 2));
@@ -381,7 +401,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       ageMs: 0,
     };
     known.departures.add([own], context.now);
-    // A seed whose answer is still in flight already expects this node.
+    // Also notify the seeds whose answer is still in flight, because they already expect this node
+    // to join.
     const listed = table.all.filter(
       (seed) => seed.askedAt > -Infinity && ["answered", "untried"].includes(table.outcomeOf(seed)),
     );

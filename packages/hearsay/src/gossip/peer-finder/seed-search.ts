@@ -1,10 +1,11 @@
 /**
- * Reads the list of seeds or instances, and asks the listed addresses, in rounds.
+ * Reads the list of seeds or instances, and sends inquiries to the listed addresses, in rounds.
  *
- *     a node that needs a peer    asks page after page, until a ready node answers or the list ends
- *     any other node              replaces the contacts that it lacks, or tries one random address
+ *     a node that needs a peer   asks page after page, until a ready node answers or the list ends
+ *     any other node             replaces the contacts that it lacks, or tries one random address
  *
- * Each round begins with a lookup, because another application can get an address of an old list.
+ * Each round begins with a lookup, because an address from an old list may have been reassigned to
+ * another application.
  * @module
  */
 import { later, MINUTE_MS, RESPONSE_MS, ROUND_TRIP_MS, shuffle } from "../../core/kernel/index.ts";
@@ -18,9 +19,15 @@ import type { PeerInquiries } from "./inquiries.ts";
 import { MAX_GOSSIP_SEEDS } from "./seed-table.ts";
 import type { Outcome, Seed, SeedTable, SeedTableOptions } from "./seed-table.ts";
 
-/** A silent address does not delay the search any longer. Its late answer still counts. */
+/**
+ * The search waits at most this long for a silent address. An answer that arrives later still
+ * counts.
+ */
 export const ATTEMPT_MS: number = 2 * RESPONSE_MS;
-/** Twice the seeds that a node uses, because some instances are starting or have just exited. */
+/**
+ * The number of instances to request from a provider. It is twice the number of seeds that a node
+ * uses, because some instances are starting or have just exited.
+ */
 export const ENOUGH_INSTANCES: number = 2 * MAX_GOSSIP_SEEDS;
 /** The mean time between lookups in a large cluster: 10,000 nodes make 17 lookups a second. */
 export const RARE_LOOKUP_MS: number = 10 * MINUTE_MS;
@@ -33,11 +40,11 @@ export interface Round {
   reportAt: Instant;
   /** The version of the known peers before the first inquiry. */
   version: number;
-  /** How many addresses of a page are asked if the node has all its contacts. */
+  /** The number of addresses per page that are asked if the node already has all its contacts. */
   readonly tries: number;
   readonly listed: Set<Seed>;
   readonly unresolved: SeedFailure[];
-  /** Filled when the round ends. */
+  /** The outcomes of the addresses. The set is filled when the round ends. */
   readonly outcomes: Set<Outcome>;
   pages: number;
   next: string | undefined;
@@ -62,14 +69,14 @@ export class SeedSearch {
   /** The round that is running. */
   round: Round | undefined;
   readonly #options: SeedSearchOptions;
-  /** The open inquiries of the round, and when each counts as silent. */
+  /** The round's unanswered inquiries, each with the time at which its address counts as silent. */
   readonly #pending = new Map<Seed, Instant>();
-  /** The starting nodes with a lower run that have answered. */
+  /** The starting nodes that have answered and have a lower process id than this node. */
   readonly #leaders = new Set<Seed>();
-  /** The last address is asked first. */
+  /** The addresses that remain to be asked. The last element is asked first. */
   #due: Seed[] = [];
   #isLookingUp = false;
-  /** Whether the latest lookup that has succeeded reached the end of the list. */
+  /** Whether the latest successful lookup reached the end of the list. */
   #isWhole = false;
   #pacedUntil = 0;
 
@@ -85,7 +92,10 @@ export class SeedSearch {
     return [round.reportAt, ...toAsk, ...this.#pending.values()];
   }
 
-  /** Whether enough other starting nodes search at full speed. Otherwise n nodes would open n² connections. */
+  /**
+   * Whether this node searches at a reduced rate because enough other starting nodes search at full
+   * speed. Without this limit, n nodes would open n² connections.
+   */
   get isFollower(): boolean {
     const { known } = this.#options;
     return this.#leaders.size >= MAX_GOSSIP_SEEDS && !known.isReady && !known.isClosing;
@@ -113,7 +123,8 @@ export class SeedSearch {
     const round = this.round as Round;
     this.#isLookingUp = false;
     Object.assign(round, { next, pages: round.pages + 1, hasFailed: addresses === undefined });
-    // A provider that hangs must not delay a close twice.
+    // A failed lookup counts for the current version, so that a provider that hangs does not delay
+    // `close()` twice.
     if (round.hasFailed) round.version = known.version;
     else this.#isWhole = next === undefined;
     round.unresolved.push(...unresolved);
@@ -121,17 +132,18 @@ export class SeedSearch {
       addresses && [...addresses, ...table.joined].map((one) => table.add(table.at(one, now)));
     let due = [...new Set(page ?? table.all)].filter((seed) => !round.listed.has(seed));
     for (const seed of due) round.listed.add(seed);
-    // Another address that has led to this node is asked again, because it may be a load balancer.
+    // Only this node's own address is skipped. Any other address that has led to this node is asked
+    // again, because it may be a load balancer.
     due = due.filter(({ address }) => address !== self.address);
     shuffle(due, rng);
     if (round.tries === Infinity) return void (this.#due = due);
-    // A running contact is not asked again, so that a large cluster spares its seeds.
+    // A running contact is not asked again, which limits the load on the seeds in a large cluster.
     const live = table.liveContacts.filter((seed) => round.listed.has(seed));
     const count = Math.max(round.tries, MAX_GOSSIP_SEEDS - live.length);
     this.#due = round.hasFailed ? [] : due.filter((seed) => !live.includes(seed)).slice(0, count);
   }
 
-  /** Asks further addresses. Returns the round if it has ended now. */
+  /** Asks further addresses. Returns the round if this call has ended it. */
   advance(needsPeer: boolean, context: FinderContext): Round | undefined {
     const { now } = context;
     const { round } = this;
@@ -158,7 +170,8 @@ export class SeedSearch {
       ? isSatisfied
       : table.liveContacts.some((one) => round.listed.has(one));
     if (round.next !== undefined && !isEnough) return void this.#lookUp(round.next, context);
-    // A contact can be on a page that was not read.
+    // If the list was not read to its end, keep the live contacts too, because they can be on an
+    // unread page.
     table.keep(new Set([...round.listed, ...(round.next === undefined ? [] : table.liveContacts)]));
     for (const seed of table.all) round.outcomes.add(table.outcomeOf(seed));
     if (!this.#isWhole) round.outcomes.add("untried");
@@ -166,13 +179,17 @@ export class SeedSearch {
     return round;
   }
 
-  /** @param isListed whether a new list names the address, so that any run there is trusted */
+  /**
+   * @param isListed whether a fresh list contains the address, so that any process at the address
+   * is trusted
+   */
   ask(seed: Seed, isListed: boolean, start: FinderContext): void {
     const name = seed.reply?.name;
     const { table, inquiries, known, run, onAnswer, onReplaced } = this.#options;
     seed.askedAt = start.now;
     inquiries.ask({ to: seed.address, isJoin: isListed }, start, (result, context) => {
-      // A later inquiry may reach a new run, about which a failure or a closed run says nothing.
+      // Ignore a failure, or the reply of a closed process, if a later inquiry was sent, because
+      // that inquiry may reach a new process.
       const isPast = typeof result === "string" || known.departures.has(result.run);
       if (isPast && start.now < seed.askedAt) return;
       this.#pending.delete(seed);
@@ -187,8 +204,9 @@ export class SeedSearch {
   }
 
   /**
-   * The address of a closed seed is often silent, and must not delay `publish()`. But a new run
-   * there may be the only peer: a starting node waits, and a node that may exit next waits once.
+   * Whether the round waits for a seed's answer. The address of a closed seed is often silent, and
+   * must not delay `publish()`. However, a new process at that address may be the only peer, so a
+   * starting node always waits, and a node that may exit next waits once.
    */
   #awaits(seed: Seed): boolean {
     const { table, known } = this.#options;
@@ -196,7 +214,10 @@ export class SeedSearch {
     return isUnchecked || !known.isReady || table.outcomeOf(seed) !== "closed";
   }
 
-  /** The exit of a run ends its connections, so one that stays open belongs to a busy new run. */
+  /**
+   * Records that a seed has not answered in time. The exit of a process closes its connections, so
+   * a connection that stays open belongs to a new process that is busy.
+   */
   #onSilence(seed: Seed, now: Instant): void {
     const { table, inquiries, known } = this.#options;
     if (inquiries.awaitsReply(seed.address, seed.askedAt))

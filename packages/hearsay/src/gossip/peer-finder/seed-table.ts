@@ -1,5 +1,6 @@
 /**
- * What runs at each listed address, and which of these nodes are the overlay's contacts.
+ * Tracks what is running at each listed address, and which of these nodes are the overlay's
+ * contacts.
  * @module
  */
 import { SECOND_MS } from "../../core/kernel/index.ts";
@@ -11,26 +12,37 @@ import { PHASE } from "./wire.ts";
 import type { Inquired, InquiryReply } from "./wire.ts";
 import type { KnownPeers } from "./known-peers.ts";
 
-/** Seeds that a gossip node uses at a time. It chooses at random from a longer list. */
+/**
+ * Seeds that a gossip node uses at a time. If the list is longer, the node chooses seeds at random.
+ */
 export const MAX_GOSSIP_SEEDS = 8;
-/** DNS can list only former instances for 30 s. */
+/** How long a list may be stale. DNS can return only former instances for as long as 30 s. */
 export const STALE_LIST_MS: number = 45 * SECOND_MS;
 
-/** `silent`: a peer may be running there. `foreign`: a node answers that cannot be a peer. */
+/**
+ * The result of asking an address. `silent` means that a peer may be running there, and `foreign`
+ * that the node that answered cannot be a peer.
+ */
 export type Outcome = "untried" | "answered" | "silent" | "refused" | "closed" | "foreign" | "own";
 
 export interface Seed {
-  /** It may differ from the address that the node advertises. */
+  /** The listed address, which may differ from the address that the node advertises. */
   readonly address: Address;
-  /** When the address has appeared in the list. */
+  /** The time at which the address appeared in the list. */
   readonly listedAt: Instant;
   outcome: Outcome;
   reason: string;
-  /** The latest answer, until the port refuses connections. */
+  /**
+   * The latest reply. It is kept while the address is silent, and cleared when the port refuses
+   * connections.
+   */
   reply: InquiryReply | undefined;
-  /** The start of the latest inquiry. */
+  /** The time at which the latest inquiry was sent. */
   askedAt: number;
-  /** When a contact, or an instance of a complete list, became silent. */
+  /**
+   * The time at which the address became silent. It is set only for a contact, or if the provider
+   * lists all instances.
+   */
   silentSince: Instant | undefined;
 }
 
@@ -49,7 +61,10 @@ export class SeedTable {
   joined: readonly Address[] = [];
   readonly #options: SeedTableOptions;
   readonly #seeds = new Map<Address, Seed>();
-  /** The oldest first. A contact that is gone stays until it is replaced, so that probes find its next run. */
+  /**
+   * The contacts, ordered from the oldest to the newest. A contact that is gone stays until it is
+   * replaced, so that probes find the next process at its address.
+   */
   readonly #contacts = new Map<Seed, PeerEntry>();
 
   constructor(options: SeedTableOptions) {
@@ -68,14 +83,20 @@ export class SeedTable {
     return this.contacts.filter((seed) => this.outcomeOf(seed) === "answered");
   }
 
-  /** The contacts and the instances of a complete list that are silent, and have not closed. */
+  /**
+   * The seeds that are silent and have not closed. Only contacts count, unless the provider lists
+   * all instances.
+   */
   get silent(): Seed[] {
     return this.all.filter(
       (one) => one.silentSince !== undefined && this.outcomeOf(one) === "silent",
     );
   }
 
-  /** Returns the entry of an address, which is new if the address is not listed. */
+  /**
+   * Returns the entry of an address. For an address that is not in the table, returns a new entry
+   * without adding it.
+   */
   at(address: Address, now: Instant): Seed {
     const outcome = address === this.#options.self.address ? "own" : "untried";
     const blank = {
@@ -101,7 +122,10 @@ export class SeedTable {
     }
   }
 
-  /** The silence of a closed run must not count when a new run there cancels the departure. */
+  /**
+   * Clears `silentSince` for closed processes, so that their silence does not count when a new
+   * process at the address cancels the departure.
+   */
   forgetSilenceOfClosed(): void {
     for (const seed of this.#seeds.values()) {
       if (seed.silentSince !== undefined && this.outcomeOf(seed) === "closed")
@@ -124,13 +148,18 @@ export class SeedTable {
     const { known, source } = this.#options;
     const closedAt = known.departures.closedAt({ address });
     if (closedAt === undefined) return false;
-    // A departure ends one run. The next run may be behind a partition, and needs the hand-overs.
+    // A departure applies to only one process. A later process at the address may be behind a
+    // partition, and needs the hand-overs.
     if (seed.outcome === "silent" && known.isClosing && closedAt < known.recheckedAt) return false;
-    // A provider that adds the address so much later has given it to a new instance.
+    // If a provider adds the address this long after the departure, the address belongs to a new
+    // instance.
     return source !== "discovery" || seed.listedAt < closedAt + STALE_LIST_MS;
   }
 
-  /** Returns whether a node has answered that can be a peer. */
+  /**
+   * Records the result of an inquiry. Returns whether the answer came from a node that can be a
+   * peer.
+   */
   record(
     seed: Seed,
     result: Inquired["result"] | "no answer yet",
@@ -138,7 +167,8 @@ export class SeedTable {
   ): result is InquiryReply {
     [seed.outcome, seed.reason] = this.#classify(result);
     if (seed.outcome === "silent") {
-      // A static seed can be stale for good, whereas a complete list drops former instances.
+      // A static seed can stay stale forever, whereas a provider that lists all instances removes
+      // former instances.
       const isContact = seed.reply !== undefined && this.#contacts.has(seed);
       if (isContact || this.#options.listsAll) seed.silentSince ??= now;
       return false;
@@ -162,8 +192,9 @@ export class SeedTable {
       contacts.delete(lost ?? (this.contacts[0] as Seed));
     }
     contacts.set(seed, { name, address });
-    // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
-    // Only that probe makes a node with peers connect to the seed, which merges two clusters.
+    // Omit the name, so that the overlay probes the seed with a datagram, and referrals can spread
+    // the joins of a mass start over other nodes. Also, only that probe makes a node with peers
+    // connect to the seed, which merges two clusters.
     const all = [...contacts].map(([{ outcome }, { address: at, name: expects }]): Contact =>
       streamsOnly && !hasPeer && outcome === "answered"
         ? { address: at, expects, name: expects }
@@ -172,7 +203,10 @@ export class SeedTable {
     notify(context, { type: "contacts", contacts: all });
   }
 
-  /** A new run has this advertised address. It is trusted only if a new list still leads there. */
+  /**
+   * Called when a new process has appeared at this advertised address. The process is trusted only
+   * if a fresh list still leads to it.
+   */
   onReplaced(address: Address): void {
     for (const seed of this.#seeds.values()) {
       if ((this.#contacts.get(seed) ?? seed.reply ?? seed).address !== address) continue;

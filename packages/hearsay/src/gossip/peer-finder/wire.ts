@@ -1,12 +1,13 @@
 /**
- * An inquiry and its reply, which share one stream. Both show whether their sender runs 0.5.
+ * An inquiry and its reply, which share one stream. Both reveal whether their sender runs version
+ * 0.5.
  *
  *     [origin, epoch, first, last, reads maps, sender, joins, run, departures, receiver, peers] ──▶
  *             ◀── [name, address, overlay, has all, time, maps, phase, run, departures]
  *
- * The first four fields and `has all` are unused. They keep the positions that nodes of 0.6 expect.
- * These nodes skip the fields after `reads maps` and `maps`, and do not send them. Nodes of 0.7
- * skip `receiver` and `peers`.
+ * The first four fields and `has all` are unused. They preserve the field positions that version
+ * 0.6 expects. Version 0.6 neither reads nor sends the fields after `reads maps` and after `maps`.
+ * Version 0.7 skips `receiver` and `peers`.
  * @module
  */
 import {
@@ -26,22 +27,34 @@ import type { PeerEntry } from "../overlay/index.ts";
 import { PEER_ENTRY } from "../overlay/peer-entry.ts";
 import type { Departure } from "./departures.ts";
 
-/** `searched`: not ready, but the node waits for no listed address. A node of 0.6 counts as ready. */
+/**
+ * The phase that a node reports. `searched` means that the node is not ready, but is no longer
+ * waiting for any listed address. A 0.6 node counts as ready.
+ */
 export const PHASE = { ready: 0, searching: 1, searched: 2 } as const;
-/** The departures in a message. */
+/**
+ * The maximum number of departures in an ordinary message (`few`), and in the repeated inquiry of a
+ * closing node (`most`).
+ */
 export const DEPARTURES = { few: 32, most: 256 } as const;
-/** Peers that a closing gossip node introduces to the nodes that it tells of its departure. */
+/** Peers that a closing gossip node introduces to the nodes that it notifies of its departure. */
 export const MAX_INTRODUCED = 8;
 
 export interface Identity {
-  /** A hash of the sender's origin id. 0 from a node of 0.6. */
+  /**
+   * The id of the sender's process, which is a hash of its origin id. It is 0 if the sender runs
+   * version 0.6.
+   */
   readonly run: number;
   readonly departures: readonly Departure[];
 }
 
 /** The peers of a closing node, which may know each other only through that node. */
 export interface Introduction {
-  /** The name of the intended receiver, because another application can have taken its address. */
+  /**
+   * The name of the intended receiver. It is included because another application may have taken
+   * the receiver's address.
+   */
   readonly receiver: string;
   readonly peers: readonly PeerEntry[];
 }
@@ -52,7 +65,7 @@ interface Inquiry extends Identity, Introduction {
   readonly epoch: number;
   readonly first: number;
   readonly last: number;
-  /** False only from a node of 0.5. */
+  /** This field is false only if the sender runs version 0.5. */
   readonly readsMaps: boolean;
   readonly sender: PeerEntry | undefined;
   /** The sender's overlay, if the sender will join whichever node answers. */
@@ -63,7 +76,7 @@ export interface InquiryReply extends PeerEntry, Identity {
   readonly type: "inquiryReply";
   readonly overlay: string;
   readonly hasAll: boolean;
-  /** The stamp of the cluster clock. 0 only from a node of 0.5. */
+  /** A timestamp of the cluster clock. It is 0 only if the sender runs version 0.5. */
   readonly time: number;
   /** The maps that a joining node must wait for. */
   readonly maps: readonly string[];
@@ -72,7 +85,7 @@ export interface InquiryReply extends PeerEntry, Identity {
 
 export interface InquireCommand {
   readonly type: "inquire";
-  /** A positive number that the event `inquired` repeats. */
+  /** A positive number that identifies the inquiry in the event `inquired`. */
   readonly id: number;
   readonly to: Address;
 }
@@ -83,8 +96,9 @@ export interface Inquired {
   readonly result: InquiryReply | StreamFailure | "memberNode" | "oldNode";
 }
 
-// No channel letter is free. This channel has no other messages, and only nodes with a member list
-// advertise it.
+// Inquiries reuse the letter of `serfMulticast`, because no channel letter is free. There is no
+// conflict: that channel has no other messages, and only nodes with a member list advertise it for
+// multicast.
 export const INQUIRY_CHANNEL: Channel = /* @__PURE__ */ registeredChannel("serfMulticast");
 
 const DEPARTURE = /* @__PURE__ */ record<Departure>({

@@ -74,7 +74,7 @@ export class AgedView implements PeerSampler {
     }
   }
 
-  /** Adds a peer with a new address; there must be room. */
+  /** Adds a peer whose address is not in the view yet. The view must not be full. */
   add(peer: PeerId, age: number): void {
     this.#peers.retain(peer);
     this.members.push(peer);

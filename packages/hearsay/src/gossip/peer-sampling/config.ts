@@ -1,14 +1,17 @@
 /**
- * Options of gossip-based peer sampling, and the protocols that are combinations of them.
+ * Options of gossip-based peer sampling, and the presets that reproduce published protocols.
  *
- *                 choice   exchanged   H     S     effect
- *     blind       rand     c/2         0     0     drops random entries
- *     healer      rand     c/2         c/2   0     drops the oldest: dead nodes disappear soon
- *     swapper     rand     c/2         0     c/2   drops what it has sent: each node is in equally many views
- *     newscast    rand     c + 1       c     0     sends the whole view, keeps the youngest
- *     cyclon      tail     2c/5        0     2c/5  the contacted node leaves the view, and answers without its own entry
+ *                choice  exchanged  H    S     effect
+ *     blind      rand    c/2        0    0     drops random entries
+ *     healer     rand    c/2        c/2  0     drops the oldest entries, so dead nodes vanish soon
+ *     swapper    rand    c/2        0    c/2   drops the entries that it has sent, so each node is
+ *                                              in equally many views
+ *     newscast   rand    c + 1      c    0     sends the whole view, keeps the youngest entries
+ *     cyclon     tail    2c/5       0    2c/5  the contacted node is removed from the view, and
+ *                                              answers without its own entry
  *
- * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling, sections 2 and 3
+ * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling,
+ * sections 2 and 3
  * @module
  */
 import type { OptionTable } from "../../core/kernel/index.ts";
@@ -21,7 +24,9 @@ import {
 } from "../../core/kernel/index.ts";
 import { MAX_EXCHANGED, OLDEST } from "./wire.ts";
 
-/** Protocols of the literature, as options. */
+/**
+ * The names of the presets. Each preset is a set of options that reproduces a published protocol.
+ */
 export const SAMPLING_PRESETS = ["blind", "healer", "swapper", "newscast", "cyclon"] as const;
 
 /** The name of a preset from the peer sampling paper. */
@@ -101,7 +106,8 @@ export type PeerSamplingOptions = Partial<PeerSamplingConfig> & {
 export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
   optionTable<PeerSamplingConfig>(
     {
-      // c in Jelasity et al. 2007, section 4. The other defaults are those of `healer`.
+      // The view size is c in Jelasity et al. 2007, section 4. The other defaults are those of
+      // `healer`.
       viewSize: option.integer(1, MAX_EXCHANGED - 1, 30),
       exchangeSize: option.integer(1, MAX_EXCHANGED, 15),
       peerSelection: option.oneOf(["rand", "tail"], "rand"),
@@ -128,7 +134,10 @@ export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
     },
   );
 
-/** The options of `createGossip`: views fill, and lose dead peers, within seconds. @internal */
+/**
+ * The options that `createGossip` uses. With them, views fill and drop dead peers within seconds.
+ * @internal
+ */
 export const GOSSIP_SAMPLING: PeerSamplingOptions = { intervalMs: 1000, maxAge: 40 };
 
 const PRESET = option.oneOf(SAMPLING_PRESETS, "healer");
@@ -136,7 +145,7 @@ const PRESET = option.oneOf(SAMPLING_PRESETS, "healer");
 /** @throws HearsayError `ERR_OPTION` */
 export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): PeerSamplingConfig {
   const { defaults, resolve } = PEER_SAMPLING_OPTIONS;
-  // A complete configuration is not copied, so that the nodes of an experiment share one.
+  // A complete configuration is not copied, so that the nodes of an experiment share one object.
   const names = Object.keys(defaults) as (keyof PeerSamplingConfig)[];
   if (options.preset === undefined && names.every((name) => options[name] !== undefined)) {
     return resolve(options);
@@ -147,7 +156,8 @@ export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): Pe
     Object.entries(options).filter(([, value]) => value !== undefined),
   );
   const preset = PRESET.parse("preset", named);
-  // Cyclon's 35, of which it exchanges 14, are from the evaluation of HyParView (section 5.1).
+  // Cyclon's view size of 35, with 14 exchanged entries, comes from the evaluation of HyParView
+  // (section 5.1).
   const { viewSize = preset === "cyclon" ? 35 : defaults.viewSize } = given;
   const { intervalMs = defaults.intervalMs } = given;
   const timeoutMs = Math.min(defaults.timeoutMs, intervalMs);
@@ -159,7 +169,10 @@ type PresetDefaults = Omit<
   "viewSize" | "propagation" | "removesSilent" | "maxAge" | "intervalMs" | "timeoutMs"
 >;
 
-/** H and S follow the given options, so that a preset never causes an invalid combination. */
+/**
+ * Returns the defaults of a preset. H and S are adjusted to the given options, so that a preset
+ * never causes an invalid combination.
+ */
 function defaultsOf(
   preset: SamplingPreset,
   viewSize: number,

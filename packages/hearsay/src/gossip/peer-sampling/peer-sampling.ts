@@ -1,16 +1,16 @@
 /**
  * Gossip-based peer sampling: supplies random peers without a member list and without links.
  *
- * Each node has a view of c peers. Each entry has an age, which grows with every exchange. Nodes keep
- * exchanging parts of their views, so a view approximates a fresh random sample of the cluster. The
- * class follows the order of the paper (figure 1):
+ * Each node has a view of c peers. Each entry has an age, which grows with every exchange. Nodes
+ * keep exchanging parts of their views, so a view approximates a fresh random sample of the
+ * cluster. The class follows the order of the paper (figure 1):
  *
  * 1. Active thread (`#exchange`, `#onReply`). In each cycle, a node selects a peer of its view, at
  *    random or by age. It sends its own entry and part of its view, and merges the reply.
  * 2. Passive thread (`#onRequest`). The peer replies with part of its view, and merges the request.
- * 3. View selection (`#offer`, `#merge`). A node sends random entries, and avoids the H oldest. After
- *    a merge, it shrinks the view to c entries: it removes up to H of the oldest entries (healing),
- *    then up to S of the entries that it sent (swapping), and then random entries.
+ * 3. View selection (`#offer`, `#merge`). A node sends random entries, and avoids the H oldest.
+ *    After a merge, it shrinks the view to c entries: it removes up to H of the oldest entries
+ *    (healing), then up to S of the entries that it sent (swapping), and then random entries.
  * 4. Additions to the paper: removing a peer that does not reply, joining, healing after a
  *    partition, and the use of a member list.
  *
@@ -88,11 +88,12 @@ export interface PeerSamplingCommand {
 
 type Effects = TenantEffects<PeerSamplingMessage>;
 
-/** Name of the tenant. */
+/** The name of the tenant. */
 export const PEER_SAMPLING = "peerSampling";
 /**
- * Requests that a node answers between two of its own exchanges; on average, one arrives. More are
- * not answered (`tooManyRequests`). The limit lets one contact serve many joins at once.
+ * Requests that a node answers between two of its own exchanges; on average, one request arrives in
+ * that time. Further requests are not answered (`tooManyRequests`). The limit is high so that one
+ * contact can serve many concurrent joins.
  */
 const MAX_REQUESTS = 256;
 /**
@@ -117,7 +118,10 @@ const NOTHING: Offer = { entries: [], sent: [] };
 /** An exchange that this node has started, and that awaits its reply. */
 interface Pending {
   readonly peer: PeerId;
-  /** The peer may leave the view, and the table of peers, before the exchange ends. */
+  /**
+   * A copy of the peer's name and address, because the peer may be removed from the view and the
+   * peer table before the exchange ends.
+   */
   readonly entry: PeerEntry;
   readonly number: number;
   readonly sent: readonly PeerId[];
@@ -307,8 +311,8 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   // 4. Additions to the paper
 
   /**
-   * The peer has not answered. It stays in the view if this node's timer was late, because the
-   * answer may be unread.
+   * Ends an exchange that has timed out. The peer stays in the view if this node's timer fired
+   * late, because the answer may have arrived without being read yet.
    */
   #giveUp(now: Instant, rng: Rng): void {
     const { peer, entry, endsAt } = this.pending as Pending;
@@ -321,8 +325,9 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   }
 
   /**
-   * A contact may be dead, so it gets the greatest age, which exceeds any `maxAge` after one
-   * exchange. A contact with `expects` has just answered, and so gets the age 0.
+   * Adds the contacts of a `join` command. A contact may be dead, so it gets the maximum age, which
+   * exceeds any `maxAge` after one exchange. A contact with `expects` has just answered, and so
+   * gets the age 0.
    */
   #onContacts(contacts: readonly Contact[], now: Instant, rng: Rng, effects: Effects): void {
     this.contacts.set(contacts, now, rng, effects);
@@ -354,7 +359,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#add([entry], 0);
   }
 
-  /** Adds peers while the view has room. */
+  /** Adds peers until the view is full. */
   #add(entries: readonly PeerEntry[], age: number): void {
     for (const { name, address } of entries) {
       if (this.view.isFull) return;
@@ -366,7 +371,10 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     }
   }
 
-  /** With a member list, live members fill free places, and departed members leave the view. */
+  /**
+   * With a member list, live members fill free slots, and departed members are removed from the
+   * view.
+   */
   #onSignal(signal: NodeSignal): void {
     const peers = this.#peers;
     switch (signal.type) {
@@ -396,7 +404,7 @@ function fitting(entries: AgedEntry[]): AgedEntry[] {
   return end < 0 ? entries : entries.slice(0, end);
 }
 
-/** The most UTF-8 bytes for one UTF-16 unit. */
+/** The maximum number of UTF-8 bytes for one UTF-16 code unit. */
 const UTF8_BYTES = 3;
 /** The maximum encoded size of an entry without its name. */
 const ENTRY_BYTES = 26;

@@ -28,7 +28,7 @@ import type { PeerEntry } from "../overlay/peer-entry.ts";
 export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
 
 /**
- * Entries in one message: the largest view, plus the sender. A message with more is invalid
+ * Entries in one message: the largest view, plus the sender. A message with more entries is invalid
  * (`tooMany`). Entries beyond `exchangeSize` are ignored (`tooManyEntries`).
  */
 export const MAX_EXCHANGED = 257;

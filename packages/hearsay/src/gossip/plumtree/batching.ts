@@ -30,7 +30,10 @@ export class Announcements {
   readonly #announce: Announce;
   readonly #everyMs: number;
   readonly #readsRanges: (peer: PeerId) => boolean;
-  /** The waiting announcements for each peer that got one recently. Allocated on first use. */
+  /**
+   * The queued announcements for each peer that was sent an announcement recently. The map is
+   * allocated on first use.
+   */
   private waiting: Map<PeerId, Range[]> | undefined;
   private flushAt: Instant = NEVER;
 
@@ -120,11 +123,14 @@ function follows(range: Range, next: Range): boolean {
 type Send = (message: Gossip | Batch, now: Instant, effects: Effects) => void;
 
 /**
- * A publication is part of a burst if it follows another within this time. The resolution of
- * timers.
+ * A publication is part of a burst if it follows another publication within this time, which is the
+ * resolution of timers.
  */
 const BURST_MS = 1;
-/** Replaces `BURST_MS` after a batch, so that a burst spans the iterations of a busy event loop. */
+/**
+ * The value that replaces `BURST_MS` after a batch, so that a burst can span several iterations of
+ * a busy event loop.
+ */
 const NEXT_BURST_MS = 20;
 /**
  * Bytes of the publications that are sent in one batch, which is half of one read from a socket. A
@@ -133,14 +139,14 @@ const NEXT_BURST_MS = 20;
 const MAX_BATCH_BYTES: number = 32 << 10;
 /**
  * Publications that are sent in one batch. Further publications follow in the next batch. Larger
- * batches would save little more.
+ * batches would bring little additional saving.
  */
 const MAX_BURST = 64;
 
 type Growing = Batch & { readonly payloads: (Uint8Array | undefined)[] };
 
 export class OutgoingBatch {
-  /** When the waiting batch is sent. */
+  /** The time at which the pending batch is due to be sent. */
   deadline: Instant = NEVER;
   readonly #send: Send;
   private batch: Growing | undefined;

@@ -49,7 +49,7 @@ export interface PlumtreeConfig {
   readonly replaceParent: boolean;
   /** The maximum number of payloads kept for retransmission. @default 1024 */
   readonly maxKept: number;
-  /** Bytes of payloads that may be kept for retransmission. @default 16 MiB */
+  /** The maximum total bytes of payloads kept for retransmission. @default 16 MiB */
   readonly maxKeptBytes: number;
   /**
    * The maximum number of announced messages that have not arrived yet. One neighbour may account
@@ -68,15 +68,15 @@ export interface PlumtreeConfig {
 export const PLUMTREE_OPTIONS: OptionTable<PlumtreeConfig> = optionTable<PlumtreeConfig>(
   {
     trees: option.oneOf(["one", "each"], "one"),
-    // The paper gives no values: the first timeout must exceed the way through the tree, and the
-    // second a round trip.
+    // The paper gives no values. The first timeout must exceed the time that a message takes
+    // through the tree, and the second must exceed a round trip.
     graftAfterMs: option.integer(1, 600_000, RESPONSE_MS),
     graftAgainMs: option.integer(1, 600_000, ROUND_TRIP_MS),
     announceEveryMs: option.integer(0, 60_000, 0),
     // The paper's threshold for several senders (Leitão et al. 2007, section 4).
     optimizeHops: option.integer(0, 1000, 7),
     replaceParent: option.boolean(false),
-    // As large as `SEEN_WINDOW`.
+    // The default equals `SEEN_WINDOW`.
     maxKept: option.integer(1, 1 << 20, 1024),
     maxKeptBytes: option.integer(1024, 1 << 30, 16 << 20),
     maxMissing: option.integer(1, 1 << 20, 4096),
@@ -100,12 +100,13 @@ export function resolvePlumtreeConfig(partial?: Partial<PlumtreeConfig>): Plumtr
   return PLUMTREE_OPTIONS.resolve(partial);
 }
 
-/** The options of `createGossip`, which expects concurrent publishers. @internal */
+/** The options that `createGossip` uses, which are tuned for concurrent publishers. @internal */
 export const GOSSIP_PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   graftAfterMs: 500,
   announceEveryMs: 100,
-  // The optimization needs prompt announcements, and a path of fewer hops may cross more zones.
+  // The optimization is disabled, because it needs prompt announcements, and a path with fewer hops
+  // may cross more zones.
   optimizeHops: 0,
   replaceParent: true,
 };

@@ -1,5 +1,6 @@
 /**
- * Lets announcements spend most of `graftAfterMs` at their sender instead of their receiver.
+ * Delays announcements, so that most of `graftAfterMs` passes at the sender instead of at the
+ * receiver.
  *
  *     without   announce ──────────────── graftAfterMs ───────────────▶ graft
  *     with      ───────── delay ────────▶ announce ──── askAfterMs ───▶ graft
@@ -24,7 +25,10 @@ interface Delayed {
 export class DelayedAnnouncements {
   deadline: Instant = NEVER;
   readonly #graftAfterMs: number;
-  /** The receiver waits at least this long, even if this node's timer is late. */
+  /**
+   * A quarter of `graftAfterMs`. The receiver waits at least this long, even if this node's timer
+   * fires late.
+   */
   readonly #quarterMs: number;
   private readonly byPeer = new LazyMap<PeerId, Delayed[]>();
 
@@ -42,7 +46,10 @@ export class DelayedAnnouncements {
     if (announcements.some(hasOwnTimeout)) this.sendTo(peer, now, effects);
   }
 
-  /** Starts the timer if announcements wait: a half to three quarters of `graftAfterMs`. */
+  /**
+   * Starts the timer if announcements are queued. The delay is between half and three quarters of
+   * `graftAfterMs`.
+   */
   schedule(now: Instant, rng: Rng): void {
     if (this.byPeer.size === 0) this.deadline = NEVER;
     else if (this.deadline === NEVER) {
@@ -50,7 +57,7 @@ export class DelayedAnnouncements {
     }
   }
 
-  /** Drops the announcements that the peer has just made itself. */
+  /** Drops the queued announcements of publications that the peer has just announced itself. */
   omit(peer: PeerId, theirs: readonly Announcement[]): void {
     const delayed = this.byPeer.get(peer);
     if (delayed === undefined) return;

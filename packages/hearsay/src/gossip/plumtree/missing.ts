@@ -20,7 +20,7 @@ import type { Announcement } from "./wire.ts";
 export interface Announcer {
   readonly peer: PeerId;
   readonly hops: number;
-  /** When the payload is overdue according to this announcement. */
+  /** The time at which the payload is overdue according to this announcement. */
   readonly waitsUntil: Instant;
 }
 
@@ -28,7 +28,7 @@ interface Missing {
   readonly id: PublicationId;
   /** The name of the tree on which the publication travels. */
   readonly tree: string;
-  /** The first announcer, against whose share of the table the entry counts. */
+  /** The first announcer. The entry counts against this neighbour's share of the table. */
   readonly owner: PeerId;
   readonly announcers: Announcer[];
   /** Whether an announcer has been asked. */
@@ -44,8 +44,8 @@ export interface Request {
 }
 
 /**
- * One neighbour may fill a quarter of the table, so that its false announcements cannot fill all of
- * it.
+ * One neighbour may fill only a quarter of the table, so that its false announcements cannot fill
+ * the whole table.
  */
 const NEIGHBOUR_SHARES = 4;
 
@@ -53,7 +53,7 @@ export class MissingPublications {
   readonly #config: PlumtreeConfig;
   /** The number of entries that each neighbour announced first. */
   private owned: Map<PeerId, number> | undefined;
-  /** Both are allocated with the first announcement of an unknown message. */
+  /** `missing` and `deadlines` are allocated at the first announcement of an unknown message. */
   private missing: Map<string, Missing> | undefined;
   private deadlines: Deadlines<string> | undefined;
 
@@ -106,7 +106,10 @@ export class MissingPublications {
     return true;
   }
 
-  /** Makes all payloads due that have not been requested yet. */
+  /**
+   * Makes the request for every payload due immediately, unless the payload has already been
+   * requested.
+   */
   requestAllNow(now: Instant): void {
     for (const [key, { isAsked }] of this.missing ?? [])
       if (!isAsked) this.deadlines?.set(key, now);

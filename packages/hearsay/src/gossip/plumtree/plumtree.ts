@@ -8,15 +8,16 @@
  *
  * The class follows the order of the paper:
  *
- * 1. Broadcast (`#publish`, `#onGossip`, `#forward`). A node delivers a new payload, sends it to its
- *    other eager neighbours, and announces it to its lazy neighbours.
+ * 1. Broadcast (`#publish`, `#onGossip`, `#forward`). A node delivers a new payload, sends it to
+ *    its other eager neighbours, and announces it to its lazy neighbours.
  * 2. Tree construction (`#onDuplicate`, `#onPrune`). All links start eager, so the first payload
  *    floods. A duplicate proves that its link is redundant: PRUNE makes the link lazy at both ends.
  * 3. Tree repair (`#onAnnouncement`, `#graftOverdue`, `#onGraft`). An announced payload that does
  *    not arrive in time proves that the tree is broken: GRAFT requests the payload from an
  *    announcer, and makes that link eager at both ends.
  * 4. Membership changes (`#onNeighbourDown`). A new neighbour is eager; a lost one is forgotten.
- * 5. Optimization (`#optimize`). A lazy link that offers a much shorter path replaces an eager link.
+ * 5. Optimization (`#optimize`). A lazy link that offers a much shorter path replaces an eager
+ *    link.
  *
  * A node's parent is the neighbour that delivered the latest payload first. The paper has one tree
  * for all publishers. With `trees: "each"`, every publisher has its own tree, and a node never
@@ -104,7 +105,7 @@ export interface PlumtreeOptions {
    */
   readonly kept?: (id: PublicationId) => HeldPublication | undefined;
   /**
-   * Tells which neighbours can decode batches.
+   * The peer table, which tells which neighbours can decode batches.
    * @default none, so each publication is sent in its own message
    */
   readonly peers?: Pick<Peers, "understands">;
@@ -141,7 +142,10 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   private readonly borrowing = new TreeBorrowing();
   private readonly payloads: Payloads;
   private readonly missing: MissingPublications;
-  /** Cached: the host reads it after every input, and most inputs do not change it. */
+  /**
+   * The deadline is cached, because the host reads it after every input, and most inputs do not
+   * change it.
+   */
   private dueAt: Instant = NEVER;
   /** After the loss of a parent, announced payloads are requested without delay until this time. */
   private brokenUntil: Instant = 0 as Instant;
@@ -282,7 +286,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     }
   }
 
-  /** Accepts only payloads from a sender that is no longer a neighbour. */
+  /** Handles a message from a sender that is no longer a neighbour. Only payloads are accepted. */
   #onNonNeighbour(message: PlumtreeMessage, now: Instant, effects: Effects): void {
     if (message.type === "gossip") this.#onGossip(message, NO_PEER, now, effects);
     else if (message.type === "batch") this.#onBatch(message, NO_PEER, now, effects);
@@ -371,7 +375,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     return tree;
   }
 
-  // 2. Tree construction: the link of the first copy is eager, and the links of duplicates are pruned
+  // 2. Tree construction: the link of the first copy is eager, and the links of duplicates are
+  //    pruned
 
   #onFirstCopy(
     tree: Tree,
@@ -414,13 +419,15 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   #onPrune({ tree: name }: Prune, from: PeerId, effects: Effects): void {
     for (const tree of this.trees.named(name)) {
       if (name !== ALL_TREES && this.#isProtectedParent(tree, from)) {
-        // Only the parent's end changes: this end stays as it is.
+        // The graft changes only the parent's end of the link. This node's end keeps its state.
         effects.sendLinked(from, { type: "graft", wanted: undefined, tree: tree.name });
       } else tree.makeLazy(from);
     }
   }
 
-  /** A publication on a borrowed tree starts away from the root, so it must not change that tree. */
+  /**
+   * A publication on a borrowed tree starts away from the root, so it must not change that tree.
+   */
   #shapesTree({ origin, tree }: Pick<Gossip, "origin" | "tree">): boolean {
     return !this.#protectsParent || tree === "" || tree === origin;
   }
@@ -448,9 +455,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   /**
-   * Decides the grafts that repair the tree. When a payload has been missing for `graftAfterMs`,
-   * the node grafts the link to its first announcer, and after each further `graftAgainMs`, the
-   * link to the next announcer.
+   * Sends the grafts that repair the tree. When a payload has been missing for `graftAfterMs`, the
+   * node grafts the link to its first announcer, and after each further `graftAgainMs`, the link to
+   * the next announcer.
    */
   #graftOverdue(now: Instant, effects: Effects & RouteEffects): void {
     for (;;) {
@@ -471,7 +478,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     for (const tree of this.trees.named(name)) tree.makeEager(from);
     if (wanted !== undefined) this.#answer(wanted, from, now, effects);
     if (this.delayed === undefined) return;
-    // The peer's tree is broken, so the peer may request other payloads without waiting.
+    // Send the queued announcements now, because the peer's tree is broken and the peer may request
+    // other payloads without waiting.
     this.announcements.sendTo(from, now, effects);
     this.delayed.sendTo(from, now, effects);
   }
@@ -486,8 +494,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   /**
    * Forgets a neighbour. If the neighbour was a parent, the paper waits for announcements to repair
-   * the tree. With `replaceParent`, the node instead grafts all lazy links of that tree, and requests
-   * all missing payloads immediately.
+   * the tree. With `replaceParent`, the node instead grafts all lazy links of that tree, and
+   * requests all missing payloads immediately.
    */
   #onNeighbourDown(peer: PeerId, now: Instant, effects: Effects): void {
     this.missing.forget(peer);
@@ -505,7 +513,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   // 5. Optimization (algorithm 4)
 
-  /** Replaces `parent` with an announcer whose path is at least `optimizeHops` shorter than `hops`. */
+  /**
+   * Replaces `parent` with an announcer whose path is at least `optimizeHops` shorter than `hops`.
+   */
   #optimize(
     tree: Tree,
     hops: number,
@@ -524,7 +534,10 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   // Batches, which the paper does not have: consecutive payloads of one publisher in one message
 
-  /** Like `#onGossip`. A batch is forwarded whole if all its publications are new. */
+  /**
+   * Handles a batch as `#onGossip` handles one payload. The batch is forwarded whole if all its
+   * publications are new.
+   */
   #onBatch(batch: Batch, from: PeerId, now: Instant, effects: Effects): void {
     const { origin, epoch, number: first, payloads, tree: treeName, askAfterMs } = batch;
     const end = first + payloads.length;

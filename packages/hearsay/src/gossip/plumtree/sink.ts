@@ -1,9 +1,10 @@
 /**
- * Drops the messages that a hand-composed `Plumtree` sends to a member of `createNode`.
+ * Drops the messages that a hand-composed `Plumtree` sends to a node of `createNode`.
  *
- * It sends them to every member with Plumtree's channel letter, which topics also use. A message
- * that no tenant reads would close its link, and the link may carry membership and votes.
- * The tenant's name and the reason of the drop are public, in `stats()` and in the metrics.
+ * `Plumtree` sends its messages to every member that advertises Plumtree's channel letter, which
+ * topics also use. A message that no tenant reads would close its link, and the link may carry
+ * membership messages and votes. The tenant's name and the drop reason are public, because they
+ * appear in `stats()` and in the metrics.
  * @module
  */
 import { NEVER, restoreState, saveState } from "../../core/kernel/index.ts";
@@ -18,7 +19,10 @@ type Message = PlumtreeMessage | RepairMessage;
 
 const REPAIR = repairWire(PLUMTREE_CHANNEL);
 
-/** Without the capability `plumtreeRuns`, peers send neither batches nor ranges. */
+/**
+ * The sink does not advertise the capability `plumtreeRuns`, so peers send it neither batches nor
+ * ranges.
+ */
 const WIRE: TenantWire<Message> = {
   channel: PLUMTREE_CHANNEL,
   messages: [...PLUMTREE_MESSAGES, REPAIR.digest, REPAIR.delta],

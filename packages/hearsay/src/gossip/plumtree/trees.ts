@@ -2,18 +2,19 @@
  * The state of Plumtree's trees at one node: the lazy neighbours and the parent in each tree.
  *
  *     trees: "one"     one tree for all publishers, as in the paper
- *     trees: "each"    a tree for each publisher, which only that owner's publications change
+ *     trees: "each"    a tree for each publisher (the owner), changed only by its publications
  *
  * Concurrent publications of different publishers take different paths. In a shared tree, each
- * prunes links that the other needs, until parts of the cluster are connected only by lazy links.
- * A tree for each publisher prevents that. `plumtree.ts` decides when a link changes.
+ * publication prunes links that another publication needs, until parts of the cluster are connected
+ * only by lazy links. A tree for each publisher prevents that. `plumtree.ts` decides when a link
+ * changes.
  * @module
  */
 import { later, LazyMap, NO_PEER, stateClass } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { PublicationId } from "../broadcast/publication.ts";
 
-/** The name of the paper's tree. In a `graft` or `prune` it means all trees. */
+/** The name of the single tree of the paper. In a `graft` or `prune`, this name means all trees. */
 export const ALL_TREES = "";
 
 export class Tree {
@@ -42,7 +43,7 @@ export class Tree {
     if (!this.lazy.includes(peer)) this.lazy.push(peer);
   }
 
-  /** Returns whether the neighbour was lazy. */
+  /** Makes a neighbour eager, and returns whether it was lazy before. */
   makeEager(peer: PeerId): boolean {
     const index = this.lazy.indexOf(peer);
     if (index >= 0) this.lazy.splice(index, 1);
@@ -61,7 +62,7 @@ export class Tree {
 export class Trees {
   readonly #kind: "one" | "each";
   readonly #max: number;
-  /** The least recently used tree comes first. */
+  /** The trees by name, ordered from the least to the most recently used. */
   private readonly byName = new LazyMap<string, Tree>();
   /** Caches the most recently used tree. */
   private last: Tree | undefined;
@@ -121,8 +122,8 @@ export class Trees {
 }
 
 /**
- * Publications that a node sends on borrowed trees before it builds its own tree. An own tree costs
- * one flood, and shortens all later paths.
+ * The number of publications that a node sends on borrowed trees before it builds its own tree.
+ * Building a tree costs one flood, and shortens all later paths.
  */
 const BORROWED_PUBLICATIONS = 8;
 /**
@@ -144,7 +145,10 @@ export class TreeBorrowing {
     this.lentUntil = later(now, BORROW_WITHIN_MS);
   }
 
-  /** The owner of the tree for this node's next publication; empty for this node's own tree. */
+  /**
+   * Returns the owner of the tree for this node's next publication, or an empty string for this
+   * node's own tree.
+   */
   nextTree(self: string, now: Instant): string {
     if (this.lender === "" || now >= this.lentUntil) this.borrowsLeft = 0;
     if (this.borrowsLeft === 0) return "";

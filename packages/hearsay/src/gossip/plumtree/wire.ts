@@ -1,11 +1,16 @@
 /**
  * Plumtree's messages, which are all sent on links.
  *
- *     08 62 01 [origin, epoch, number, topic, hops, payload, tree, ask after, age, stamp?]   gossip     eager push
- *     08 62 02 [[[origin, epoch, number, hops, tree, late, ask after, more, large?], …]]     announce   lazy push, the paper's IHAVE
- *     08 62 03 [[origin, epoch, number] or nil, tree]                                        graft      makes the link eager, and requests a payload
- *     08 62 04 [tree]                                                                        prune      makes the link lazy
- *     08 62 05 [origin, epoch, number, topic, hops, tree, ask after, [payload, …], stamp?]   batch      eager push of several payloads
+ *     08 62 01  gossip     eager push
+ *               [origin, epoch, number, topic, hops, payload, tree, ask after, age, stamp?]
+ *     08 62 02  announce   lazy push, the paper's IHAVE
+ *               [[[origin, epoch, number, hops, tree, late, ask after, more, large?], …]]
+ *     08 62 03  graft      makes the link eager, and requests a payload
+ *               [[origin, epoch, number] or nil, tree]
+ *     08 62 04  prune      makes the link lazy
+ *               [tree]
+ *     08 62 05  batch      eager push of several payloads
+ *               [origin, epoch, number, topic, hops, tree, ask after, [payload, …], stamp?]
  *
  * `tree` is the name of the tree's owner. An empty name means the tree of the publication's origin,
  * or all trees in `graft` and `prune`. The payloads of a `batch` are numbered from `number`.
@@ -51,8 +56,8 @@ export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
 
 /**
- * Announcements in one message. Others go in another message. The limit bounds the work for one
- * message.
+ * Announcements in one message. Further announcements are sent in another message. The limit bounds
+ * the work for one message.
  */
 export const MAX_ANNOUNCED = 1024;
 /** Consecutive publications that one announcement can name. The limit equals that of a batch. */
@@ -90,7 +95,7 @@ const ARRAY_OF_8 = 0x98;
 const ARRAY_OF_9 = 0x99;
 const ARRAY_OF_10 = 0x9a;
 
-/** @param table the generic decoder, for another number of fields */
+/** @param table the generic codec, which decodes messages with an unexpected number of fields */
 function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): FastBody<Gossip> {
   const { origin, epoch, number, topic, hops, payload, tree, askAfterMs, ageMs } = fields;
   return {
@@ -144,8 +149,8 @@ function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): FastBody
 }
 
 /**
- * Publications in a message of Plumtree. A message with more is invalid (`tooMany`). The limit is
- * far above the `MAX_BURST` that this version sends.
+ * Publications in one Plumtree message. A message with more publications is invalid (`tooMany`).
+ * The limit is far above the `MAX_BURST` that this version sends.
  */
 const MAX_BATCHED = 1024;
 
@@ -153,7 +158,7 @@ const MAX_BATCHED = 1024;
 export interface Batch extends Message, PublicationId, Stamped {
   readonly type: "batch";
   readonly topic: string;
-  /** This field and the next two are as in `Gossip`. */
+  /** `hops`, `tree` and `askAfterMs` have the same meaning as in `Gossip`. */
   readonly hops: number;
   readonly tree: string;
   readonly askAfterMs: number;
@@ -171,7 +176,7 @@ export const BATCH_FIELDS: RecordTable<Batch> = {
   stamp: STAMP,
 };
 
-/** @param table the generic decoder, for another number of fields */
+/** @param table the generic codec, which decodes messages with an unexpected number of fields */
 function batchBody(fields: RecordTable<Batch>, table: Field<Batch>): FastBody<Batch> {
   const { origin, epoch, number, topic, hops, tree, askAfterMs, payloads } = fields;
   return {
@@ -198,9 +203,9 @@ function batchBody(fields: RecordTable<Batch>, table: Field<Batch>): FastBody<Ba
 }
 
 export interface Announcement extends PublicationId {
-  /** Hops that the payload would have crossed. */
+  /** The number of links that the payload would have crossed if it had been sent instead. */
   readonly hops: number;
-  /** As in the payload's message. */
+  /** The owner of the tree on which the payload travels, as in `Gossip`. */
   readonly tree: string;
   /**
    * Whether the payload was fetched outside the tree, so that a node must request it immediately.
@@ -222,13 +227,13 @@ export interface Graft extends Message {
   readonly type: "graft";
   /** The payload to send; `undefined` if the graft only makes the link eager. */
   readonly wanted: PublicationId | undefined;
-  /** The tree in which the link becomes eager; empty for all. */
+  /** The tree in which the link becomes eager. An empty name means all trees. */
   readonly tree: string;
 }
 
 export interface Prune extends Message {
   readonly type: "prune";
-  /** The tree in which the link becomes lazy; empty for all. */
+  /** The tree in which the link becomes lazy. An empty name means all trees. */
   readonly tree: string;
 }
 

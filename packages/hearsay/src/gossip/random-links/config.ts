@@ -20,8 +20,8 @@ export interface RandomLinksConfig {
    */
   readonly neighbourTimeoutMs: number;
   /**
-   * Milliseconds to wait if there is no member left to ask, and before asking a member again that
-   * has refused.
+   * Milliseconds to wait if there is no member left to ask, and before a member that has refused is
+   * asked again.
    * @default 1000
    */
   readonly retryMs: number;
@@ -34,9 +34,9 @@ export interface RandomLinksConfig {
 }
 
 export const RANDOM_LINKS_OPTIONS: OptionTable<RandomLinksConfig> = optionTable<RandomLinksConfig>({
-  // Kermarrec et al. 2003 give the chance of a connected graph for each value.
+  // Kermarrec et al. 2003 give the probability that the graph is connected for each value.
   spareLinks: option.integer(0, 32, 1),
-  // Enough for a million nodes.
+  // The default is enough for a million nodes.
   maxWanted: option.integer(1, 64, 16),
   neighbourTimeoutMs: option.integer(10, 60_000, 2 * RESPONSE_MS),
   retryMs: option.integer(10, 600_000, 1000),
@@ -52,12 +52,12 @@ export function resolveRandomLinksConfig(partial?: Partial<RandomLinksConfig>): 
 }
 
 /**
- * The number of links that a node with `others` candidates wants: ceil(ln n) + `spareLinks`. The
- * computation gives the same result in every engine.
+ * Returns the number of links that a node with `others` candidates tries to keep: ceil(ln n) +
+ * `spareLinks`. The computation gives the same result in every JavaScript engine.
  */
 export function wantedLinks(others: number, { spareLinks, maxWanted }: RandomLinksConfig): number {
   let logarithm = 0;
-  // Thresholds of e^k, rounded up, instead of Math.log, whose last bit differs between engines.
+  // Compare with powers of e instead of calling `Math.log`, whose last bit differs between engines.
   for (let power = Math.E; power < others + 1 && logarithm < maxWanted; power *= Math.E)
     logarithm++;
   return Math.min(logarithm + 1 + spareLinks, maxWanted, others);

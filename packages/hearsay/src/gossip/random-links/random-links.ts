@@ -1,13 +1,13 @@
 /**
  * An overlay of a few long-lived links to random members, for nodes that know all members.
  *
- *     wanted       ceil(ln n) + c links: asks members, chosen uniformly, until it has as many
- *     at most      twice as many: a full node refuses, and the requester asks another member
- *     renewal      periodically replaces an old link, so that a poorly connected graph does not persist
+ *     target    A node asks uniformly chosen members until it has ceil(ln n) + c links.
+ *     limit     A node with twice as many links refuses, and the requester asks another member.
+ *     renewal   A node periodically replaces a link, so a poorly connected graph does not persist.
  *
  * The overlay provides the links of a broadcast tree in a cluster with full membership, and follows
- * the signals of membership. It stays idle until a command or a neighbour wakes it, so a cluster
- * without publishers has no links.
+ * the signals of the membership protocol. It stays idle until a command or a neighbour wakes it, so
+ * a cluster without publishers has no links.
  *
  * Links are symmetric, and a node that closes a link informs its neighbour. Other protocols learn
  * of neighbours through `neighbourUp` and `neighbourDown`.
@@ -55,7 +55,7 @@ export interface RandomLinksOptions {
   /** Options that differ from the defaults. */
   readonly config?: Partial<RandomLinksConfig>;
   /**
-   * Whether it looks for links from the start.
+   * Whether the node opens links as soon as it starts.
    * @default false: only after a `WakeCommand` or a peer's request
    */
   readonly awake?: boolean;
@@ -64,11 +64,11 @@ export interface RandomLinksOptions {
 type Effects = TenantEffects<RandomLinksMessage>;
 
 /**
- * A node accepts requests until it has so many times the links that it looks for. Newcomers find
- * room, and no node becomes a hub.
+ * A node accepts requests until it has this many times its target number of links. New nodes thus
+ * find members with spare capacity, and no node becomes a hub.
  */
 const ACCEPT_FACTOR = 2;
-/** Members that are asked at a time. See `#fill`. */
+/** The number of members that are asked concurrently. See `#fill`. */
 const PARALLEL_REQUESTS = 2;
 /**
  * Random links of a node: `ACCEPT_FACTOR` times the upper bound of `maxWanted`. Beyond the limit,
@@ -76,8 +76,8 @@ const PARALLEL_REQUESTS = 2;
  */
 const MAX_RANDOM_LINKS = 128;
 /**
- * Members drawn to find one that reads this channel and is no neighbour yet. Enough unless most
- * members are of another kind.
+ * The number of members that are sampled to find one that supports this channel and is not yet a
+ * neighbour. The sample is large enough unless most members lack the channel.
  */
 const SAMPLE_SIZE = 16;
 
@@ -110,7 +110,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     return earlier(this.requests.deadline, earlier(this.retryAt, this.renewAt));
   }
 
-  /** Peers with a link. */
+  /** The peers to which this node has a link. */
   get neighbours(): PeerSampler & { readonly members: readonly PeerId[] } {
     return this.view;
   }
@@ -153,7 +153,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
         if (this.#startsAwake) this.#wake(now, rng, effects);
         return;
       default:
-        // It uses neither exchanges nor gossip.
+        // This protocol uses no streams and no piggybacked gossip.
         return;
     }
   }
@@ -170,7 +170,8 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
         this.#onNeighbourRequest(message.priority, peer, rng, effects);
         return this.#wake(now, rng, effects);
       case "accepted":
-        // Two nodes that ask each other at once each receive the request before the answer.
+        // If two nodes ask each other concurrently, each receives the request before the answer, so
+        // the peer can already be a neighbour.
         if (this.view.has(peer)) return;
         if (!this.requests.end(peer)) return effects.drop("unasked");
         this.#adopt(peer, rng, effects);
@@ -190,12 +191,13 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     }
   }
 
-  /** A peer asks for a link. */
+  /** Handles a peer's request for a link. */
   #onNeighbourRequest(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.view.has(peer);
     if (isNew && this.view.size >= this.#room()) {
       if (priority === WANT.low) return effects.sendLinked(peer, { type: "refused" });
-      // A node without any link is never refused, and newcomers ask their seed first.
+      // Close another link instead of refusing, because the requester has no link at all. This is
+      // common at a seed, which new nodes ask first.
       this.#giveUpOne(rng, effects);
     }
     this.requests.end(peer);
@@ -218,7 +220,8 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     if (now >= this.renewAt) {
       this.renewAt = later(now, this.#config.renewMs);
       this.requests.clearBackoffs();
-      // The first nodes get most requests; they close surplus links in time.
+      // The nodes that started first receive the most requests, so they gradually close their
+      // surplus links.
       if (this.view.size > this.wanted) this.#giveUpOne(rng, effects);
       else this.#ask(1, now, rng, effects);
     }
@@ -250,14 +253,15 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   }
 
   /**
-   * Asks for missing links, a few at a time: a node that asks for all at once gets as many
-   * requests, and ends with twice as many links.
+   * Requests the missing links a few at a time. A node that requested all links at once would also
+   * receive as many requests, and end up with twice as many links.
    */
   #fill(now: Instant, rng: Rng, effects: Effects): void {
     const missing = this.wanted - this.view.size;
     const count = Math.min(missing, PARALLEL_REQUESTS) - this.requests.size;
     if (count > 0) return this.#ask(count, now, rng, effects);
-    // A suspect is not asked, and no signal reports the end of a suspicion.
+    // Retry later, because a suspect member is not asked, and no signal reports the end of a
+    // suspicion.
     const isAlone = this.view.size === 0 && this.requests.size === 0;
     if (this.awake && isAlone) this.#retryLater(now);
   }
@@ -275,7 +279,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     if (left > 0) this.#retryLater(now);
   }
 
-  /** Not to be asked until the next retry. */
+  /** Excludes a peer from requests until the next retry. */
   #backOff(peer: PeerId, now: Instant): void {
     this.requests.backOff(peer);
     this.#retryLater(now);
@@ -286,8 +290,8 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   }
 
   /**
-   * A member has accepted the request. If there are enough neighbours already, another one is
-   * dropped.
+   * Adds a member that has accepted the request. If the node already has enough neighbours, it
+   * drops another neighbour.
    */
   #adopt(peer: PeerId, rng: Rng, effects: Effects): void {
     if (this.view.size >= this.wanted) this.#giveUpOne(rng, effects);
@@ -307,7 +311,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     effects.unlink(peer);
   }
 
-  /** The link to a peer is lost, or the peer is. */
+  /** Handles the loss of a link, or of the peer itself. */
   #lose(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     const asked = this.requests.end(peer);
     if (asked) this.#backOff(peer, now);
@@ -316,7 +320,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     this.#fill(now, rng, effects);
   }
 
-  /** Takes a peer out of the neighbours, if it is one. */
+  /** Removes a peer from the neighbours. Returns whether the peer was a neighbour. */
   #drop(peer: PeerId, effects: Effects): boolean {
     if (!this.view.has(peer)) return false;
     reportNeighbour("neighbourDown", RANDOM_LINKS, peer, this.#peers, effects);

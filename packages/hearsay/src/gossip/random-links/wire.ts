@@ -14,7 +14,9 @@ import type { Channel, MessageType } from "../../core/kernel/index.ts";
 
 export const RANDOM_LINKS_CHANNEL: Channel = registeredChannel("randomLinks");
 
-/** How urgently a neighbour is needed; a node without any must not be refused. */
+/**
+ * The priority of a request. A node without any neighbour uses `high`, which must not be refused.
+ */
 export const WANT = { low: 0, high: 1 } as const;
 
 export interface LinkRequest {

@@ -1,8 +1,9 @@
 /**
- * The clock that stamps messages: a hybrid logical clock that never goes back.
+ * The clock that timestamps messages: a hybrid logical clock that never goes backwards.
  *
- * It starts at the wall-clock time, advances with the monotonic clock, and jumps forward to the time
- * of any peer. So a publisher on a host with a slow clock does not look older than it is.
+ * It starts at the wall-clock time, advances with the monotonic clock, and jumps forward to the
+ * time of any peer that is ahead. The messages of a publisher whose host has a slow clock therefore
+ * do not look older than they are.
  * @see Kulkarni et al. 2014, Logical Physical Clocks
  * @module
  */
@@ -10,11 +11,11 @@ import { NEVER, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { GREATEST_STAMP } from "../broadcast/publication.ts";
 
-/** The unit of a stamp. Messages share a batch only if they share a stamp. */
+/** The resolution of a stamp. Messages can share a batch only if they have the same stamp. */
 export const TICK_MS = 10;
 
 export class ClusterClock {
-  /** The stamp of this node's start. Messages with a lower stamp are history. */
+  /** The stamp at which this node started. Messages with a lower stamp count as history. */
   startStamp: number;
   private offsetMs: number;
   private synchronizedAt: Instant = NEVER;
@@ -31,11 +32,12 @@ export class ClusterClock {
   }
 
   /**
-   * Adopts a peer's time if it is later. Returns the ticks by which the clock has jumped.
-   * @param askedAt the earliest moment at which the peer can have read its clock
+   * Adopts a peer's time if it is later. Returns the number of ticks by which the clock has jumped.
+   * @param askedAt the earliest time at which the peer can have read its clock
    */
   observe(stamp: number, now: Instant, askedAt: Instant): number {
-    // Half of the range stays free, so that no peer can make the clock overflow.
+    // Stamps in the upper half of the range are ignored, so that no peer can make the clock
+    // overflow.
     if (stamp === 0 || stamp > GREATEST_STAMP / 2) return 0;
     this.#placeStart(stamp, now, askedAt);
     const jump = Math.max(0, stamp - this.stampAt(now));
@@ -44,9 +46,10 @@ export class ClusterClock {
   }
 
   /**
-   * The cluster's time decides what is history, unless this host's clock is consistent with it. Of the
-   * seeds that were asked together, the latest time counts, because a seed that has just restarted has
-   * only its host's clock. Later times do not count: the cluster's clock may have jumped since the start.
+   * Corrects `startStamp`, which determines what counts as history, to the cluster's time, unless
+   * this host's clock is consistent with that time. Among the seeds that were asked together, the
+   * latest time counts, because a seed that has just restarted has only its host's clock. Later
+   * readings are ignored, because the cluster's clock may have jumped since this node started.
    */
   #placeStart(stamp: number, now: Instant, askedAt: Instant): void {
     const startIfReadAt = (at: Instant): number =>

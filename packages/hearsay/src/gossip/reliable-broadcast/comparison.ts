@@ -2,14 +2,14 @@
  * Finds the messages that a peer has and this node lacks, by range-based set reconciliation.
  *
  *     compare: tallies of ranges ──▶
- *                                ◀── differences: for each range that differs, its parts or its rows
- *     fetch: what the rows add   ──▶
+ *                                ◀── differences: the subranges or rows of each differing range
+ *     fetch: missing messages    ──▶
  *                                ◀── fetched
- *     compare: the parts that still differ ──▶ …
+ *     compare: the subranges that still differ ──▶ …
  *
- * The set has one item for each publisher, ordered by the stamp of its last message. Recently
- * missed messages are thus at the end of the order, and all earlier publishers cost one fingerprint
- * (`Tally`).
+ * The set has one item for each publisher, ordered by the stamp of the publisher's last message.
+ * Recently missed messages are thus at the end of the order, and all earlier publishers together
+ * cost one fingerprint (`Tally`).
  * @see Meyer 2022, Range-Based Set Reconciliation
  * @module
  */
@@ -27,19 +27,28 @@ import type { Compare, Differences, RangeTally, Selection } from "./wire.ts";
 export type Period = Pick<Compare, "horizon" | "cutoff">;
 
 interface Comparison extends Period {
-  /** The peer's tallies of the ranges that may differ. `undefined` until the link is up. */
+  /**
+   * The peer's tallies of the ranges that may differ. The field is `undefined` until the link is
+   * up.
+   */
   ranges: RangeTally[] | undefined;
   readonly wanted: Selection[];
   ticket: number;
   heardAt: Instant;
 }
 
-/** A range with so few publishers is listed instead of split. */
+/** A range with at most this many publishers is listed row by row instead of being split. */
 const LISTED = 8;
 const BRANCHING = 8;
-/** The share of a page for the ranges of a question. The answer may have to repeat them. */
+/**
+ * The fraction of a page that the ranges of a `compare` request may fill. It is small, because the
+ * response may have to repeat the ranges.
+ */
 const QUESTION_SHARE = 1 / 32;
-/** Another comparison may begin beside one that has been silent for this time. */
+/**
+ * A comparison that has been silent for this long no longer prevents another comparison from
+ * starting.
+ */
 const STALLED_MS = RESPONSE_MS;
 const ABANDONED_MS = 10 * RESPONSE_MS;
 
@@ -47,7 +56,10 @@ export class Comparisons {
   readonly #shared: RepairState;
   readonly #losses: Losses;
   private readonly running = new Map<PeerId, Comparison>();
-  /** Linked peers that differ. They take turns, so that each message is fetched only once. */
+  /**
+   * The linked peers whose summaries differ from this node's. They are compared one at a time, so
+   * that each message is fetched only once.
+   */
   private readonly waiting = new Map<PeerId, Period>();
   private tickets = 0;
 
@@ -103,7 +115,7 @@ export class Comparisons {
     this.#proceed(peer, comparison, context);
   }
 
-  /** A part of the answer to a fetch has been delivered. */
+  /** Called when a part of the response to a fetch has been delivered. */
   onFetched(ticket: number, isLast: boolean, peer: PeerId, context: RepairContext): void {
     const comparison = this.running.get(peer);
     if (comparison === undefined) return;
@@ -123,7 +135,7 @@ export class Comparisons {
     this.waiting.clear();
   }
 
-  /** Ends the comparisons whose question or answer was dropped from a full link. */
+  /** Ends the comparisons whose request or response was dropped because a link was full. */
   endAbandoned(context: RepairContext): void {
     for (const [peer, { heardAt }] of this.running) {
       const isSilent = context.now - heardAt >= ABANDONED_MS;
@@ -142,7 +154,7 @@ export class Comparisons {
     const { log, pageBytes } = this.#shared;
     const { now, effects } = context;
     const { horizon, cutoff, ranges = [] } = comparison;
-    // Even numbers, because the fetches of the hand-over have odd numbers.
+    // Comparisons use even tickets, because the fetches of the hand-over use odd tickets.
     const ticket = (comparison.ticket = this.tickets += 2);
     comparison.heardAt = now;
     if (comparison.wanted.length > 0) {
@@ -161,7 +173,10 @@ export class Comparisons {
   }
 }
 
-/** Answers a peer's question. The answer needs no state. */
+/**
+ * Builds the response to a peer's `compare` request. The responder keeps no state for the
+ * comparison.
+ */
 export function differencesTo(question: Compare, { log, pageBytes }: RepairState): Differences {
   const all = log.progress(question.horizon, question.cutoff);
   const parts: RangeTally[] = [];
@@ -182,7 +197,8 @@ export function differencesTo(question: Compare, { log, pageBytes }: RepairState
       return !rows.add(rowOf(record, settled, stamp, pageBytes));
     });
     if (unlisted < 0) continue;
-    // The rest must be a smaller range, unless an earlier range has filled the page.
+    // The remaining range must be smaller than the requested range, unless an earlier range has
+    // filled the page.
     const isFirst = unlisted === rows.items.length;
     const least = (own[0] as Progress).position + (isFirst ? 1 : 0);
     const rest = { from: Math.max((own[unlisted] as Progress).position, least), to };
@@ -191,7 +207,10 @@ export function differencesTo(question: Compare, { log, pageBytes }: RepairState
   return { type: "differences", ticket: question.ticket, parts, rows: rows.items };
 }
 
-/** The first range is after this node's newest publisher, and each further range is older and larger. */
+/**
+ * Returns the ranges of the first request. The newest range starts after this node's newest
+ * publisher, and the ranges grow larger as they get older.
+ */
 function openingRanges(own: readonly Progress[], { horizon, cutoff }: Period): RangeTally[] {
   const bounds = [(horizon + 1) * POSITIONS_PER_STAMP];
   for (let count = BRANCHING * BRANCHING * BRANCHING; count >= 1; count /= BRANCHING) {
@@ -199,11 +218,11 @@ function openingRanges(own: readonly Progress[], { horizon, cutoff }: Period): R
   }
   if (own.length > 0) bounds.push((own.at(-1) as Progress).position + 1);
   bounds.push((cutoff + 1) * POSITIONS_PER_STAMP);
-  // The peer's tallies are unknown, and no tally has a negative count.
+  // The peer's tallies are not known yet. A count of -1 differs from every real tally.
   return bounds.slice(1).map((to, i) => ({ from: bounds[i] as number, to, count: -1, hash: 0 }));
 }
 
-/** Parts of about equal counts, which cover the range. */
+/** Splits a range into subranges with about equal numbers of publishers. */
 function partsOf(own: readonly Progress[], { from, to }: RangeTally): RangeTally[] {
   const inner = Array.from({ length: BRANCHING - 1 }, (_, i) => {
     return (own[Math.floor(((i + 1) * own.length) / BRANCHING)] as Progress).position;
@@ -220,7 +239,7 @@ function within(all: readonly Progress[], { from, to }: { from: number; to: numb
   return all.slice(indexOf(all, from), indexOf(all, to));
 }
 
-/** The index of the first item at this position or a later one. */
+/** Returns the index of the first item at or after this position. */
 function indexOf(all: readonly Progress[], position: number): number {
   let [low, high] = [0, all.length];
   while (low < high) {

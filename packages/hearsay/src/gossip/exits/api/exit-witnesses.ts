@@ -18,21 +18,24 @@ import type { HostProcess, Ports } from "../../../runtime/host/clock.ts";
 
 export interface ExitWitnessesOptions extends Pick<Ports, "clock" | "rng" | "process"> {
   readonly provider: Discovery | undefined;
-  /** `undefined` with a custom transport, whose addresses the kernel may not keep exclusive. */
+  /**
+   * The address that the node has bound. It is `undefined` with a custom transport, because the
+   * kernel may not guarantee exclusive use of such an address.
+   */
   readonly bound: Address | undefined;
   readonly address: Address;
   command(command: ExitsCommand): void;
-  /** Emits a `trouble` event that may repeat; `key` identifies it. */
+  /** Emits a `trouble` event that may repeat. `key` identifies repetitions of the same problem. */
   trouble(key: string, error: HearsayError): void;
 }
 
-/** 2^32: a token consists of two such random numbers. */
+/** The bound is 2^32. A token consists of two random numbers below this bound. */
 const TOKEN_BOUND = 0x1_0000_0000;
 
 export class ExitWitnesses {
   readonly #options: ExitWitnessesOptions;
   readonly #host: HostProcess | undefined;
-  /** The provider's open calls by process, each with a function that aborts it. */
+  /** The pending calls to the provider. Maps each process id to a function that aborts the call. */
   readonly #calls = new LazyMap<string, () => void>();
   #isNamed = false;
   #hasExited = false;
@@ -43,8 +46,9 @@ export class ExitWitnesses {
   }
 
   /**
-   * Gives the process its id, unless it has one.
-   * @param mayWait whether to wait for a provider that cannot describe the process yet
+   * Assigns an id to this process, unless it already has one.
+   * @param mayWait whether to postpone the assignment if the provider cannot describe the process
+   * yet
    */
   name(mayWait: boolean): void {
     if (this.#isNamed) return;
@@ -58,10 +62,11 @@ export class ExitWitnesses {
     command({ type: "name", process });
   }
 
-  /** Asks whether a process has exited, and reports it to the machine if so. */
+  /** Checks whether a process has exited, and reports a confirmed exit to the `Exits` machine. */
   check(process: string): void {
     const { provider, command } = this.#options;
-    // With seeds, the failure detector decides alone, as in memberlist.
+    // With seeds instead of a provider, only the failure detector detects crashes, as in
+    // memberlist.
     if (provider === undefined) return;
     const { kernel, platform } = parseProcessId(process);
     if (kernel !== "" && this.#host?.hasExited?.(kernel) === true) {
@@ -79,7 +84,9 @@ export class ExitWitnesses {
     if (this.#options.clock.isEnded !== true) this.#options.command({ type: "announce" });
   }
 
-  /** `undefined` if the provider cannot describe the process yet. */
+  /**
+   * Returns the provider's description of this process, or `undefined` if it is not available yet.
+   */
   #description(): string | undefined {
     const { provider, trouble } = this.#options;
     if (provider?.describeProcess === undefined) return "";

@@ -1,13 +1,14 @@
 /**
  * Collects and spreads evidence that a process has exited.
  *
- *     a link ends, a dial fails,           the kernel, the provider ──┐
+ *     a link closes, a dial fails,         the kernel, the provider ──┐
  *     a member is suspect,        ─ ask ─▶ other members ─────────────┤
  *     a tenant misses a process            the next owner of its port ┼─▶ processExited
  *                                          the process itself ────────┘
  *
- * The signals on the left only start an inquiry. Evidence refers to a process id, because names and
- * addresses are reused. Nodes exchange their ids whenever a link opens between them.
+ * The signals on the left are not evidence; they only start an inquiry. Evidence refers to a
+ * process id, because names and addresses are reused. Nodes exchange their ids whenever a link
+ * opens between them.
  * @see Falcon (Leners et al., SOSP 2011); docs/protocols/exits.md
  * @module
  */
@@ -53,7 +54,10 @@ export type ExitsCommand =
   /** Announces this node's exit. The host must give the node no input after this one. */
   | { readonly type: "announce" };
 
-/** Asks the host for evidence. The host answers with `confirm`, or not at all. */
+/**
+ * Asks the host for evidence that a process has exited. The host answers with `confirm`, or not at
+ * all.
+ */
 export interface ProcessWanted {
   readonly type: "processWanted";
   readonly process: string;
@@ -71,13 +75,19 @@ interface MemberRow {
   readonly state: string;
 }
 
-/** A peer that reads these messages. */
+/** A peer that supports the messages of this protocol. */
 interface Contact {
-  /** The process that last introduced itself as this peer; empty if none has. */
+  /**
+   * The id of the process that last introduced itself as this peer, or an empty string if no
+   * process has.
+   */
   process: string;
   /** Membership claims up to this incarnation are from `process` or from its predecessors. */
   incarnation: number;
-  /** Whether `process` has introduced itself on the latest link. If not, a successor may have opened it. */
+  /**
+   * Whether `process` has introduced itself on the latest link. If it has not, the link may belong
+   * to a successor process.
+   */
   isCurrent: boolean;
   isLinked: boolean;
 }
@@ -91,15 +101,21 @@ type Effects = TenantEffects<ExitsMessage>;
  * its exit must then be confirmed again.
  */
 const MAX_EXITED = 1024;
-/** Members that each node passes new evidence to, and that it asks: memberlist's `GossipNodes`. */
+/**
+ * The number of members that a node forwards new evidence to, and asks for evidence. The value is
+ * memberlist's `GossipNodes`.
+ */
 const FAN_OUT = 3;
 /**
- * Evidence can overtake the last messages on the link of an exited process. It takes effect when
- * the link has ended, or after this time.
+ * Evidence can overtake the last messages on the link of an exited process, so the exit is reported
+ * only when the link has closed, or after this time.
  */
 const DRAIN_MS = 100;
 
-/** A node that knows the processes of fewer members opens a link to others, only to exchange ids. */
+/**
+ * A node that knows the process ids of fewer members than this opens links to further members, only
+ * to exchange ids.
+ */
 const ENOUGH_CONTACTS = 8;
 
 export const EXITS_TENANT = "hearsay.exits";
@@ -115,20 +131,22 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   readonly #peers: Peers;
   readonly #members: ExitsMembers;
   readonly #meetsMembers: boolean;
-  /** Empty until the command `name`. */
+  /** The id of this node's process. It is empty until the `name` command sets it. */
   private own = "";
   private readonly contacts = new LazyMap<PeerId, Contact>();
-  /** Oldest first. */
+  /**
+   * The processes that are known to have exited, in the order in which their exits became known.
+   */
   private readonly exited = new LazyMap<string, ExitNotice>();
   private readonly inquiries = new Inquiries();
   /** Exited processes whose link is still open. */
   private readonly draining = new Deadlines<string>();
   private readonly suspects = new LazySet<PeerId>();
   private suspectsAt: Instant = NEVER;
-  /** New members. Those that no other tenant has linked to by `meetAt` are dialed. */
+  /** New members. At `meetAt`, this tenant dials those that no other tenant has linked to. */
   private readonly newcomers = new LazySet<PeerId>();
   private meetAt: Instant = NEVER;
-  /** Peers whose link this tenant holds until they have introduced themselves. */
+  /** The peers to which this tenant keeps a link open until they have introduced themselves. */
   private readonly meetings = new LazySet<PeerId>();
 
   /**
@@ -223,17 +241,19 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
         else if (this.draining.get(signal.process) === NEVER) this.#report(signal.process, call);
         return;
       case "incarnationRaised":
-        // Without discovery, only the node's own notice reports its exit, and that has the incarnation.
+        // Without discovery, a node's exit is reported only by its own notice, which already
+        // carries the incarnation.
         return this.#meetsMembers ? this.#introduceToAll(call) : undefined;
       case "peerSuspected":
-        // Without discovery, other members have no source that this node lacks.
+        // Without discovery, other members have no source of evidence that this node lacks.
         if (!this.#meetsMembers || !this.contacts.has(peer)) return;
         this.suspects.add(peer);
         this.suspectsAt = earlier(this.suspectsAt, later(call.now, RESPONSE_MS));
         return this.#search((this.contacts.get(peer) as Contact).process, call);
       case "peerUp":
         if (!this.#meetsMembers) return;
-        // The peer has missed the incarnations since this node declared it dead.
+        // The peer has missed the changes of this node's incarnation while this node considered the
+        // peer dead.
         if (this.own !== "" && this.contacts.get(peer)?.isLinked === false) {
           call.effects.send(peer, this.#introduction());
         }
@@ -261,7 +281,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     }
   }
 
-  // Which process each peer is.
+  // Tracking which process runs as each peer.
 
   #meet({ rng, effects }: Call): void {
     const unknown = [...this.newcomers].filter((peer) => {
@@ -302,7 +322,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     if (received.process !== "") this.#onIntroduction(received, peer, true, call);
   }
 
-  /** Also called when a dial has failed. */
+  /** Handles a link that has closed or a dial that has failed. */
   #onLinkDown(peer: PeerId, call: Call): void {
     this.#endMeeting(peer, call);
     const contact = this.contacts.get(peer);
@@ -325,10 +345,12 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     if (contact.process === process) {
       contact.incarnation = Math.max(contact.incarnation, incarnation);
     }
-    // A datagram may be late, and its address does not prove the sender's name.
+    // Only a link can introduce a new process, because a datagram may be late and its source
+    // address does not prove the sender's name.
     if (!isOnLink) return;
     if (contact.process !== process) {
-      // Only the process that has the socket now can confirm that the other has exited.
+      // Only the process that currently owns the socket can confirm that an earlier owner has
+      // exited, so ask it.
       for (const { process: other } of this.contacts.values()) {
         if (!areRivals(process, other) || this.exited.has(other)) continue;
         call.effects.send(peer, { type: "exitQuestion", process: other });
@@ -377,16 +399,19 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     return NO_PEER;
   }
 
-  // Asking.
+  // Asking for evidence.
 
-  /** Asks this node's own sources. */
+  /** Starts an inquiry that uses this node's own sources of evidence. */
   #inquire(process: string, isUrgent: boolean, call: Call): void {
     if (process === "" || process === this.own || this.exited.has(process)) return;
     if (areRivals(this.own, process)) return this.#learn(noticeOf(process), NO_PEER, call);
     if (!this.inquiries.start(process, call.now, isUrgent)) call.effects.drop("tooManyInquiries");
   }
 
-  /** Also asks other members, which may have sources that this node lacks. */
+  /**
+   * Starts an inquiry and also asks other members, which may have sources of evidence that this
+   * node lacks.
+   */
   #search(process: string, call: Call): void {
     this.#inquire(process, false, call);
     if (process === "" || process === this.own || this.exited.has(process)) return;
@@ -413,7 +438,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     else call.effects.send(peer, notice);
   }
 
-  /** Random live contacts, other than `process` and `except`. */
+  /** Returns up to `FAN_OUT` random live contacts, other than `process` and `except`. */
   #sample(process: string, except: PeerId, rng: Rng): PeerId[] {
     const others = [...this.contacts]
       .filter(([peer, contact]) => peer !== except && contact.process !== process)
@@ -426,7 +451,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     return chosen;
   }
 
-  // Evidence.
+  // Processing evidence.
 
   #learn(notice: ExitNotice, informant: PeerId, call: Call): void {
     const { process } = notice;
@@ -435,7 +460,8 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     if (this.exited.size >= MAX_EXITED) this.exited.delete(oldest);
     this.exited.set(process, notice);
     this.inquiries.end(process);
-    // Membership spreads a graceful leave, and a node that needs more asks for it.
+    // The notice of a graceful leave is not forwarded, because the membership protocol spreads the
+    // leave, and a node that needs evidence of the exit asks for it.
     const told = notice.hasLeft ? [] : this.#sample(process, informant, call.rng);
     for (const peer of told) call.effects.send(peer, notice);
     const contact = this.contacts.get(this.#peerOf(process));
@@ -444,7 +470,10 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     } else this.#report(process, call);
   }
 
-  /** Names the peer only if no successor with the same name and address may have taken its place. */
+  /**
+   * Signals `processExited`. The signal names the peer only if no successor with the same name and
+   * address may have replaced the process.
+   */
   #report(process: string, { effects }: Call): void {
     const { incarnation: last, hasLeft } = this.exited.get(process) ?? noticeOf(process);
     const peer = this.#peerOf(process);
@@ -458,7 +487,10 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     else effects.signal({ type: "processExited", peer: NO_PEER, process });
   }
 
-  /** A datagram waits in the socket of a blocked peer, and a link passes where datagrams do not. */
+  /**
+   * Sends the exit notice both as a datagram and on the link. A datagram waits in the socket of a
+   * blocked peer, and a link works where datagrams do not get through.
+   */
   #announce({ effects }: Call): void {
     if (this.own === "") return;
     const { incarnation, state } = this.#members.local;
@@ -471,7 +503,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   }
 }
 
-/** The arguments of the current `handle`. */
+/** The arguments of the current call to `handle`. */
 interface Call {
   readonly now: Instant;
   readonly rng: Rng;

@@ -1,5 +1,5 @@
 /**
- * The processes that a node is asking about, and when it asks next.
+ * Tracks the processes whose exit a node is checking, and the time of each next check.
  * @module
  */
 import { Deadlines, later, LazyMap, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -7,7 +7,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 
 /** The sockets of a killed process close a few ms before the kernel reports its exit. */
 const FIRST_PAUSE_MS = 4;
-/** An inquiry ends this long after its latest cause. */
+/** An inquiry ends this long after the latest event that started or extended it. */
 const INQUIRY_MS = 2 * RESPONSE_MS;
 
 /**
@@ -30,8 +30,9 @@ export class Inquiries {
   }
 
   /**
-   * Starts or extends an inquiry. Returns false if there are too many.
-   * @param isUrgent a link has just ended: asks at once, and restarts the backoff
+   * Starts or extends an inquiry. Returns false if there are too many inquiries.
+   * @param isUrgent whether a link has just closed; if so, the next check is due immediately and
+   * the backoff restarts
    */
   start(process: string, now: Instant, isUrgent: boolean): boolean {
     const known = this.open.get(process);
@@ -50,7 +51,7 @@ export class Inquiries {
     this.timers.delete(process);
   }
 
-  /** A process to ask about now, or `undefined`. */
+  /** Returns a process whose check is due, or `undefined` if there is none. */
   takeDue(now: Instant): string | undefined {
     const process = this.timers.takeDue(now);
     if (process === undefined) return undefined;

@@ -10,9 +10,9 @@ import { utf8Size } from "../../../core/codec/index.ts";
 
 /** The parts of an id. A part that is unknown is empty. */
 export interface ProcessId {
-  /** Makes the id unique. */
+  /** A value that makes the id unique. */
   readonly token: string;
-  /** Identifies the bound address on its kernel. Two running nodes never have the same. */
+  /** Identifies the bound address on its kernel. Two running nodes never have the same value. */
   readonly socket: string;
   /** Describes the process to other processes of the same kernel. */
   readonly kernel: string;

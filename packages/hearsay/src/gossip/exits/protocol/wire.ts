@@ -1,34 +1,35 @@
 /**
- * Messages about processes, each `08 6e kind [fields]`. They share the channel byte of the
- * addressee message, and go only to nodes whose link handshake has announced that they read them.
+ * Messages about processes, each encoded as `08 6e kind [fields]`. They share the channel byte of
+ * the addressee message, and are sent only to nodes that have announced support for them in the
+ * link handshake.
  * @module
  */
 import { bool, channelMessage, text, uint32 } from "../../../core/codec/index.ts";
 import { MAX_PROCESS_ID_BYTES, registeredChannel } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 
-/** The sender is this process, and has made the membership claims up to `incarnation`. */
+/** States that the sender is `process`, and has made the membership claims up to `incarnation`. */
 export interface Introduction {
   readonly type: "introduction";
   readonly process: string;
   readonly incarnation: number;
 }
 
-/** Asks for evidence. A node that has none does not answer. */
+/** Asks for evidence that `process` has exited. A node without evidence does not answer. */
 export interface ExitQuestion {
   readonly type: "exitQuestion";
   readonly process: string;
 }
 
-/** The process has certainly exited. */
+/** States that `process` has certainly exited. */
 export interface ExitNotice {
   readonly type: "exitNotice";
   readonly process: string;
-  /** Its last incarnation, if it has announced the exit itself; otherwise 0. */
+  /** The last incarnation of the process if it has announced the exit itself, and otherwise 0. */
   readonly incarnation: number;
   /**
-   * Whether it left the cluster gracefully first. The notice can overtake the gossip about the
-   * leave.
+   * Whether the process left the cluster gracefully before it exited. The notice can overtake the
+   * gossip about the leave.
    */
   readonly hasLeft: boolean;
 }

@@ -41,7 +41,10 @@ export class GossipAggregates {
     return this.#defined.define(name, value, options);
   }
 
-  /** The limit also applies to the aggregates that the node only relays. */
+  /**
+   * Returns the usage of the aggregate limit, which also counts the aggregates that the node only
+   * relays.
+   */
   capacities(): Capacity[] {
     const used = this.#node?.aggregates?.used ?? this.#defined.all().length;
     return [{ kind: "aggregates", used, limit: MAX_AGGREGATES }];

@@ -9,7 +9,8 @@ import type { DiscoveryOption } from "../../../runtime/options/discovery-options
 import { ENOUGH_INSTANCES } from "../../peer-finder/index.ts";
 
 /**
- * @param fromText the platform's providers
+ * Replaces a string in the option `discovery` with the provider that it names.
+ * @param fromText creates one of the platform's providers from a string
  * @throws HearsayError `ERR_OPTION`
  */
 export function withProvider<Options extends { readonly discovery?: DiscoveryOption }>(

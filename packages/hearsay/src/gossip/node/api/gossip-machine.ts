@@ -71,11 +71,14 @@ import type { CheckedGossipOptions } from "./gossip-options.ts";
 import { SampledView } from "./sampled-view.ts";
 import { unmetNeeds } from "./tenant-needs.ts";
 
-/** The header of `NamedSenders`, without the name. */
+/** The size of the `NamedSenders` header, excluding the name. */
 const SENDER_BYTES = 4;
-/** An origin is at most this long if the node is named after its address. */
+/** The maximum length of an origin if the node is named after its address. */
 const UNNAMED_BYTES = 64;
-/** The walks of shuffles would otherwise be more than a quarter of an idle node's packets. */
+/**
+ * Without skipping, the random walks of shuffles would make up more than a quarter of an idle
+ * node's packets.
+ */
 const SKIPPED_SHUFFLES = 3;
 
 export interface GossipConfigs {
@@ -96,13 +99,15 @@ interface Protocols {
   readonly broadcast: Tenant;
   readonly view: PeerSampler & { readonly members: readonly PeerId[] };
   readonly known: KnownPeers;
-  /** The machine inside `broadcast`. */
+  /** The `ReliableBroadcast` machine, which `broadcast` may wrap. */
   readonly reliable: ReliableBroadcast;
-  /** Only in a node with a zone. */
+  /**
+   * Whether the node at an address is in this node's zone. It is set only if this node has a zone.
+   */
   readonly isInZone?: (address: Address) => boolean;
 }
 
-/** What `ReliableBroadcast` needs from every overlay. */
+/** The options of `ReliableBroadcast` that do not depend on the overlay. */
 type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "known" | "overlay"> & {
   readonly findings: () => PeerFinder;
 };
@@ -112,9 +117,14 @@ export interface GossipMachine extends Protocols {
   readonly table: PeerTable;
   readonly finder: PeerFinder;
   readonly refusal: RefusalOf05;
-  /** `undefined` if one of the application's protocols has taken its letter. */
+  /**
+   * The map relay, or `undefined` if one of the application's protocols uses its channel letter.
+   */
   readonly maps: MapRelay | undefined;
-  /** Like `maps`. */
+  /**
+   * The aggregate relay, or `undefined` if one of the application's protocols uses its channel
+   * letter.
+   */
   readonly aggregates: AggregateRelay | undefined;
   readonly repair: GossipConfigs["repair"];
   readonly maxPayloadBytes: number;
@@ -146,7 +156,7 @@ export function gossipConfigs(
   const composition = resolveCompositionConfig(options.composition);
   const packetBytes = datagramBytesOf(composition.packetBytes, wire.envelope.overheadBytes);
   const nameBytes = options.name === undefined ? UNNAMED_BYTES : utf8Size(options.name);
-  // What is left of a packet when it names its sender and its receiver.
+  // The bytes that remain in a packet after the headers that name its sender and its receiver.
   const namedBytes = Math.max(
     MAX_NAME_BYTES,
     packetBytes - SENDER_BYTES - nameBytes - ADDRESSEE_BYTES,
@@ -276,7 +286,10 @@ export function makeGossipMachine(
   };
 }
 
-/** A relay yields its letter to the application's protocols, which could use that letter in 0.5. */
+/**
+ * Returns the relay, unless one of the application's protocols uses its channel letter. The
+ * application has precedence, because the letter was free in version 0.5.
+ */
 function unlessTaken<T extends Tenant>(own: readonly Tenant[], relay: T): T | undefined {
   const { channel } = relay.wire;
   const letter = channel?.charCodeAt(0);
@@ -288,7 +301,10 @@ function unlessTaken<T extends Tenant>(own: readonly Tenant[], relay: T): T | un
   return isTaken ? undefined : relay;
 }
 
-/** Peer sampling exchanges only names and addresses, whereas links also announce channels. */
+/**
+ * Marks the channels of the view's peers as unknown, because peer sampling exchanges only names and
+ * addresses, whereas links also announce channels.
+ */
 function withUnknownChannels(view: PeerSampler): PeerSampler {
   return {
     hasUnknownChannels: true,

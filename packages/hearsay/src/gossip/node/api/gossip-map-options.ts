@@ -13,7 +13,7 @@ export interface GossipMapsOptions extends Pick<
   MapsOptions,
   "maxBytes" | "maxMapBytes" | "limits" | "maxDriftMs" | "forgetAfterMs"
 > {
-  /** How often neighbours compare their maps, and the size of their largest message. */
+  /** How often neighbours compare their maps, and the maximum size of a comparison message. */
   readonly antiEntropy?: Partial<Pick<AntiEntropyConfig, "intervalMs" | "maxWordsBytes">>;
 }
 

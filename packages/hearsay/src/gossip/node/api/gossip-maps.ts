@@ -39,7 +39,10 @@ interface GossipMapsDependencies {
   readonly need: () => RunningGossip;
 }
 
-/** How often a node with maps passes its wall clock to the machine, which then notices a step. */
+/**
+ * How often a node with maps passes its wall-clock time to the machine, so that the machine detects
+ * clock jumps.
+ */
 const CLOCK_MS = 5 * SECOND_MS;
 
 export class GossipMaps {
@@ -58,7 +61,7 @@ export class GossipMaps {
     const { config, calls, troubles } = dependencies;
     this.#dependencies = dependencies;
     const host = (this.#host = this.#makeHost());
-    // Confirmations travel on links, so none of an earlier process can arrive.
+    // Confirmations are sent on links, so a confirmation for an earlier process cannot arrive.
     const writes = (this.#writes = new MapWrites(host, 0));
     const trouble = (error: HearsayError): void => this.#warn(error.message, error);
     this.#open = new OpenMaps({
@@ -97,7 +100,10 @@ export class GossipMaps {
     return { open: open.length, loading: open.filter(({ ready }) => !ready.isSettled).length };
   }
 
-  /** The limits apply to all maps of the cluster, because the node holds them all. */
+  /**
+   * Returns the usage of the map limits. All maps of the cluster count, because the node holds them
+   * all.
+   */
   capacities(): Capacity[] {
     const { config } = this.#dependencies;
     const stores = this.#node?.maps?.stores ?? [];
@@ -143,7 +149,10 @@ export class GossipMaps {
     }
   }
 
-  /** Refuses further writes, and resolves when neighbours have all maps. Rejects if the node stops. */
+  /**
+   * Rejects further writes, and resolves when neighbours have confirmed all maps. The promise
+   * rejects if the node stops first.
+   */
   async handOver(): Promise<void> {
     this.#open.refuse();
     for (const { shared } of this.#open.stores.values()) {

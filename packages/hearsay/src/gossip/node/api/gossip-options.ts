@@ -34,7 +34,7 @@ import type { DiscoveryOption } from "../../../runtime/options/discovery-options
 import { checkGossipDiscovery } from "./gossip-discovery.ts";
 import type { GossipMapsOptions } from "./gossip-map-options.ts";
 
-/** What `originOfRun` adds to a name. */
+/** The length of the per-process suffix that `originOfRun` appends to a name. */
 const RUN_ID_LENGTH = 9;
 
 /** Options of `createGossip`. */
@@ -80,8 +80,9 @@ export interface GossipOptions<
    */
   readonly seeds?: readonly string[] | (() => readonly string[] | Promise<readonly string[]>);
   /**
-   * Finds the other nodes, instead of `seeds`: a string such as `"dns:app.internal"` or
-   * `"kubernetes"`, a list, a function, or a provider that is not a registry.
+   * How to find the other nodes, as an alternative to `seeds`: a string such as
+   * `"dns:app.internal"` or `"kubernetes"`, a list, a function, or a provider that is not a
+   * registry.
    * @default none
    */
   readonly discovery?: DiscoveryOption;
@@ -92,20 +93,20 @@ export interface GossipOptions<
    */
   readonly protocol?: "plumtree" | "push" | "pull" | "pushpull";
   /**
-   * The node's availability zone or region. The node prefers neighbours with the same zone, and
-   * the nodes keep about three links between any two zones. Letter case and surrounding white space
-   * are ignored. Only for the protocol `plumtree`.
+   * The node's availability zone or region. The node prefers neighbours in the same zone, and the
+   * nodes keep about three links between any two zones. Letter case and surrounding white space are
+   * ignored. This option requires the protocol `plumtree`.
    * @default none
    */
   readonly zone?: string | undefined;
   /**
-   * Options of the overlay of `plumtree`.
+   * Options of HyParView, the overlay that the protocol `plumtree` uses.
    * @default as in `topics`, but `keepAliveMs` is 2,000 and `swapMs` 600,000
    */
   readonly hyparview?: Partial<HyParViewConfig>;
   /** Options of `plumtree`. */
   readonly plumtree?: Partial<PlumtreeConfig>;
-  /** Options of the overlay of `push`, `pull` and `pushpull`. */
+  /** Options of peer sampling, the overlay that the protocols `push`, `pull` and `pushpull` use. */
   readonly sampling?: PeerSamplingOptions;
   /** Options of `push`, `pull` and `pushpull`. */
   readonly rumor?: Partial<Omit<RumorConfig, "direction">>;
@@ -149,7 +150,10 @@ type FilledGossipOptions = FilledWireOptions &
 export type CheckedGossipOptions = Omit<FilledGossipOptions, "bind" | "advertise" | "discovery"> &
   Pick<CheckedNetworkOptions, "bind" | "advertise" | "discovery" | "wire">;
 
-/** The protocol's own table checks the contents. */
+/**
+ * An option that groups the options of one protocol. The protocol's own option table validates the
+ * contents.
+ */
 function group(): OptionRow<undefined> {
   return option.rule(
     "an object",

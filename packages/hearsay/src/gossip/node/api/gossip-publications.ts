@@ -1,5 +1,6 @@
 /**
- * The messages that a gossip node publishes: back-pressure, and waiting for acknowledgements.
+ * Publishes the messages of a gossip node. It applies back-pressure, and waits for peers to confirm
+ * the messages.
  * @module
  */
 import {
@@ -20,9 +21,12 @@ import { commandBroadcast } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 const POLL_MS = 20;
-/** How long a message waits for room while the node has no peer. */
+/** How long a queued message waits for capacity while the node has no peer. */
 const ALONE_TIMEOUT_MS = MINUTE_MS;
-/** Publishers wait while unconfirmed messages take this share of the log, so that repair can keep up. */
+/**
+ * Publishers wait while unconfirmed messages occupy at least this fraction of the log, so that
+ * repair can keep up.
+ */
 const WINDOW_SHARE = 1 / 4;
 
 export class GossipPublications {
@@ -35,11 +39,14 @@ export class GossipPublications {
   readonly #progress = new Waiters();
   readonly #handedOver = new Latch();
   #queuedBytes = 0;
-  /** The highest number whose confirmation was requested. */
+  /** The highest message number for which a confirmation has been requested. */
   #requested = 0;
   #flushes = 0;
   #sentAt = 0;
-  /** The confirmed number at which a first node has stopped waiting for its lost peers. */
+  /**
+   * The value of `log.confirmed` when this node, as the cluster's first node, stopped waiting for
+   * its lost peers.
+   */
   #gaveUpAt: number | undefined;
   #cancelPoll: (() => void) | undefined;
 
@@ -49,7 +56,10 @@ export class GossipPublications {
     this.#rumorWindow = node.options.protocol === "plumtree" ? undefined : new RumorWindow(node);
   }
 
-  /** Publishes at once, or resolves when there is room. */
+  /**
+   * Publishes a message immediately if there is capacity. Otherwise queues the message, and returns
+   * a promise that resolves when the message has been published.
+   */
   publish(topic: string, payload: Uint8Array): Promise<void> | undefined {
     checkPayload(
       payload,
@@ -64,7 +74,7 @@ export class GossipPublications {
     return new Promise((resolve, reject) => this.#queue.push({ command, resolve, reject }));
   }
 
-  /** Publishes queued messages as far as there is room. */
+  /** Publishes as many queued messages as the capacity allows. */
   release(): void {
     for (let next; (next = this.#queue.first) && this.#hasRoom(next.command);) {
       this.#queue.shift();
@@ -75,7 +85,10 @@ export class GossipPublications {
     this.#progress.resolve();
   }
 
-  /** Resolves when a peer has the messages so far, or no peer is left. Rejects if the node stops. */
+  /**
+   * Resolves when a peer has confirmed all messages that were published or queued so far, or when
+   * no peer is left. Rejects if the node stops.
+   */
   async flush(): Promise<void> {
     const {
       known,
@@ -83,7 +96,7 @@ export class GossipPublications {
       reliable: { log },
     } = this.#node;
     const count = this.count + this.#queue.size;
-    // Queued messages can be rejected.
+    // The target is recomputed, because queued messages can be rejected in the meantime.
     const last = (): number => Math.min(count, this.count + this.#queue.size);
     this.#flushes++;
     try {
@@ -101,7 +114,8 @@ export class GossipPublications {
   }
 
   /**
-   * Like `flush`, for shutdown. It also covers the messages that this node has confirmed to others.
+   * The variant of `flush` for shutdown. It also covers the messages that this node has confirmed
+   * to other nodes.
    */
   async handOver(): Promise<void> {
     if (this.#queue.size > 0) await this.flush();
@@ -109,7 +123,7 @@ export class GossipPublications {
     await this.#handedOver.wait();
   }
 
-  /** A peer has confirmed messages, or no peer is left. */
+  /** Called when a peer has confirmed messages, or when no peer is left. */
   onProgress(): void {
     this.#progress.resolve();
     if (this.#queue.size > 0) this.#releaseIn(0);
@@ -152,7 +166,10 @@ export class GossipPublications {
     });
   }
 
-  /** A first node has no seed that could return, so it must be able to continue alone. */
+  /**
+   * Ends the wait for a peer. The cluster's first node has no seed that could return, so it
+   * continues alone. Any other node rejects its queued messages.
+   */
   #stopWaiting(): void {
     if (!this.#node.known.isFirst) {
       const message =
@@ -165,7 +182,7 @@ export class GossipPublications {
     this.#warn(new HearsayError("ERR_TIMEOUT", message));
   }
 
-  /** If there is no room, `release` runs when that may have changed. */
+  /** Whether a message can be published immediately. If not, schedules `release` to check again. */
   #hasRoom(command: PublishCommand): boolean {
     const { machine, ports } = this.#node;
     if (this.#isInWindow(command) && !machine.isWaitedFor(ports.clock.now())) return true;
@@ -173,7 +190,10 @@ export class GossipPublications {
     return false;
   }
 
-  /** Whether few enough messages are unconfirmed. Asks for a confirmation before the window is full. */
+  /**
+   * Whether the window of unconfirmed messages admits another message. Requests a confirmation
+   * before the window is full.
+   */
   #isInWindow({ payload }: PublishCommand): boolean {
     const { ports, repair, reliable } = this.#node;
     const { confirmed, unconfirmedBytes } = reliable.log;

@@ -31,7 +31,10 @@ import type { RunningGossip } from "./running-gossip.ts";
 import { SeedList } from "./seed-list.ts";
 
 const POLL_MS = 20;
-/** The time from a seed's answer to the first peer, including the fallback to TCP. */
+/**
+ * The time allowed from a seed's answer until the node has its first peer, including the fallback
+ * to TCP.
+ */
 const JOIN_MS = 2 * CONVERGENCE_MS;
 const OLD_NODE = "runs hearsay 0.5";
 const MEMBER_NODE =
@@ -110,7 +113,7 @@ export class GossipSeeds {
     this.command({ type: "review" });
   }
 
-  /** Tells other nodes that this node closes. Rejects if the node stops. */
+  /** Notifies other nodes that this node is closing. Rejects if the node stops. */
   leave(): Promise<void> {
     this.command({ type: "leave" });
     return this.#left.wait({ signal: this.#node.signal });
@@ -154,7 +157,8 @@ export class GossipSeeds {
     const failed = await this.#explain(failures);
     if (signal.aborted) return;
     const describe = (): HearsayError => noSeedAnswered(failed, retryMs);
-    // A new reason is reported at once, such as that of a seed which has started meanwhile.
+    // The key contains the reasons, so that a new reason is reported immediately, for example when
+    // a seed has started in the meantime.
     const key = `seeds ${[...new Set(failed.map(({ reason }) => reason))].sort().join()}`;
     troubles.reportThrottled(key, describe);
     const isLost = view.size === 0 && ports.clock.now() - this.#startedAt >= QUIET_START_MS;
@@ -167,7 +171,8 @@ export class GossipSeeds {
       if (reason === "oldNode") return { address, reason: OLD_NODE };
       const code = reason === "timedOut" ? driver.dialErrorOf(address as Address) : undefined;
       if (code !== undefined) return { address, reason, detail: `unreachable (${code})` };
-      // A node with a member list ends an inquiry without an answer.
+      // A node with a member list closes an inquiry without answering, so check whether the seed is
+      // such a node.
       const isEnded = reason === "reset" || reason === "malformed";
       const isMember =
         isEnded && (await inquire(address as Address, "memberNodes")) === "memberNode";
@@ -176,7 +181,10 @@ export class GossipSeeds {
     return Promise.all(explained);
   }
 
-  /** Reports a seed that has answered, but has not led to a peer. Rejects if the node stops. */
+  /**
+   * Reports `trouble` if a seed has answered but this node still has no peer after `JOIN_MS`.
+   * Rejects if the node stops.
+   */
   async #awaitJoin(seed: Address, { name, address }: PeerEntry): Promise<void> {
     const node = this.#node;
     const {
@@ -197,7 +205,7 @@ export class GossipSeeds {
       });
       const failure =
         typeof reply === "string" ? reply : reply.name !== name && "another node answers there";
-      // A seed that has gone away is reported by the next attempt.
+      // If the seed itself has become unreachable, the next attempt reports that failure.
       if (view.size > 0 || (failure !== false && address === seed)) return;
       const message =
         failure === false

@@ -1,5 +1,6 @@
 /**
- * The open topics of a gossip node. Every node relays every topic, so peers need not know them.
+ * The open topics of a gossip node. Every node relays every topic, so peers do not need to know
+ * which topics are open.
  * @module
  */
 import { checkNames, checkOptions } from "../../../core/kernel/index.ts";
@@ -33,7 +34,7 @@ export class GossipTopics {
   readonly #open = new Map<string, Topic>();
   #endReason: string | undefined;
 
-  /** @param flush resolves when a peer has this node's messages */
+  /** @param flush resolves when a peer has confirmed this node's messages */
   constructor(owner: Omit<TopicOwner, "reconsider" | "closeTopic">, flush: () => Promise<void>) {
     const closeTopic = async (name: string): Promise<void> => {
       const topic = this.#open.get(name);
@@ -73,7 +74,10 @@ export class GossipTopics {
     for (const topic of this.#open.values()) topic.miss(nameOfOrigin(origin), count);
   }
 
-  /** Refuses further messages. Resolves when asynchronous schemas have checked the earlier ones. */
+  /**
+   * Rejects further messages. Resolves when asynchronous schemas have validated the earlier
+   * messages.
+   */
   async end(reason: string): Promise<void> {
     this.#endReason ??= reason;
     for (const topic of this.#open.values()) topic.end(reason);

@@ -85,32 +85,39 @@ export type GossipEvent<Tenants extends readonly Tenant[] = []> =
 
 /** Counters of a gossip node since its start. */
 export interface GossipStats extends NodeStats, DriverStats {
-  /** The number of peers with which the node gossips now. */
+  /** The number of peers with which the node currently gossips. */
   readonly peers: number;
   /** The number of peers whose addresses the node holds in memory, including passive peers. */
   readonly knownPeers: number;
   /**
-   * The number of listed addresses that this node has dialed, that have not closed, and that are now
-   * silent. Unless `discovery` lists all instances, an address counts only if it has answered before.
+   * The number of listed addresses that this node has dialed and that currently do not answer,
+   * excluding nodes that have closed gracefully. Unless `discovery` lists all instances, an address
+   * counts only if it has answered before.
    */
   readonly silentSeeds: number;
-  /** The part of `totalBytesSent` for peers that are not known to share the node's `zone`; 0 without a zone. */
+  /**
+   * The part of `totalBytesSent` that went to peers that are not known to be in the node's `zone`.
+   * It is 0 if the node has no zone.
+   */
   readonly crossZoneBytesSent: number;
   /** The number of messages that this node has published. */
   readonly published: number;
   /** The number of messages that have arrived on any topic, including this node's own. */
   readonly delivered: number;
-  /** The number of messages that are lost for this node. A possible loss counts as one. */
+  /**
+   * The number of messages that this node has missed permanently. A possible loss counts as one
+   * message.
+   */
   readonly missed: number;
-  /** The number of messages and values of maps that could not be decoded. */
+  /** The number of topic messages and map values that could not be decoded. */
   readonly undecodable: number;
-  /** The number of maps that the program has open, and of those that are not ready. */
+  /** The number of maps that the program has open, and how many of them are not ready yet. */
   readonly maps: { readonly open: number; readonly loading: number };
   /** The option `zone`, in lower case and without surrounding white space. */
   readonly zone?: string;
   /** The latest result of each aggregate that this node defines and that has a result. */
   readonly aggregates?: readonly AggregateResult[];
-  /** The usage of the limits of maps and aggregates. */
+  /** The current usage of each limit on maps and aggregates. */
   readonly capacities: readonly Capacity[];
   /** The number of `trouble` events, by error code. */
   readonly troubles: Readonly<Record<string, number>>;
@@ -145,7 +152,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   #stopping: Promise<void> | undefined;
   #undecodable = 0;
 
-  /** Creates a node on a platform of your own. On Node.js, call `createGossip`. */
+  /** Creates a node on a custom platform. On Node.js, call `createGossip` instead. */
   constructor(options: GossipOptions<Tenants>, ports: Ports) {
     this.#options = checkGossipOptions(options);
     this.#ports = ports;
@@ -195,7 +202,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Why other hosts cannot reach `address`, for a liveness check. Otherwise `undefined`.
+   * The error that explains why other hosts cannot reach `address`, or `undefined` if no problem is
+   * known. Use it in a liveness check.
    * @advanced
    */
   get addressError(): HearsayError | undefined {
@@ -220,8 +228,9 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Resolves when the node has joined a node that is ready, or has found that no such node is listed.
-   * A node that meets a node of 0.5 first does not become ready.
+   * Resolves when the node has joined a node that is ready, or has found that none of the listed
+   * nodes is ready. If the node meets a node that runs version 0.5 before that, it does not become
+   * ready.
    * @throws HearsayError `ERR_STATE` if the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
@@ -229,12 +238,13 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Joins the nodes at these addresses, which merges their cluster with this node's cluster. Resolves
-   * when one of them has answered and this node has a peer. The latest eight addresses that have
-   * answered count as seeds.
+   * Joins the nodes at these addresses, which merges their cluster with this node's cluster.
+   * Resolves when one of them has answered and this node has a peer. The latest eight addresses
+   * that have answered count as seeds.
    * @param targets addresses as `host[:port]`, which the node tries eight at a time
    * @param options a `signal` cancels the wait, but the join continues
-   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OLD_VERSION`; `ERR_OPTION`; `ERR_STATE`
+   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OLD_VERSION`; `ERR_OPTION`;
+   * `ERR_STATE`
    */
   join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
     return this.#calls.abortable(async () => {
@@ -257,8 +267,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Opens a last-writer-wins map, or returns the open map with this name. Every node holds every map
-   * in memory. Await the map's `ready()` before you read. `update`, `add`, `take`, `latest` and
+   * Opens a last-writer-wins map, or returns the open map with this name. Every node holds every
+   * map in memory. Await the map's `ready()` before you read. `update`, `add`, `take`, `latest` and
    * `copies: "all"` need a member list, and reject with `ERR_OPTION`.
    * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if the cluster has too many maps
    */
@@ -279,12 +289,13 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     return this.#aggregates.define(name, value, options);
   }
 
-  /** Returns the peers with which the node gossips now. */
+  /** Returns the peers with which the node currently gossips. */
   peers(): PeerEntry[] {
     return this.#stopped.signal.aborted ? [] : (this.#running?.peers() ?? []);
   }
 
-  // A protocol that declares no events must not widen the types of the node's own events.
+  // The conditional type prevents a protocol that declares no events from widening the types of the
+  // node's own events.
   /** Calls `listener` for every event of a type, until you call the returned function. */
   on<Type extends GossipEvent<Tenants>["type"]>(
     type: Type,
@@ -298,7 +309,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Gives a command to one of your own protocols.
+   * Sends a command to one of your own protocols.
    * @throws HearsayError `ERR_OPTION` for an unknown protocol; `ERR_STATE`
    */
   command<Name extends string, Type extends string>(
@@ -340,8 +351,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Waits until a peer has this node's maps, and the messages that this node has published or has
-   * confirmed to other publishers. Then it closes the sockets.
+   * Closes the node gracefully. It waits until a peer has this node's maps, and the messages that
+   * this node has published or has confirmed to other publishers, and then closes the sockets.
    * After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
    */
   close(): Promise<void> {
@@ -442,7 +453,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     for (const warning of node.warnings) this.#warn(warning);
   }
 
-  /** Never rejects. */
+  /** Asks the node at an address for its identity. The promise never rejects. */
   async #inquire(to: Address, tenant = "inquiries"): Promise<Inquired["result"]> {
     try {
       const { driver } = this.#need();
@@ -511,7 +522,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const ofMessages = "the messages that this node has published or taken over, so they";
     const unconfirmed = new Set([ofMaps, ofMessages]);
     const maps = this.#maps.handOver().then(() => void unconfirmed.delete(ofMaps));
-    // Maps go first: two closing nodes must not each refuse what the other still has to hand over.
+    // Maps are handed over before messages. Otherwise, each of two closing nodes could refuse what
+    // its peer still has to hand over.
     const halfTime = { clock, at: later(startedAt, closeTimeoutMs / 2), onTimeout: noop };
     const messages = Promise.all([this.#topics.end(CLOSED), within(maps, { deadline: halfTime })])
       .then(() => this.#running?.publications.handOver())

@@ -18,7 +18,7 @@ import type { MapStore } from "../../maps/protocol/index.ts";
 interface RelayBackendDependencies {
   readonly host: WritingHost;
   readonly writes: MapWrites;
-  /** Has no effect while the node does not run. */
+  /** Sends a command to `MapRelay`. It has no effect while the node is not running. */
   readonly command: (command: MapRelayCommand) => void;
 }
 
@@ -52,7 +52,7 @@ export class RelayBackend implements MapBackend {
   }
 
   configure(): void {
-    // A gossip node has refused all options of backends.
+    // There is nothing to configure, because a gossip node rejects all backend options.
   }
 
   storeOpened(error?: Error): void {

@@ -1,9 +1,9 @@
 /**
- * How many unconfirmed messages a publisher of rumors may have.
+ * Limits how many unconfirmed messages a publisher of rumors may have.
  *
- * A rumor can miss a node, so a message must stay in the logs until repair has had a round. The window
- * therefore starts small and grows with confirmations, like TCP's slow start. Publishers also wait while a
- * leaky bucket shows that they together fill the log too fast.
+ * A rumor can miss a node, so a message must stay in the logs until a repair round has covered it.
+ * The window therefore starts small and grows with confirmations, like TCP's slow start. Publishers
+ * also wait while a leaky bucket shows that their combined rate fills the log too fast.
  * @module
  */
 import { SECOND_MS } from "../../../core/kernel/index.ts";
@@ -13,22 +13,27 @@ import { highestOf } from "../../reliable-broadcast/number-ranges.ts";
 import { IN_FLIGHT_MS } from "../../repair/delta-sender.ts";
 import type { GossipMachine } from "./gossip-machine.ts";
 
-/** The small window is sized as if the log held no more messages than this. */
+/** The small initial window is sized as if the log held at most this many messages. */
 export const RUMOR_CAPACITY = 256;
-/** Messages per second that bypass the bucket, so that a busy publisher cannot starve the others. */
+/**
+ * This many messages per second bypass the leaky bucket, so that a busy publisher cannot starve the
+ * other publishers.
+ */
 const ASSURED_RATE = 64;
-/** Each recently confirmed message makes room for this many messages. */
+/** Each recently confirmed message enlarges the window by this many messages. */
 const GROWTH = 4;
-/** The share of the log that can be unconfirmed. A confirmation takes up to two seconds. */
+/** The fraction of the log that may be unconfirmed. A confirmation takes up to two seconds. */
 const UNCONFIRMED_SHARE = 1 / 2;
-/** The size of the bucket, as a share of the log. */
+/** The size of the leaky bucket, as a fraction of the log. */
 const BURST_SHARE = 1 / 8;
-/** Counting the messages of other nodes visits every publisher, so a count is reused for this time. */
+/**
+ * Counting the messages of other nodes visits every publisher, so a count is reused for this time.
+ */
 const RECOUNT_MS = 100;
 
 export class RumorWindow {
   readonly #node: Pick<GossipMachine, "reliable" | "repair">;
-  /** The age at which a message has had a round of repair. */
+  /** The age at which a repair round has covered a message. */
   readonly #repairedMs: number;
   #bucket = { level: 0, total: 0, at: -Infinity };
   #others = { total: 0, at: -Infinity };
@@ -38,7 +43,7 @@ export class RumorWindow {
     this.#repairedMs = IN_FLIGHT_MS + node.repair.intervalMs;
   }
 
-  /** Whether a message may follow the `published` ones. */
+  /** Whether the node may publish another message, after the `published` messages so far. */
   admits(payload: Uint8Array, published: number, isInSmallWindow: boolean, now: Instant): boolean {
     const { maxCount, maxBytes } = this.#node.repair;
     const { own, confirmed } = this.#node.reliable.log;
@@ -55,7 +60,10 @@ export class RumorWindow {
     );
   }
 
-  /** Returns how many messages the cluster is ahead of the rate that repair can follow. */
+  /**
+   * Updates the leaky bucket and returns its level: the number of messages by which the cluster is
+   * ahead of the rate that repair can sustain.
+   */
   #fillBucket(total: number, capacity: number, now: Instant): number {
     const last = this.#bucket;
     const leaked = (capacity * (now - last.at)) / this.#repairedMs;

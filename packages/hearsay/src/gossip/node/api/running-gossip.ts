@@ -18,7 +18,7 @@ export interface RunningGossip extends GossipMachine {
   readonly ports: Ports;
   readonly driver: MachineDriver;
   readonly troubles: Troubles;
-  /** Aborts when the node stops. */
+  /** A signal that is aborted when the node stops. */
   readonly signal: AbortSignalLike;
   /** Asks the node at an address for its identity. It never rejects. */
   readonly inquire: (
@@ -27,7 +27,7 @@ export interface RunningGossip extends GossipMachine {
   ) => Promise<Inquired["result"]>;
 }
 
-/** Rejects if the node stops first. */
+/** Waits for `ms` milliseconds. Rejects if the node stops first. */
 export function pause({ ports: { clock }, signal }: RunningGossip, ms: number): Promise<void> {
   return waitFor<void>(({ resolve }) => clock.wake(later(clock.now(), ms), resolve), { signal });
 }

@@ -1,6 +1,7 @@
 /**
- * Peer sampling as the overlay of a gossip node. It has no events about neighbours, so it signals to
- * `PeerFinder` that the view has changed. It also merges the peers that a closing node hands over.
+ * Peer sampling as the overlay of a gossip node. Peer sampling emits no neighbour events, so this
+ * class signals changes of the view to `PeerFinder`. It also merges the peers that a closing node
+ * introduces.
  * @module
  */
 import type { Instant, Rng, TenantEffects, TenantInput } from "../../../core/kernel/index.ts";

@@ -41,7 +41,7 @@ export class SeedList {
     this.#startedAt = node.ports.clock.now();
   }
 
-  /** Never rejects. */
+  /** Looks up one page of seed addresses. The promise never rejects. */
   async lookUp(from: string | undefined): Promise<SeedPage> {
     const { discovery } = this.#node.options;
     try {
@@ -54,7 +54,7 @@ export class SeedList {
     }
   }
 
-  /** Tells the provider that the node closes. Never rejects. */
+  /** Notifies the discovery provider that the node is closing. The promise never rejects. */
   async withdraw(): Promise<void> {
     const { discovery } = this.#node.options;
     if (discovery === undefined) return;
@@ -89,7 +89,8 @@ export class SeedList {
     const isWhole = from === undefined && next === undefined;
     options.checkList?.(addresses);
     if (malformed !== undefined) this.#report("malformed", malformed);
-    // A provider can take a while to list a new instance.
+    // An empty list is reported only after a minute, because a provider can take a while to list a
+    // new instance.
     const mustListSelf = provider.listsAll && ports.clock.now() - this.#startedAt >= MINUTE_MS;
     if (mustListSelf && isWhole && addresses.length === 0 && view.size === 0)
       this.#report("nothing", providerListsNothing(provider));

@@ -1,5 +1,5 @@
 /**
- * How the simulator takes over `createGossip()` inside a simulated process.
+ * The hook through which the simulator replaces `createGossip()` inside a simulated process.
  * @module
  */
 import type { Tenant } from "../../../core/kernel/index.ts";

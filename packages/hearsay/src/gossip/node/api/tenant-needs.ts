@@ -1,5 +1,5 @@
 /**
- * Finds the toolkit's protocols that cannot work among the tenants of a gossip node.
+ * Detects protocols of the toolkit that cannot work as tenants of a gossip node.
  * @see docs/toolkit.md#on-a-gossip-node
  * @module
  */
@@ -36,7 +36,10 @@ const NEEDS: Partial<Record<RegisteredProtocol, Need>> = {
   randomLinks: NEIGHBOURS,
 };
 
-/** A protocol is recognized by its name and letter, which wrappers such as `Repaired` keep. */
+/**
+ * Returns an error for each tenant that lacks a protocol that it depends on. A protocol is
+ * recognized by its name and channel letter, which wrappers such as `Repaired` preserve.
+ */
 export function unmetNeeds(own: readonly Tenant[], overlay: Tenant): HearsayError[] {
   const present = new Set([overlay, ...own].map(({ name }) => name));
   return own.flatMap(({ name, wire: { channel } }) => {

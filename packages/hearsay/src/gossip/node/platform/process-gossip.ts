@@ -25,7 +25,8 @@ export function makeProcessGossip<Tenants extends readonly Tenant[]>(
   if (simulated !== undefined) return simulated.createGossip(options);
   const given = withProvider(options, (text) => providerFromText(text, "discovery", ""));
   const complete = withNetworkDefaults({ ...given, ...(given.discovery && addressesOf(given)) });
-  // The list decides which family the node advertises, unless the program has chosen an address.
+  // The list of seeds decides which address family the node advertises, unless the program has set
+  // `advertise`.
   const choice = { isAddressGuessed: given.advertise === undefined };
   const gossip = new GossipNode(complete, { ...socketPorts(), choice });
   warnOfWeakSecret(options);
