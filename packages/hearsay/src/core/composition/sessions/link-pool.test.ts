@@ -57,6 +57,18 @@ describe("at the limit of dialed links", () => {
     expect(toD(node).take()).toEqual(["release b", "dial d"]);
   });
 
+  test.for(["idle", "dead"])(
+    "a shared link whose peer is %s frees its slot and its reference",
+    (state) => {
+      const node = new ScriptedSessions({ maxDialed: 1 }).connect("b");
+      node.link("b").isShared = true;
+      if (state === "idle") node.run(60_000);
+      else node.signal("processExited", "b");
+      expect([node.timesOf("release b").length, node.machine.pool.isEmpty]).toEqual([1, true]);
+      expect(toD(node).take()).toEqual(["dial d"]);
+    },
+  );
+
   test("a waiting peer is not dialed after it has died or has dialed this node", () => {
     const waiting = () => toD(new ScriptedSessions({ maxDialed: 1 }).post("x")).run(1000);
     expect(waiting().up("d").run(5000).timesOf("dial d")).toEqual([]);
@@ -89,6 +101,11 @@ describe("at the node's limit of links", () => {
     const node = relayed().call((machine) => machine.pool.makeRoom());
     expect(node.take()).toEqual(["rest to b", "close b"]);
     expect(node.call((machine) => machine.pool.makeRoom()).take()).toEqual([]);
+    const relay = withRelays(new ScriptedSessions()).fromRelay("r1", "forward").clear();
+    const makeRoom = () => relay.call((machine) => machine.pool.makeRoom());
+    relay.run(1499);
+    makeRoom().run(1);
+    expect(makeRoom().timesOf("close r1")).toEqual([1500]);
   });
 });
 

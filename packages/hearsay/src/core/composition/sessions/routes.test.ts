@@ -60,6 +60,14 @@ describe("a direct link", () => {
     expect(node.clear().down("b").run(20).take()).toEqual(["dial b"]);
   });
 
+  test("a new expectation does not cancel an announced close", () => {
+    expect(connected().from("b", "rest").expect().down("b").run(100).take()).toEqual([]);
+  });
+
+  test("a stalled link that ends is dialed at once, not in the next round", () => {
+    expect(connected().post("x").run(1100).clear().down("b").take()).toEqual(["dial b"]);
+  });
+
   test("an announced close does not prove a route", () => {
     expect(dialing().up("b").clear().from("b", "rest").take()).toEqual([]);
   });
@@ -250,6 +258,12 @@ describe("a relayed session", () => {
     expect(fail(relayed().expect()).timesOf("ping 2 to b")).toEqual([1000]);
   });
 
+  test("stops probing a peer that has answered after the loss of a relay", () => {
+    const node = relayed().expect().fromRelay("r1", "dropped").run(1000);
+    node.from("b", "pong", { via: "r1", count: 2 }).run(60_000);
+    expect(node.machine.routes.deadline).toBe(NEVER);
+  });
+
   test("asks relays without a wait after it has lost a relay that worked", () => {
     const node = checks(relayed(), 1).post("y").clear().fromRelay("r1", "dropped");
     expect(node.take()).toEqual(["ping 2 to b", "ping 2 to b via r1"]);
@@ -290,6 +304,14 @@ describe("the wait before relays are asked", () => {
     detour();
     detour();
     expect(falseAlarm(node, 0)).toBe(2000);
+  });
+
+  test("does not grow when a link that was broken works again", () => {
+    const node = withRelays(connected());
+    falseAlarm(node, 0);
+    node.from("b", "data", { via: "r1", pieces: [piece("x")] });
+    for (let i = 0; i < 3; i++) node.run(1000).from("b", "pong", { via: "r1", count: 2 });
+    expect(falseAlarm(node.from("b", "pong"), 0)).toBe(1000);
   });
 
   test("is skipped by `hurry`, which asks relays once", () => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { NEVER, NO_PEER } from "../../kernel/index.ts";
 import { connected, FULL_BYTES, PEER_ID, piece, relayed } from "./test/scripted-sessions.ts";
 import { ScriptedSessions, withRelays } from "./test/scripted-sessions.ts";
-import { DATA, frameSize, writeFrame } from "./wire.ts";
+import { DATA, frameSize, SESSION_FRAME, SESSION_PING, writeFrame } from "./wire.ts";
 
 const KIB = 1 << 10;
 const MIB = 1 << 20;
@@ -36,8 +36,13 @@ describe("opening a session", () => {
 
   test("only a ping opens a session", () => {
     const node = new ScriptedSessions().up("b");
-    for (const type of ["pong", "data", "rest", "reset"] as const) node.from("b", type);
-    expect([node.take(), node.sessionId()]).toEqual([[], 0]);
+    for (const type of ["pong", "data", "rest", "reset"] as const) {
+      expect([node.from("b", type).take(), node.sessionId()]).toEqual([[], 0]);
+    }
+    expect([node.from("b", "ping", { to: 9 }).take(), node.sessionId()]).toEqual([
+      ["reset to b"],
+      0,
+    ]);
   });
 
   test("a frame for an unknown session gets a reset, unless it is a reset", () => {
@@ -253,6 +258,10 @@ describe("sending", () => {
     expect(since()).toBe(NEVER);
     node.run(10).post("z");
     expect(since()).toBe(60);
+    node.run(10).down("b").run(10);
+    expect(since()).toBe(70);
+    node.up("b").from("b", "pong");
+    expect(since()).toBe(80);
   });
 
   test.for([
@@ -267,7 +276,8 @@ describe("sending", () => {
 });
 
 describe("back-pressure", () => {
-  const signals = (node: ScriptedSessions) => node.take().filter((line) => /^session/.test(line));
+  const signals = (node: ScriptedSessions) =>
+    node.take().filter((line) => line.startsWith("session"));
 
   test("a tenant is full once at its limit, and free once at half of it, in every cycle", () => {
     const node = connected();
@@ -356,6 +366,28 @@ describe("the end of a session", () => {
     expect(dialing().up("b").clear().signal("processExited", "b").take()[0]).toBe("reset to b");
   });
 
+  test("a tenant that posts while it learns of the end begins a new session on the same link", () => {
+    const node = connected();
+    node.onSessionDown = () => node.machine.post(0, node.id("b"), piece("x").bytes, 1, 0, 0);
+    expect(node.signal("processExited", "b").take().slice(2)).toEqual(["ping 0 to b"]);
+    expect(node.sessionId()).toBe(2);
+  });
+
+  test("a session that has ended does not finish the work of the same input", () => {
+    const node = connected().post("x").down("b").run(20).clear();
+    node.call((machine) => {
+      machine.flush(0, node.id("b"), 1);
+      machine.handleSignal({ type: "peerDown", peer: node.id("b"), reason: "failed" });
+      machine.hurry(node.id("b"));
+    });
+    expect(node.run(5000).take()).toEqual(["sessionDown b dead", "close b"]);
+  });
+
+  test("the session of a non-member ends even if it has never had a link", () => {
+    const node = new ScriptedSessions().expect().run(100_000);
+    expect(node.timesOf("sessionDown b dead")).toEqual([60_000]);
+  });
+
   test("a death takes effect before the next frame of the same input", () => {
     const node = connected();
     node.machine.handleSignal({ type: "peerDown", peer: node.id("b"), reason: "failed" });
@@ -369,5 +401,27 @@ describe("the end of a session", () => {
     node.run(200_000);
     const times = ["b", "c", "d", "e"].map((name) => node.timesOf(`sessionDown ${name} dead`));
     expect(times).toEqual([[90_000], [90_000], [], []]);
+  });
+});
+
+describe("a node without sessions that acts as a relay", () => {
+  const ping = Uint8Array.of(SESSION_FRAME, SESSION_PING, ...new Uint8Array(16));
+  const asked = () =>
+    withRelays(new ScriptedSessions().members("b")).fromRelay("r1", "forward", "b", ping);
+
+  test("dials the receiver, and reports a failed dial", () => {
+    expect(asked().down("b").take()).toEqual(["dial b", "unreachable b to r1"]);
+  });
+
+  test("forwards the ping on the new link, and reports the end of that link", () => {
+    expect(asked().up("b").down("b").take()).toEqual([
+      "dial b",
+      "forwarded r1 to b",
+      "dropped b to r1",
+    ]);
+  });
+
+  test("forgets the ping for a dead receiver", () => {
+    expect(asked().signal("processExited", "b").take()).toEqual(["dial b", "close b"]);
   });
 });

@@ -72,6 +72,10 @@ export class ScriptedSessions {
   readonly machine: Sessions;
   readonly peers = new CountingPeers();
   readonly frames: (Header & { isPaced: boolean; isAnswer: boolean })[] = [];
+  /** The tenant of each posted message, as reported to the node. */
+  readonly posters: number[] = [];
+  /** What a tenant does while it handles `sessionDown`. */
+  onSessionDown: (() => void) | undefined;
   now = 0 as Instant;
   roundTripMs = 0;
   /** Whether random draws give their highest result. Otherwise they give their lowest. */
@@ -102,6 +106,7 @@ export class ScriptedSessions {
       deliverSession: (tenant: number, { type, peer, ...more }: SessionInput) => {
         const words = [type, this.peers.nameOf(peer), ...Object.values(more).flat()];
         this.#record(`${words.join(" ")}${tenant === 0 ? "" : " for 1"}`);
+        if (type === "sessionDown") this.onSessionDown?.();
       },
     };
     this.machine = new Sessions(
@@ -114,9 +119,6 @@ export class ScriptedSessions {
       this,
     );
   }
-
-  /** The tenant of each posted message, as the node's counters learn it. */
-  readonly posters: number[] = [];
 
   id(name: string): PeerId {
     let peer = this.#ids.get(name);
@@ -297,11 +299,11 @@ export class ScriptedSessions {
   }
 
   #onFrame(link: string, bytes: Uint8Array, isPaced: boolean, isAnswer: boolean): void {
-    const relayed = bytes[0] === wire.RELAY_FRAME ? wire.readRelayed(bytes) : undefined;
-    if (relayed !== undefined && relayed.kind !== wire.FORWARD) {
-      return this.#record(`${RELAY_KINDS[relayed.kind]} ${relayed.name} to ${link}`);
+    const envelope = bytes[0] === wire.RELAY_FRAME ? wire.readRelayed(bytes) : undefined;
+    if (envelope !== undefined && envelope.kind !== wire.FORWARD) {
+      return this.#record(`${RELAY_KINDS[envelope.kind]} ${envelope.name} to ${link}`);
     }
-    const frame = relayed?.frame ?? bytes;
+    const frame = envelope?.frame ?? bytes;
     const header = wire.readHeader(frame);
     const texts = wire.readPieces(frame).map((one) => textOf(one.bytes));
     let words: string = KINDS[header.kind]!;
@@ -309,7 +311,7 @@ export class ScriptedSessions {
     else if (header.kind === wire.DATA) words = `ack ${header.received}`;
     else if (header.kind < wire.DATA) words += ` ${header.count}`;
     this.frames.push({ ...header, isPaced, isAnswer });
-    this.#record(`${words} to ${relayed ? `${relayed.name} via ` : ""}${link}`);
+    this.#record(`${words} to ${envelope ? `${envelope.name} via ` : ""}${link}`);
   }
 
   #record(line: string): void {
