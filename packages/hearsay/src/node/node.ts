@@ -1,11 +1,13 @@
 /**
- * A member of a cluster, as an application holds it.
+ * The node: the object through which an application takes part in a cluster.
  *
- * Made by `createNode`; `start` opens the sockets. Methods that need the cluster reject or throw a
- * `HearsayError` `ERR_STATE` before `start` and after `stop`. A fault of a peer or of the network never makes
- * a method throw: it becomes an event, a counter or a rejected promise.
+ * `createNode` creates a node, and `start` opens its sockets. Before `start` and after `stop`,
+ * methods that need the cluster reject or throw with a `HearsayError` `ERR_STATE`. A failure of a
+ * peer or of the network never makes a method throw: it becomes an event, a counter or a rejected
+ * promise.
  *
- * This class is the interface and its documentation. `Lifecycle`, `Shutdown` and `Subsystems` do the work.
+ * This class holds the interface and its documentation. `Lifecycle`, `Shutdown` and `Subsystems`
+ * implement it.
  * @module
  */
 import type { HeartbeatDetection, Judgement } from "../gossip/detection/index.ts";
@@ -81,7 +83,7 @@ import type { Topic, TopicView } from "../gossip/topic/api/topic.ts";
 
 /** The result of `node.ping`. */
 export interface PingResult {
-  /** Round-trip time from the ping to its ack, in milliseconds. */
+  /** The round-trip time from the ping to its ack, in milliseconds. */
   readonly rttMs: number;
   /**
    * The payload that the member's application adds to its acks, or `undefined` if there is none.
@@ -151,8 +153,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Why other hosts cannot reach `address`, for a liveness check: the host has lost the address, or
-   * had only loopback when the node started. Otherwise `undefined`.
+   * An error that explains why other hosts cannot reach `address`, or `undefined` if there is no
+   * such problem. The host may have lost the address, or may have had only a loopback address when
+   * the node started. Use it in a liveness check.
    * @advanced
    */
   get addressError(): HearsayError | undefined {
@@ -271,19 +274,30 @@ export class HearsayNode<Metadata = unknown> {
     return shutdown.hooks.add(name, () => calls.detached(end));
   }
 
-  /** @internal Like `onClose`, for hearsay's own packages. Such a hook does not change the automatic shutdown as the program's hooks do. @deprecated Internal. */
+  /**
+   * @internal Like `onClose`, but for hearsay's own packages. The automatic shutdown does not count
+   * such a hook as one of the program's hooks.
+   * @deprecated Internal.
+   */
   addLibraryHook(name: string, end: () => unknown, hook: LibraryHook = {}): Unsubscribe {
     const { calls, shutdown } = this.#life;
     return shutdown.hooks.add(name, () => calls.detached(end), hook);
   }
 
-  /** @internal Converts the present time of this machine's clock to the time by which maps expire values. @deprecated Internal. */
+  /**
+   * @internal Converts the current time on this machine's clock to the time base in which maps
+   * expire values.
+   * @deprecated Internal.
+   */
   expiryTime(wallMs: number, isDurable: boolean): number {
     const { running, subsystems } = this.#life;
     return (running && subsystems.maps?.expiryTime(running, wallMs, isDurable)) ?? wallMs;
   }
 
-  /** @internal Counts a wait of an adapter as a pending call, until the returned function is called. @deprecated Internal. */
+  /**
+   * @internal Counts an adapter's wait as a pending call, until the returned function is called.
+   * @deprecated Internal.
+   */
   addPendingCall(): () => void {
     let end!: () => void;
     void this.#life.calls.run(() => new Promise<void>((resolve) => (end = resolve)));
@@ -292,9 +306,9 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * Lets the process exit although the node is open, which suits scripts. Pending calls still keep
-   * the process alive, but subscriptions, handlers and waiting jobs do not. When the process has nothing
-   * else to do, the node closes gracefully. A `transport` or a database pool of your own keeps its
-   * own references: for `pg`, set `allowExitOnIdle`.
+   * the process alive, but subscriptions, handlers and waiting jobs do not. When the process has
+   * nothing else to do, the node closes gracefully. A `transport` or a database pool of your own
+   * keeps its own references: for `pg`, set `allowExitOnIdle`.
    */
   unref(): this {
     this.#life.unref();
@@ -521,7 +535,8 @@ export class HearsayNode<Metadata = unknown> {
       const advice = reliable ? "split it" : "split it or send it with { reliable: true }";
       checkPayload(payload, limit, advice);
       const copy = copyOf(payload);
-      // A member's first message can overtake its answer to this node's join, and the program may reply to it.
+      // A member's first message can overtake its answer to this node's join, and the program may
+      // reply to it.
       const joins = messaging.hasMember(to) ? undefined : this.#life.pendingJoins();
       if (joins !== undefined) await joins;
       await this.#life.request("messaging", (id) => {
@@ -599,7 +614,8 @@ export class HearsayNode<Metadata = unknown> {
    */
   examine(options: AbortOptions = {}): Promise<NodeReport> {
     return this.#life.calls.abortable(() => {
-      // Callers share a running examination: many at once would take the streams that probes need.
+      // Concurrent callers share one examination, because many examinations at once would use up
+      // the streams that probes need.
       this.#examining ??= this.#life.calls
         .detached(() => examine(this.#life, this.#clock, this.#options.membership))
         .finally(() => {
@@ -610,9 +626,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Returns the halted rings and the jobs without a runner, on this node and on other members. This
-   * node does not need an open ring. Each call takes up to 2 s, and asks the next 16 members as
-   * well as the members that reported a halt before.
+   * Returns the halted rings and the jobs that no member is running, as reported by this node and
+   * by other members. This node does not need an open ring. Each call takes up to 2 s, and asks the
+   * next 16 members in rotation as well as the members that have reported a halt before.
    * @throws HearsayError `ERR_STATE`
    * @advanced
    */
@@ -920,14 +936,14 @@ export class HearsayNode<Metadata = unknown> {
    * Opens a replicated map. The map is empty until this node has synchronized with another replica
    * or loaded a snapshot, so await its `ready()` before you read.
    *
-   * Open the map at startup. A map in memory ends with the last instance that has it open, so a
-   * deployment loses a map that no new instance has opened yet.
+   * Open the map at startup. An in-memory map exists only while at least one instance has it open,
+   * so a deployment loses the map if no new instance has opened it yet.
    *
    * Values are stored as JSON by default, so a `Date` reads back as a string, even on this node and
    * regardless of `V`. A schema can revive it:
    * @example node.map(defineMap("logins", z.object({ at: z.coerce.date() })));
    * @throws HearsayError `ERR_OPTION`; `ERR_KIND` if the name is already open as another data type;
-   *   `ERR_QUEUE_FULL` if too many maps are open; `ERR_STATE` with the option `maps: false`
+   * `ERR_QUEUE_FULL` if too many maps are open; `ERR_STATE` with the option `maps: false`
    */
   map<V = unknown, Input = any>(
     name: string | ValueDefinition<"map", V, Input>,
@@ -1044,7 +1060,10 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.need("rings").views();
   }
 
-  /** @internal The agent opens rings for as long as its clients are connected. @deprecated Internal. */
+  /**
+   * @internal Lets the agent keep rings open for as long as its clients are connected.
+   * @deprecated Internal.
+   */
   get openRings(): Pick<
     Rings,
     "open" | "defaultPolicy" | "find" | "followed" | "lend" | "takeBack"
@@ -1053,7 +1072,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Returns the jobs that this node takes part in, each with its runner and its last error on this node.
+   * Returns the jobs that this node takes part in. Each entry names the member that runs the job,
+   * and has the job's last error on this node.
    * @advanced
    */
   jobs(): JobView[] {
@@ -1083,7 +1103,11 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.maps?.views() ?? [];
   }
 
-  /** @internal Like `requestTo`, for an adapter that turns to another member after a failure, which then does not count as a failed request. @deprecated Internal. */
+  /**
+   * @internal Like `requestTo`, but a failure is not counted as a failed request. It is meant for
+   * an adapter that tries another member after a failure.
+   * @deprecated Internal.
+   */
   attemptRequest<Answer>(
     member: string,
     name: string,
@@ -1095,19 +1119,31 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.calls.run(call, options) as Promise<Answer>;
   }
 
-  /** @internal The first agent has no seeds, but is the seed of the others. Call this before `start`. @deprecated Internal. */
+  /**
+   * @internal Makes this node its own seed, for the first agent, which has no seeds but is the seed
+   * of the other agents. Call this before `start`.
+   * @deprecated Internal.
+   */
   assumeOwnSeed(): void {
     this.#life.isOwnSeed = true;
   }
 
-  /** @internal For an agent that exits without a leave. Resolves with the names of the maps that could not be transferred. @deprecated Internal. */
+  /**
+   * @internal Transfers this node's maps, for an agent that exits without leaving. Resolves with
+   * the names of the maps that could not be transferred.
+   * @deprecated Internal.
+   */
   handOverMaps(limitMs: number): Promise<readonly string[]> {
     return this.#life.calls.run(
       async () => (await this.#life.subsystems.maps?.handOn(limitMs)) ?? [],
     );
   }
 
-  /** @internal Lets the agent make the views one by one, because each view lists all replicas. @deprecated Internal. */
+  /**
+   * @internal Lets the agent create the views of maps one at a time, because each view lists all
+   * replicas.
+   * @deprecated Internal.
+   */
   heldMaps(): { readonly name: string; view(): MapView }[] {
     return this.#life.subsystems.maps?.held() ?? [];
   }

@@ -1,6 +1,6 @@
 /**
- * The arguments of the running call of `Membership.handle`, which the parts that send read from here.
- * It has a file of its own because `membership.ts` imports those parts.
+ * Holds the arguments of the current call of `Membership.handle`, for the components that send
+ * messages. The class has its own file because `membership.ts` imports those components.
  * @module
  */
 import { NEVER } from "../../core/kernel/index.ts";
@@ -8,8 +8,8 @@ import type { Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
 import type { MembershipMessage } from "./wire.ts";
 
 export class CurrentCall {
-  // Initialised with a number: V8 would box the value at each call if the field had ever held
-  // another type.
+  // This field is initialized with a number, because V8 would box the value on each call if the
+  // field had ever held another type.
   now: Instant = NEVER;
   rng!: Rng;
   effects!: TenantEffects<MembershipMessage>;

@@ -12,17 +12,23 @@ import { viewOf } from "./members/member.ts";
 import type { Member, MemberView } from "./members/member.ts";
 import type { Informant, Reason } from "./reasons.ts";
 
-/** A suspicion that is running. */
+/** A suspicion that is in progress. */
 export interface RunningSuspicion {
   readonly startedAt: Instant;
-  /** The first accuser, and the members that have confirmed it since. */
+  /**
+   * The member that first raised the suspicion. `confirmedBy` lists the members that have confirmed
+   * it since.
+   */
   readonly by: string;
   readonly confirmedBy: readonly string[];
   /** The number of confirmations that reduce the timeout to its minimum. */
   readonly confirmationsNeeded: number;
-  /** When the member is declared dead, unless it refutes or the timeout changes. */
+  /**
+   * The time at which the member is declared dead, unless it refutes the suspicion or the timeout
+   * changes.
+   */
   readonly deadline: Instant;
-  /** Time added because this node was itself delayed. */
+  /** The time that was added to the timeout because this node was itself delayed. */
   readonly excusedMs: number;
 }
 
@@ -36,7 +42,7 @@ export interface Explanation {
   /** The member's latest changes, oldest first. */
   readonly history: readonly HistoryEntry[];
   readonly suspicion: RunningSuspicion | undefined;
-  /** Set if the member is dead and the node still tries to reach it. */
+  /** The attempts to reconnect, if the member is dead and the node still tries to reach it. */
   readonly lost: LostMember | undefined;
   /** Gossip about the member up to this incarnation is ignored. */
   readonly forgottenUpTo: Incarnation | undefined;
@@ -44,7 +50,10 @@ export interface Explanation {
   readonly localHealth: number;
 }
 
-/** All that this node knows of `name`, or `undefined` if that is nothing. */
+/**
+ * Returns everything that this node knows about the member `name`, or `undefined` if it knows
+ * nothing.
+ */
 export function explain(
   name: string,
   member: Member | undefined,
@@ -78,7 +87,8 @@ function runningSuspicion(member: Member, suspicions: Suspicions): RunningSuspic
   return { startedAt, by, confirmedBy: names, confirmationsNeeded, deadline, excusedMs };
 }
 
-// Explanations as English sentences, from the view of the observing node.
+// The rest of this file formats explanations as English sentences, from the observing node's point
+// of view.
 
 type ProbeFailed = Extract<Reason, { readonly type: "probeFailed" }>;
 
@@ -125,7 +135,7 @@ export function reasonWords(reason: Reason): string {
     case "nameTaken":
       return `another node uses its name (${source(reason.from)})`;
     default:
-      // A reason of a newer library is shown by its type.
+      // For an unknown reason from a newer version of the library, show only the type.
       return (reason as { type: string }).type;
   }
 }
@@ -248,7 +258,7 @@ function confirmed(names: readonly string[]): string {
   return names.length === 0 ? "" : `, confirmed by ${names.join(", ")}`;
 }
 
-/** The source of a claim, as the end of a sentence. */
+/** Describes the source of a claim in a phrase that can end a sentence. */
 function sourceClause(from: Informant): string {
   return from.via === "gossip" ? `from ${nameOf(from)}` : `through a ${source(from)}`;
 }

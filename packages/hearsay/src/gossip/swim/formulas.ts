@@ -19,8 +19,8 @@ export function suspicionTimeout(mult: number, n: number, intervalMs: number): n
 }
 
 /**
- * The suspicion timeout after `confirmations` of `needed`. It falls logarithmically from `maxMs` to
- * `minMs`.
+ * Returns the suspicion timeout after `confirmations` of the `needed` confirmations have arrived.
+ * The timeout falls logarithmically from `maxMs` to `minMs`.
  * @see Lifeguard §III.B
  */
 export function shrunkTimeout(
@@ -31,12 +31,13 @@ export function shrunkTimeout(
 ): number {
   if (confirmations >= needed) return minMs;
   const share = logarithm(confirmations + 1) / logarithm(needed + 1);
-  // Rounding can put an exact millisecond just below its value, so a millionth is added.
+  // A rounding error can put a whole number of milliseconds just below its true value, so add a
+  // millionth before truncating.
   const ms = Math.floor(maxMs - share * (maxMs - minMs) + 1e-6);
   return Math.max(minMs, ms);
 }
 
-/** `trunc(max(1, log10(max(1, n))) * 1000)`. */
+/** Computes `trunc(max(1, log10(max(1, n))) * 1000)`. */
 export function suspicionScale(n: number): number {
   let power = 10;
   let thousands = 1000;
@@ -57,8 +58,8 @@ export function suspicionScale(n: number): number {
 }
 
 /**
- * The factor on the push/pull interval: 1 up to 32 members (memberlist's `pushPullScaleThreshold`),
- * then one more with each doubling.
+ * Returns the multiplier for the push/pull interval. It is 1 for up to 32 members (memberlist's
+ * `pushPullScaleThreshold`), and increases by 1 each time the cluster size doubles.
  */
 export function pushPullScale(n: number): number {
   let scale = 1;
@@ -67,8 +68,8 @@ export function pushPullScale(n: number): number {
 }
 
 /**
- * The natural logarithm of a whole number from 1 on, by the series of `ln(i / (i - 1))` in `1 / (2i - 1)`:
- * additions and divisions alone, which give the same bits in every engine.
+ * Computes the natural logarithm of a positive integer by summing the series of `ln(i / (i - 1))`
+ * in `1 / (2i - 1)`. It uses only basic arithmetic, which gives the same bits in every engine.
  */
 export function logarithm(n: number): number {
   let sum = 0;
@@ -83,18 +84,18 @@ export function logarithm(n: number): number {
   return sum;
 }
 
-/** The first term left out is below 1e-18, at its largest, for i = 2. */
+/** The first omitted term is largest for i = 2, and even then is below 1e-18. */
 const SERIES_TERMS = 35;
 
 /**
- * `10 ** (i / 1000)` for i in 0..999: the scale of n is at least `thousands + i` when
+ * The values `10 ** (i / 1000)` for i in 0..999. The scale of n is at least `thousands + i` when
  * `n >= power * STEPS[i]`.
  *
- * Made by multiplication alone, which gives the same bits in every engine; the error that adds up is
- * below 1e-12 of a step. Apart from i = 0, where the product is exact, the true thresholds are irrational,
- * and up to 1,000,000 none comes nearer than 2e-5 to a whole number, so that no comparison with a whole n
- * can go wrong. The test proves it in big integers, at both sides of every threshold: the scale of n
- * is s when `10 ** s <= n ** 1000 < 10 ** (s + 1)`.
+ * The table is computed by multiplication alone, which gives the same bits in every engine. The
+ * accumulated error is below 1e-12 of a step. Apart from i = 0, where the product is exact, the
+ * true thresholds are irrational, and up to 1,000,000 none is closer than 2e-5 to an integer, so no
+ * comparison with an integer n can go wrong. The test proves this with big integers on both sides
+ * of every threshold: the scale of n is s when `10 ** s <= n ** 1000 < 10 ** (s + 1)`.
  */
 const STEPS: Float64Array = /* @__PURE__ */ thousandStepsToTen();
 

@@ -1,10 +1,10 @@
 /**
  * Hooks with which an application decides which nodes become members.
  *
- * The machine calls them synchronously, and their answers are part of its behaviour: an answer must
- * depend on the arguments alone, be quick, and not throw. With a hook that uses the clock or a
- * database, a recording cannot be replayed. A refusal is counted, and the refused node is not
- * informed.
+ * The state machine calls the hooks synchronously, and their results affect its behaviour. A hook
+ * must therefore depend only on its arguments, return quickly, and not throw. If a hook uses the
+ * clock or a database, a recording cannot be replayed. A refusal is counted, and the refused node
+ * is not informed.
  * @see memberlist's AliveDelegate and MergeDelegate
  * @module
  */
@@ -53,7 +53,7 @@ export function candidateOf(
   return { name, address, incarnation, tags: tagsOf(meta), meta, versions, channels };
 }
 
-/** The veto on a received state, if there is one. */
+/** Returns a failure if `admitMerge` rejects the state that was received in a join. */
 export function mergeVeto(
   state: RemoteState,
   from: Address,

@@ -11,7 +11,9 @@ import type { TcpPingResult } from "./probing/tcp-pinger.ts";
 /** The node from which this node received a claim. It need not be the claim's subject or origin. */
 export interface Informant {
   readonly via: "gossip" | "pushPull";
-  /** The source of the packet or stream; an address proves no identity. */
+  /**
+   * The source address of the packet or stream. An address does not prove the sender's identity.
+   */
   readonly address: Address;
   /** The member at that address, if one is known. */
   readonly name: string | undefined;
@@ -52,7 +54,7 @@ export type Reason =
       readonly type: "probeFailed";
       readonly seq: ProbeSeq;
       readonly startedAt: Instant;
-      /** The timeout for a direct ack, and for the whole round. */
+      /** The timeout for a direct ack. `intervalMs` is the timeout for the whole round. */
       readonly timeoutMs: number;
       readonly intervalMs: number;
       /** The names of the members that were asked to relay the ping. */
@@ -64,7 +66,7 @@ export type Reason =
       readonly tcp: TcpPingResult;
       /** The local health score when the round began; 0 is healthy. */
       readonly localHealth: number;
-      /** Milliseconds added because this node was itself delayed. */
+      /** The milliseconds that were added to the round because this node was itself delayed. */
       readonly excusedMs: number;
     }
   /** Another node suspects the member. */
@@ -90,7 +92,7 @@ export type Reason =
       readonly confirmedBy: readonly string[];
       readonly confirmationsNeeded: number;
       readonly timeoutMs: number;
-      /** Milliseconds added because this node was itself delayed. */
+      /** The milliseconds that were added to the timeout because this node was itself delayed. */
       readonly excusedMs: number;
     }
   /** Another node has declared the member dead. */

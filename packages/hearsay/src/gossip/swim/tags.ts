@@ -1,12 +1,12 @@
 /**
- * A member's metadata: tags, written as Serf writes them.
+ * A member's metadata consists of tags, encoded in Serf's format.
  *
- *     ff 82 a2 "dc" a4 "east" a4 "role" a3 "web"      0xFF, then a map of strings
- *     "web"                                          before Serf's protocol 3: the role, nothing else
+ *     ff 82 a2 "dc" a4 "east" a4 "role" a3 "web"    0xFF, then a map of strings
+ *     "web"                                         before Serf's protocol 3: only the role
  *
- * Two tags belong to hearsay. `hs` lists the channels that a node reads, such as `mt`: a node
- * without it is a plain memberlist or Serf node, and gets only messages that such nodes understand.
- * `hc` names the cluster, if it has a name.
+ * Two tags belong to hearsay. `hs` lists the channels that a node reads, such as `mt`. A node
+ * without this tag is a plain memberlist or Serf node, and gets only messages that such nodes
+ * understand. `hc` holds the name of the cluster, if the cluster has one.
  * @module
  */
 import { decodeUtf8, Reader, textMap, Writer } from "../../core/codec/index.ts";
@@ -25,25 +25,31 @@ import {
 import type { Channel, ChannelSet } from "../../core/kernel/index.ts";
 import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
 
-/** Tags of a member. */
+/** The tags of a member. */
 export type Tags = ReadonlyMap<string, string>;
 
 /**
- * Bytes of this node's tags and metadata, encoded, without the tag `hs`: memberlist's
- * `MetaMaxSize`. More are refused with `ERR_META_TOO_LARGE`.
+ * The encoded size in bytes of this node's tags and metadata, excluding the `hs` tag (memberlist's
+ * `MetaMaxSize`). Larger metadata is refused with `ERR_META_TOO_LARGE`.
  */
 export const MAX_META_BYTES = 512;
 
-/** Key of the tag that says which channels a node reads. */
+/** The key of the tag that lists the channels that a node reads. */
 export const CAPABILITY_TAG = "hs";
 
-/** The capability of a node that does not know its cluster yet. */
+/** The capability that a node announces while it has not yet found its cluster. */
 export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 
-/** Whether a member will exit soon. A member without this state does not know that members can drain. @internal */
+/**
+ * Whether a member will exit soon. A member that announces neither state does not support draining.
+ * @internal
+ */
 export type DrainState = "serving" | "draining";
 
-/** A letter after the channels of the capability tag. It has no bit in a `ChannelSet`. */
+/**
+ * The letter for each drain state, which follows the channels in the capability tag. These letters
+ * have no bits in a `ChannelSet`.
+ */
 export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F", draining: "G" };
 
 /**
@@ -58,30 +64,34 @@ export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = {
   eventLoop: "I",
 };
 
-/** Key of the tag that names the member's cluster. */
+/** The key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
 
-// An eighth of `MAX_META_BYTES`, which it shares with the tags.
-/** Bytes of the name of a cluster in UTF-8. */
+// The limit is an eighth of `MAX_META_BYTES`, because the cluster name shares that space with the
+// tags.
+/** The length of a cluster name, in bytes of UTF-8. */
 export const MAX_CLUSTER_BYTES = 64;
 
 /** The tag under which Serf shows metadata that is a bare role. */
 const ROLE_TAG = "role";
 
 /**
- * Serf's `tagMagicByte`. It distinguishes a map of tags from a bare role: no UTF-8 text starts with
- * it.
+ * Serf's `tagMagicByte`. It distinguishes a map of tags from a bare role, because no UTF-8 string
+ * starts with this byte.
  */
 const TAGS_BYTE = 0xff;
 
-/** Tags of a member. Each has at least two bytes. */
+/**
+ * The number of tags of a member. It follows from the size of the metadata, because each tag takes
+ * at least two bytes.
+ */
 const MAX_TAGS = MAX_META_RECEIVED_BYTES / 2;
 
 const TAGS: Field<Tags> = textMap(MAX_TAGS, MAX_META_RECEIVED_BYTES);
 
 /**
- * Metadata for `tags`, keys in byte order.
- * @throws HearsayError `ERR_META_TOO_LARGE` beyond `MAX_META_BYTES`
+ * Encodes `tags` as metadata, with the keys in byte order.
+ * @throws HearsayError `ERR_META_TOO_LARGE` if the size exceeds `MAX_META_BYTES`
  */
 export function encodeTags(tags: Tags): Uint8Array {
   // The tag `hs` does not count, so all tags that fit in Serf fit here. memberlist checks the limit
@@ -103,7 +113,8 @@ export function encodeTags(tags: Tags): Uint8Array {
 }
 
 /**
- * The tags in `meta`. As in Serf, metadata without the leading 0xFF is the tag `role`.
+ * Decodes the tags in `meta`. As in Serf, metadata without the leading 0xFF is the value of the
+ * `role` tag.
  * @throws DecodeError for metadata in another format
  */
 export function decodeTags(meta: Uint8Array | undefined): Tags {
@@ -113,7 +124,10 @@ export function decodeTags(meta: Uint8Array | undefined): Tags {
   return TAGS.read(new Reader(meta, 1));
 }
 
-/** The channels that a member's metadata announces; none if it has another format. */
+/**
+ * Returns the channels that a member's metadata announces, or no channels if the metadata has
+ * another format.
+ */
 export function channelsIn(meta: Uint8Array | undefined): ChannelSet {
   const letters = ownTag(meta, CAPABILITY_TAG);
   return letters === undefined ? NO_CHANNELS : parseChannels(letters);
@@ -127,8 +141,9 @@ export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefin
 }
 
 /**
- * Whether the metadata shows hearsay before 0.5. Only `createNode` makes nodes with a directory, and
- * since 0.5 each of them has a drain letter, whatever its options.
+ * Returns whether the metadata comes from a hearsay version before 0.5. Only `createNode` creates
+ * nodes with a directory, and since 0.5 each such node announces a drain letter, whatever its
+ * options.
  */
 export function isOldVersion(meta: Uint8Array | undefined): boolean {
   const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
@@ -136,17 +151,23 @@ export function isOldVersion(meta: Uint8Array | undefined): boolean {
   return !letters.includes(DRAIN_LETTERS.serving) && !letters.includes(DRAIN_LETTERS.draining);
 }
 
-/** Whether the channels show hearsay 0.1 or 0.2: messaging, and no letter about the directory. */
+/**
+ * Returns whether the channels come from hearsay 0.1 or 0.2, which announce messaging but neither
+ * `HAS_DIRECTORY` nor `OMITS_DIRECTORY`.
+ */
 function predatesDirectory(channels: ChannelSet): boolean {
   const has = (letter: Channel): boolean => (channels & channelBit(letter)) !== 0;
   return has(registeredChannel("messaging")) && !has(HAS_DIRECTORY) && !has(OMITS_DIRECTORY);
 }
 
-/** The remedy for old peers. @internal */
+/** The upgrade instructions for a cluster with peers that run hearsay before 0.5. @internal */
 export const UPGRADE_PATH =
   "Upgrade the whole cluster to 0.3 if it is older, then to 0.5, then to 0.6";
 
-/** What a member declares, or `undefined` if it does not support degradation. A drain letter implies that support. */
+/**
+ * Returns the condition that a member declares, or `undefined` if the member does not support
+ * degradation. A drain letter implies that support.
+ */
 export function conditionIn(meta: Uint8Array): DegradedReason | "healthy" | undefined {
   const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
   if (letters.includes(DEGRADED_LETTERS.network)) return "network";
@@ -160,7 +181,10 @@ export function clusterIn(meta: Uint8Array | undefined): string | undefined {
   return ownTag(meta, CLUSTER_TAG);
 }
 
-/** `undefined` if the metadata has another format. */
+/**
+ * Returns the value of one tag, or `undefined` if the tag is missing or the metadata has another
+ * format.
+ */
 function ownTag(meta: Uint8Array | undefined, key: string): string | undefined {
   if (meta === undefined || meta[0] !== TAGS_BYTE) return undefined;
   try {

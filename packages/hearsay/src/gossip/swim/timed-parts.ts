@@ -7,7 +7,10 @@ import type { Instant, Rng } from "../../core/kernel/index.ts";
 
 interface Part {
   readonly deadline: Instant;
-  /** Only for timeouts that wait for other members: adds the time by which this node was late. */
+  /**
+   * Extends the timeouts by the time for which this node was delayed. Only parts that wait for
+   * other members implement this method.
+   */
   extendDeadlines?(lateMs: number, now: Instant): void;
 }
 
@@ -21,7 +24,7 @@ export class TimedParts {
     this.#parts = parts;
   }
 
-  /** The earliest deadline of all parts but one. */
+  /** Returns the earliest deadline of all parts except `excluded`. */
   earliestWithout(excluded: Part): Instant {
     let earliest = NEVER;
     for (const [part] of this.#parts) {

@@ -1,12 +1,12 @@
 /**
- * Version vectors: the versions of memberlist's protocol, and of its application, that a member
- * supports.
+ * A member's version vector lists the versions that it supports, both of memberlist's protocol and
+ * of the application protocol on top, such as Serf's.
  *
- *     01 05 02 │ 02 05 04      minimum, maximum and current protocol │ the same of the application (Serf's)
+ *     01 05 02 │ 02 05 04      minimum, maximum and current version: memberlist │ application
  *
- * hearsay sends those of a Serf agent, so that no peer considers it outdated. It uses version 4 of
- * Serf, not 5: agents up to 0.8.0 do not know 5, and would refuse it. A peer's features depend on
- * its greatest version, not on its current one.
+ * hearsay sends the vector of a Serf agent, so that no peer considers it outdated. It uses Serf's
+ * version 4 rather than 5, because agents up to 0.8.0 do not know version 5 and would refuse the
+ * node. A peer's features depend on its maximum version, not on its current version.
  * @see docs/wire/memberlist.md, protocol versions
  * @module
  */
@@ -14,8 +14,8 @@ import { checkInteger } from "../../core/kernel/index.ts";
 import { VERSION_BYTES } from "./wire.ts";
 
 /**
- * memberlist's `ProtocolVersionMin`, `ProtocolVersionMax` and `ProtocolVersion2Compatible`; then
- * Serf's minimum, maximum and default.
+ * The default vector: memberlist's `ProtocolVersionMin`, `ProtocolVersionMax` and
+ * `ProtocolVersion2Compatible`, followed by Serf's minimum, maximum and default versions.
  */
 export const OWN_VERSIONS: Uint8Array = /* @__PURE__ */ Uint8Array.of(1, 5, 2, 2, 5, 4);
 
@@ -30,7 +30,7 @@ export interface ApplicationVersions {
   readonly current: number;
 }
 
-/** Whether the application on top uses Serf's protocol. */
+/** Returns whether the application protocol on top of memberlist is Serf's. */
 export function areSerfs(application: ApplicationVersions | undefined): boolean {
   const [, , , least, most] = OWN_VERSIONS;
   return application === undefined || (application.least === least && application.most === most);
@@ -40,7 +40,8 @@ export function areSerfs(application: ApplicationVersions | undefined): boolean 
 export const LATEST_PROTOCOL = 5;
 
 /**
- * The vector of a node whose application has these versions; by default a Serf agent's.
+ * Returns the version vector of a node whose application has these versions. The default is the
+ * vector of a Serf agent.
  * @param protocol the highest version of memberlist's protocol to announce
  */
 export function ownVersions(
@@ -65,7 +66,7 @@ export function ownVersions(
 const MIN = 0;
 const MAX = 1;
 const CURRENT = 2;
-/** Offset of the application's versions. */
+/** The offset of the application's versions in the vector. */
 const APPLICATION = 3;
 
 // The protocol versions that introduced these features; memberlist compares `PMax` with them.
@@ -74,7 +75,7 @@ const KNOWS_NACKS = 4;
 const KNOWS_CHECKSUMS = 5;
 
 /**
- * Whether a member with these versions can be accepted. With a missing vector, or one of zeros,
+ * Whether a member with these versions can be accepted. If the vector is missing or contains zeros,
  * every peer that learns of the member would refuse all further state exchanges.
  */
 export function areValidVersions(versions: Uint8Array): boolean {
@@ -104,7 +105,7 @@ export function knowsChecksums(versions: Uint8Array): boolean {
   return (versions[MAX] ?? 0) >= KNOWS_CHECKSUMS;
 }
 
-/** What the check of versions needs to know of a node. */
+/** The fields of a member that the version check needs. */
 export interface VersionedMember {
   readonly name: string;
   readonly isAlive: boolean;
@@ -112,8 +113,8 @@ export interface VersionedMember {
 }
 
 /**
- * The name of a node whose version is not supported by all alive ones, or `undefined` if there is
- * none. A missing vector counts as zeros, as in memberlist.
+ * Returns the name of a node whose current version is not supported by all alive nodes, or
+ * `undefined` if there is none. A missing vector counts as zeros, as in memberlist.
  */
 export function incompatibleNode(nodes: readonly VersionedMember[]): string | undefined {
   for (const first of [0, APPLICATION]) {
@@ -132,7 +133,7 @@ export function incompatibleNode(nodes: readonly VersionedMember[]): string | un
   return undefined;
 }
 
-/** Whether two byte arrays are equal. `undefined` equals an empty one. */
+/** Whether two byte arrays are equal. `undefined` equals an empty array. */
 export function equalBytes(a: Uint8Array | undefined, b: Uint8Array): boolean {
   if (a === undefined || a.length !== b.length) return (a?.length ?? 0) === b.length;
   for (let i = 0; i < b.length; i++) {

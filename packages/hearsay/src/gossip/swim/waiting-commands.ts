@@ -1,7 +1,7 @@
 /**
- * Leaves and changes of tags, which wait until this node's claim has been gossiped often enough.
- * The gossip queue has one entry for this node, and a newer claim replaces it, so all waiting
- * commands finish together.
+ * Tracks the `leave` and `setTags` commands that are waiting until this node's claim has been
+ * gossiped often enough. The gossip queue has one entry for this node, which each newer claim
+ * replaces, so all waiting commands finish together.
  * @module
  */
 import { earlier, HearsayError, later, NEVER } from "../../core/kernel/index.ts";
@@ -11,14 +11,14 @@ import type { CurrentCall } from "./current-call.ts";
 import type { MembershipOutcome } from "./events.ts";
 
 /**
- * Joins in flight, and separately leaves and changes of tags. More are refused with
- * `ERR_QUEUE_FULL`. Only a loop that does not await these calls reaches the limit.
+ * Joins, leaves and changes of tags in flight, each counted separately. Further calls are refused
+ * with `ERR_QUEUE_FULL`. Only a loop that does not await these calls reaches the limit.
  */
 const MAX_WAITING_COMMANDS = 256;
 
 interface Queue {
   readonly ids: number[];
-  /** Each new command extends the deadline. */
+  /** The deadline for all commands in the queue. Each new command extends it. */
   deadline: Instant;
 }
 
@@ -56,7 +56,10 @@ export class WaitingCommands {
     this.updates.deadline = later(this.#call.now, this.#config.updateTimeoutMs);
   }
 
-  /** Finishes all commands if the claim needs no more gossip, and otherwise those that time out. */
+  /**
+   * Finishes all commands if the claim needs no more gossip. Otherwise it finishes only the
+   * commands that have timed out.
+   */
   settle(isSpread: boolean): void {
     const { now, effects } = this.#call;
     for (const id of takeDue(this.updates, isSpread, now)) {

@@ -1,12 +1,12 @@
 /**
- * memberlist's messages, field by field: what members say about each other.
+ * Defines memberlist's wire messages, field by field.
  *
  *     packets   ping · indirect ping · ack · nack · suspect · alive · dead
  *     streams   ping · ack · err · push/pull (header, node rows, user state)
  *
- * Tables list the fields in the order of Go's declarations, which matters for peers that write structs as
- * arrays. Addresses stay raw bytes: memberlist takes the 4-byte and the 16-byte form of one IPv4 address
- * for two addresses.
+ * The field tables follow the order of the Go declarations, which matters for peers that encode
+ * structs as arrays. Addresses are kept as raw bytes, because memberlist treats the 4-byte and the
+ * 16-byte form of one IPv4 address as different addresses.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -31,48 +31,54 @@ import type { FastBody, Field, Reader, WireMessage } from "../../core/codec/inde
 import { MAX_NAME_BYTES } from "../../core/kernel/index.ts";
 import type { Incarnation, Message, MessageType, ProbeSeq } from "../../core/kernel/index.ts";
 
-// The limits on received data are a few times what peers send. They bound the memory of bad input.
+// The limits on received data are a few times larger than what peers send. They bound the memory
+// that bad input can consume.
 /**
- * Bytes of received metadata. Senders are limited to 512 bytes, but memberlist's receivers accept
- * any length.
+ * The size in bytes of received metadata. Senders are limited to 512 bytes, but memberlist's
+ * receivers accept any length.
  */
 export const MAX_META_RECEIVED_BYTES = 2048;
 
-/** Bytes of the payload of a received ack. Serf's coordinates need about 130. */
+/** The size in bytes of the payload of a received ack. Serf's coordinates need about 130 bytes. */
 export const MAX_ACK_PAYLOAD_BYTES = 2048;
 
 /**
- * Bytes of the payload that a program can put on acks. More are refused with
- * `ERR_MESSAGE_TOO_LARGE`, or counted as `ackPayloadTooLarge`, and the old payload stays. An ack
- * must fit into a packet.
+ * The size in bytes of the payload that a program can attach to acks, which must fit into a packet.
+ * A larger payload is refused with `ERR_MESSAGE_TOO_LARGE`, or counted as `ackPayloadTooLarge`, and
+ * the previous payload stays in use.
  */
 export const MAX_OWN_ACK_PAYLOAD_BYTES = 512;
 
-/** Bytes of the text of a received error reply. */
+/** The size in bytes of the text of a received error reply. */
 export const MAX_ERROR_BYTES = 1024;
 
-/** Members in one push/pull: memberlist's `maxPushStateNodes`. */
+/** The number of members in one push/pull exchange (memberlist's `maxPushStateNodes`). */
 export const MAX_PUSH_PULL_NODES = 1_048_576;
 
-/** Bytes of user state in one push/pull: memberlist's `maxPushStateBytes`. */
+/**
+ * The size in bytes of the user state in one push/pull exchange (memberlist's `maxPushStateBytes`).
+ */
 export const MAX_USER_STATE_BYTES: number = 20 * 1024 * 1024;
 
 /**
- * Length of the version vector: PMin, PMax, PCur, DMin, DMax, DCur. One to five bytes crash
- * memberlist 0.2.2, so they are refused. An empty vector is read.
+ * The length of the version vector: PMin, PMax, PCur, DMin, DMax, DCur. A vector of one to five
+ * bytes crashes memberlist 0.2.2, so it is refused. An empty vector can be decoded.
  */
 export const VERSION_BYTES = 6;
 
 /**
- * Asks whether a node is alive. The answer is an ack, or none if the node there has another name
- * than `node`.
+ * Asks whether a node is alive. The receiver answers with an ack, unless its name differs from
+ * `node`.
  */
 export interface Ping extends Message {
   readonly type: "ping";
   readonly seq: ProbeSeq;
-  /** Name of the intended node; empty for any node. */
+  /** The name of the intended receiver, or an empty string for any node. */
   readonly node: string;
-  /** Where the ack goes, 4 or 16 bytes; empty means the sender of the datagram. */
+  /**
+   * The IP address to send the ack to, in 4 or 16 bytes. If it is empty, the ack goes to the sender
+   * of the datagram.
+   */
   readonly sourceAddr: Uint8Array;
   readonly sourcePort: number;
   readonly sourceNode: string;
@@ -82,13 +88,16 @@ export interface Ping extends Message {
 export interface IndirectPing extends Message {
   readonly type: "indirectPing";
   readonly seq: ProbeSeq;
-  /** Address of the node to ping: 4 or 16 bytes. */
+  /** The IP address of the node to ping, in 4 or 16 bytes. */
   readonly target: Uint8Array;
   readonly port: number;
   readonly node: string;
-  /** Whether a nack is wanted when no ack comes. */
+  /** Whether the sender wants a nack if the target does not answer. */
   readonly nack: boolean;
-  /** Where the answers go, 4 or 16 bytes; empty means the sender of the datagram. */
+  /**
+   * The IP address to send the ack or nack to, in 4 or 16 bytes. If it is empty, they go to the
+   * sender of the datagram.
+   */
   readonly sourceAddr: Uint8Array;
   readonly sourcePort: number;
   readonly sourceNode: string;
@@ -98,7 +107,7 @@ export interface IndirectPing extends Message {
 export interface Ack extends Message {
   readonly type: "ack";
   readonly seq: ProbeSeq;
-  /** `undefined` is Go's nil. */
+  /** The application's payload. `undefined` corresponds to Go's nil. */
   readonly payload: Uint8Array | undefined;
 }
 
@@ -115,7 +124,7 @@ export interface Suspect extends Message {
   readonly type: "suspect";
   readonly incarnation: Incarnation;
   readonly node: string;
-  /** The accuser. */
+  /** The name of the member that suspects `node`. */
   readonly from: string;
 }
 
@@ -132,16 +141,16 @@ export interface Alive extends Message {
   readonly type: "alive";
   readonly incarnation: Incarnation;
   readonly node: string;
-  /** 4 or 16 bytes. */
+  /** The member's IP address, in 4 or 16 bytes. */
   readonly addr: Uint8Array;
   readonly port: number;
-  /** `undefined` is Go's nil. */
+  /** The member's metadata. `undefined` corresponds to Go's nil. */
   readonly meta: Uint8Array | undefined;
-  /** Six bytes, or none if the peer sends no versions. */
+  /** The version vector of six bytes. It is empty if the peer sends no versions. */
   readonly versions: Uint8Array;
 }
 
-/** Why a stream was refused. */
+/** The reply that explains why a stream was refused. */
 export interface ErrorReply extends Message {
   readonly type: "err";
   readonly error: string;
@@ -164,19 +173,19 @@ export interface PushPullHeader {
 /** One node in a push/pull. */
 export interface PushNodeState {
   readonly name: string;
-  /** 4 or 16 bytes. */
+  /** The node's IP address, in 4 or 16 bytes. */
   readonly addr: Uint8Array;
   readonly port: number;
-  /** `undefined` is Go's nil. */
+  /** The node's metadata. `undefined` corresponds to Go's nil. */
   readonly meta: Uint8Array | undefined;
   readonly incarnation: Incarnation;
-  /** One of `NODE_STATE`, or a value of a later version. */
+  /** A value of `NODE_STATE`, or a value that a later protocol version has added. */
   readonly state: number;
-  /** Six bytes, or none if the peer sends no versions. */
+  /** The version vector of six bytes. It is empty if the peer sends no versions. */
   readonly versions: Uint8Array;
 }
 
-/** States of a node in a push/pull. `left` exists since memberlist 0.1.6. */
+/** The states of a node in a push/pull. `left` was added in memberlist 0.1.6. */
 export const NODE_STATE = { alive: 0, suspect: 1, dead: 2, left: 3 } as const;
 
 const SEQ = /* @__PURE__ */ uint32<ProbeSeq>();
@@ -263,7 +272,7 @@ export const ALIVE: WireMessage<Alive> = memberlistMessage<Alive>(TYPE_BYTE.aliv
   versions: named("Vsn", optionalFixedBytes(VERSION_BYTES)),
 });
 
-/** Sent only on streams, so it is not in `MEMBERSHIP_MESSAGES`. */
+/** The error reply. It is sent only on streams, so it is not in `MEMBERSHIP_MESSAGES`. */
 export const ERROR_REPLY: WireMessage<ErrorReply> = memberlistMessage<ErrorReply>(
   TYPE_BYTE.err,
   "err",
@@ -272,7 +281,7 @@ export const ERROR_REPLY: WireMessage<ErrorReply> = memberlistMessage<ErrorReply
   },
 );
 
-/** What membership sends and reads in packets. */
+/** The messages that membership sends and receives in packets. */
 export const MEMBERSHIP_MESSAGES: readonly MessageType<MembershipMessage>[] = [
   PING,
   INDIRECT_PING,
@@ -283,7 +292,7 @@ export const MEMBERSHIP_MESSAGES: readonly MessageType<MembershipMessage>[] = [
   ALIVE,
 ];
 
-/** The head of a state exchange. */
+/** The header of a state exchange. */
 export const PUSH_PULL_HEADER: Field<PushPullHeader> = struct<PushPullHeader>({
   nodes: named("Nodes", int(0, MAX_PUSH_PULL_NODES, "tooMany")),
   userStateBytes: named("UserStateLen", int(0, MAX_USER_STATE_BYTES, "tooLarge")),
@@ -303,15 +312,19 @@ export const PUSH_NODE_STATE: Field<PushNodeState> = /* @__PURE__ */ fastRow(
   }),
 );
 
-// Twice `MAX_META_RECEIVED_BYTES`, the largest field.
-/** Bytes of a header or row on a stream, with room for fields of later versions. */
+// The limit is twice `MAX_META_RECEIVED_BYTES`, which is the size of the largest field.
+/**
+ * The size in bytes of a header or row on a stream. The limit leaves space for fields that later
+ * versions may add.
+ */
 export const MAX_STREAM_STRUCT_BYTES = 4096;
 
 /** The type bytes of the streams that membership answers, after decompression. */
 export const MEMBERSHIP_STREAMS: readonly number[] = [TYPE_BYTE.ping, TYPE_BYTE.pushPull];
 
 // An idle node sends only pings, acks and the rows of state exchanges, so these have hand-written
-// codecs. They read the usual layout, with all keys in byte order, and leave any other to the table.
+// codecs. The codecs read the usual layout, with all keys in byte order, and fall back to the
+// table-driven codec for any other layout.
 
 const KEY_ADDR = /* @__PURE__ */ structKey("Addr");
 const KEY_INCARNATION = /* @__PURE__ */ structKey("Incarnation");
@@ -327,9 +340,11 @@ const KEY_SOURCE_PORT = /* @__PURE__ */ structKey("SourcePort");
 const KEY_STATE = /* @__PURE__ */ structKey("State");
 const KEY_VERSIONS = /* @__PURE__ */ structKey("Vsn");
 
-/** msgpack's header of a map with up to 15 entries, without their number. */
+/**
+ * The header byte of a msgpack map with up to 15 entries, to which the number of entries is added.
+ */
 const SHORT_MAP = 0x80;
-/** Bytes of the map header. */
+/** The size of the map header in bytes. */
 const HEAD_BYTES = 1;
 
 function sizeOfPing({ seq, node, sourceAddr, sourcePort, sourceNode }: Ping): number {
@@ -441,7 +456,10 @@ function fastRow(table: Field<PushNodeState>): Field<PushNodeState> {
   };
 }
 
-/** Reads a map of `entries` with `readUsual`, and with the table if that returns `undefined`. */
+/**
+ * Returns a function that reads a map of `entries` entries with `readUsual`, and falls back to the
+ * table-driven codec if `readUsual` returns `undefined`.
+ */
 function orTable<T>(
   table: Field<T>,
   entries: number,

@@ -70,12 +70,18 @@ const KNOWN_EVENTS: ReadonlySet<string> = new Set<HearsayEvent["type"]>([
   "restored",
 ]);
 
-/** An event of a tenant. Events of the application's own tenants are wrapped. */
+/**
+ * Converts a tenant's event to a node event. Events of the application's own tenants are wrapped in
+ * a `TenantEvent`.
+ */
 export function asHearsayEvent(event: NodeEvent): HearsayEvent {
   return KNOWN_EVENTS.has(event.type) ? (event as HearsayEvent) : { type: "tenant", event };
 }
 
-/** What an event takes in a reader's buffer beside itself. */
+/**
+ * Returns the number of payload bytes that an event holds in a reader's buffer, in addition to the
+ * event object.
+ */
 export function payloadBytes(event: HearsayEvent): number {
   return event.type === "message" ? event.payload.length : 0;
 }

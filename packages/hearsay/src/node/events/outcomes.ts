@@ -1,5 +1,5 @@
 /**
- * The results of commands: events with the id of their command.
+ * Handles outcomes: the events that carry the result of a command, together with the command's id.
  * @module
  */
 import type { AntiEntropyEvent } from "../../gossip/anti-entropy/index.ts";
@@ -12,7 +12,7 @@ import type { OpenCommands } from "../../runtime/events/open-commands.ts";
 
 export type Outcome = MembershipOutcome | MessagingEvent | AntiEntropyEvent | SerfLayerEvent;
 
-/** Settles the command that an outcome belongs to; false for an event that is none. */
+/** Settles the command that an outcome belongs to. Returns false if the event is not an outcome. */
 export function settle(event: Outcome, commands: OpenCommands): boolean {
   switch (event.type) {
     case "joined":

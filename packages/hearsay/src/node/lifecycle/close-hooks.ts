@@ -1,5 +1,6 @@
 /**
- * The parts of a program that end with its node, such as adapters and servers: what `node.onClose` has registered.
+ * Manages the hooks registered with `node.onClose`, which shut down parts of a program, such as
+ * adapters and servers, together with its node.
  * @module
  */
 import { HearsayError, LazyMap, LazySet, optionError } from "../../core/kernel/index.ts";
@@ -7,27 +8,38 @@ import type { Unsubscribe } from "../../runtime/events/emitter.ts";
 import { noop } from "../../runtime/noop.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 
-/** Marks a hook of hearsay or of an adapter, and describes its part to the automatic shutdown. @internal */
+/**
+ * Marks a hook as registered by hearsay or an adapter, and describes the hook's component to the
+ * automatic shutdown.
+ * @internal
+ */
 export interface LibraryHook {
-  /** Whether the part serves the program's requests. */
+  /** Whether the component serves the program's requests. */
   readonly isAdapter?: boolean;
-  /** The node begins to drain. */
+  /** Called when the node begins to drain. */
   drain?(): void;
-  /** Whether an exit without this hook would lose something that the node does not know of. */
+  /**
+   * Whether exiting without running this hook would lose work that the node does not know about.
+   */
   hasWork?(): boolean;
-  /** Whether the hook would end subscriptions or connections, for which the program may be waiting. */
+  /**
+   * Whether the hook would end subscriptions or connections, for which the program may be waiting.
+   */
   hasClients?(): boolean;
 }
 
 interface CloseHook {
   readonly name: string;
   readonly end: () => unknown;
-  /** `undefined` for a hook of the program. */
+  /** This is `undefined` for a hook that the program has registered. */
   readonly library: LibraryHook | undefined;
 }
 
-// Only a leak gets there.
-/** Functions given to `node.onClose`. More are refused with `ERR_QUEUE_FULL`. */
+// Only a program that leaks hooks reaches this limit.
+/**
+ * The number of functions registered with `node.onClose`. Further functions are refused with
+ * `ERR_QUEUE_FULL`.
+ */
 const MAX_CLOSING_PARTS = 65_536;
 
 export class CloseHooks {
@@ -58,7 +70,7 @@ export class CloseHooks {
     return () => void this.#hooks.delete(hook);
   }
 
-  /** Whether a hook of the program has not finished. */
+  /** Whether any of the program's own hooks has not finished yet. */
   get hasProgramHooks(): boolean {
     return [...this.#hooks, ...this.#running.keys()].some(({ library }) => library === undefined);
   }
@@ -80,7 +92,10 @@ export class CloseHooks {
     for (const { library } of this.#hooks) library?.drain?.();
   }
 
-  /** Runs the hooks of the program before the node closes. If `endEach` begins meanwhile, it takes over. */
+  /**
+   * Runs the program's own hooks before the node closes. If `endEach` starts in the meantime, it
+   * runs the remaining hooks instead.
+   */
   async endProgramHooks(): Promise<void> {
     if (this.#isRunningProgramHooks) return;
     this.#isRunningProgramHooks = true;
@@ -91,8 +106,10 @@ export class CloseHooks {
   }
 
   /**
-   * Starts one hook at each step, the latest first: its part may use the earlier ones.
-   * @param beforeAdapters a further hook, which runs before the first adapter closes, or after the program's hooks
+   * Starts one hook per iteration, in reverse order of registration, because a later component may
+   * depend on earlier ones.
+   * @param beforeAdapters an additional hook, which runs before the first adapter closes or, if
+   * there is no adapter, after the program's hooks
    */
   *endEach(beforeAdapters?: () => Promise<void>): Generator<Work, void> {
     this.#isOver = true;

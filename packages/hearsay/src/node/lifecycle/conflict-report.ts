@@ -1,5 +1,5 @@
 /**
- * The report for two nodes that have the same name.
+ * Reports that two nodes have the same name.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";

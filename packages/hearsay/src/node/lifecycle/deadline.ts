@@ -1,5 +1,6 @@
 /**
- * The deadline of a node that closes. It limits every wait of the shutdown, also those of a `leave` or `stop` that began earlier.
+ * The deadline of `close`. It limits every wait of the shutdown, including the waits of a `leave`
+ * or `stop` that began earlier.
  * @module
  */
 import { later, NEVER, waitFor, LazyMap } from "../../core/kernel/index.ts";
@@ -8,9 +9,9 @@ import type { Clock } from "../../runtime/host/clock.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../../runtime/options/network-options.ts";
 
 /**
- * When waits end at the latest, in ms after the call of `close`, so that a stuck phase leaves time
- * for the later phases. Another `closeTimeoutMs` scales all cutoffs. The default fits into the 10 s
- * after which `docker stop` kills a process.
+ * The latest times at which waits end, in ms after the call of `close`, so that a stuck phase
+ * leaves time for the later phases. All cutoffs scale in proportion to `closeTimeoutMs`. The
+ * default fits into the 10 s after which `docker stop` kills a process.
  */
 const CUTOFFS_MS = {
   slowHandlers: 1000,
@@ -29,11 +30,11 @@ const CUTOFFS_MS = {
 
 export type Cutoff = keyof typeof CUTOFFS_MS;
 
-/** When a wait ends at the latest: whichever comes first. */
+/** The two time limits of a wait, which ends at whichever comes first. */
 export interface Limit {
-  /** Its own limit. */
+  /** The wait's own deadline. */
   readonly at: Instant;
-  /** The share of the time of `close` after which the next step must begin, 0 to 1. */
+  /** The fraction of the timeout of `close`, from 0 to 1, after which the next step must begin. */
   readonly share: number;
 }
 
@@ -46,17 +47,20 @@ export class Deadline {
     this.#clock = clock;
   }
 
-  /** The time that `close` has; `undefined` before it is called. */
+  /** The timeout of `close`, or `undefined` before `close` is called. */
   get timeoutMs(): number | undefined {
     return this.#span?.ms;
   }
 
-  /** Whether the time of `close` can have ended a wait. In its first half, only a wait's own limit can. */
+  /**
+   * Whether the timeout of `close` may have ended a wait. During the first half of that timeout, a
+   * wait is assumed to have ended at its own deadline.
+   */
   get hasLimited(): boolean {
     return this.#span !== undefined && this.#clock.now() - this.#span.from >= this.#span.ms / 2;
   }
 
-  /** The first call counts. */
+  /** Starts the timeout of `close`. Only the first call has an effect. */
   set(timeoutMs: number): void {
     this.#span ??= { from: this.#clock.now(), ms: timeoutMs };
     for (const [wait, limit] of this.#waits) wait.setDeadline(this.#deadlineOf(limit));
@@ -71,7 +75,7 @@ export class Deadline {
     return Math.max(0, this.#endOf(limit) - this.#clock.now());
   }
 
-  /** Resolves with `true` when the promise does, and with `false` at the limit. */
+  /** Resolves with `true` when `promise` resolves, or with `false` when the limit is reached. */
   wait(promise: Promise<unknown>, limit: Limit): Promise<boolean> {
     return waitFor<boolean>(
       (wait) => {
@@ -83,7 +87,7 @@ export class Deadline {
     );
   }
 
-  /** Rejects all present waits. */
+  /** Rejects all pending waits. */
   interrupt(error: Error): void {
     for (const wait of this.#waits.keys()) wait.reject(error);
   }

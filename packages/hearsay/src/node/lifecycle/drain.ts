@@ -1,11 +1,13 @@
 /**
- * A node that will exit soon hands over what the cluster needs from it, and keeps serving its own program.
+ * Draining: a node that will exit soon hands over its responsibilities in the cluster, while it
+ * keeps serving its own program.
  *
- *     at once           jobs stop, and the node announces that it is draining
- *     once announced    keys, leadership and votes go to members that stay; the node withdraws from discovery
- *     repeatedly        writes and messages are flushed, because the program makes more of them
+ * - Immediately, its jobs stop and it announces that it is draining.
+ * - After the announcement, its keys, leadership and votes move to members that stay, and it
+ *   withdraws from discovery.
+ * - It flushes writes and messages repeatedly, because the program keeps producing them.
  *
- * Without a member that stays, the node keeps its keys and votes, and `close` takes care of them.
+ * If no other member stays, the node keeps its keys and votes, and `close` deals with them.
  * @see docs/internals/lifecycle.md
  * @module
  */
@@ -41,7 +43,8 @@ export class Drain {
     node.subsystems.need("singles").endAll();
     const announced = (): void => {
       this.#isAnnounced = true;
-      // Only now, so that two members which drain at the same time do not rely on each other.
+      // This is set only after the announcement, so that two members that drain at the same time do
+      // not rely on each other.
       node.subsystems.need("groups").isDraining = true;
       this.review();
     };
@@ -50,7 +53,7 @@ export class Drain {
     this.review();
   }
 
-  /** Hands over what has arisen since the last review, and schedules the next review. */
+  /** Hands over whatever has accumulated since the last review, and schedules the next review. */
   review(): void {
     const { running, subsystems } = this.#node;
     this.#cancelReview();
@@ -60,7 +63,7 @@ export class Drain {
     subsystems.need("groups").reviewDrain();
     subsystems.maps?.drain();
     void this.#flushMessages();
-    // The last instance stays listed, so that its successor finds it.
+    // The last instance stays listed in discovery, so that its successor can find it.
     if (this.#isAnnounced && this.#withdrawal === undefined && this.#hasStayingMember()) {
       this.#withdrawal = running.seeds.withdraw?.().then(() => (this.#isWithdrawn = true));
     }
@@ -70,7 +73,10 @@ export class Drain {
     this.#cancelReview();
   }
 
-  /** Names something that an exit at this moment would lose or interrupt. */
+  /**
+   * A description of some work that an exit at this moment would lose or interrupt, or `undefined`
+   * if there is none.
+   */
   get unfinished(): string | undefined {
     const { running, subsystems, calls } = this.#node;
     const { maps, requests } = subsystems;

@@ -1,5 +1,6 @@
 /**
- * The options of a node as `hearsay/runtime` exports them. Nodes do not use `ENGINE`; it remains because 0.2 exported it.
+ * The resolved node options in the form that `hearsay/runtime` exports. Nodes do not use `ENGINE`,
+ * which remains only because version 0.2 exported it.
  * @module
  */
 import { StreamEnvelope } from "../../core/codec/index.ts";
@@ -38,16 +39,16 @@ export const ENGINE: Engine = {
 };
 
 /**
- * What a node is made from.
+ * The validated options from which a node is created.
  * @internal
  */
 export interface ResolvedNodeOptions<Metadata = unknown> extends CheckedNodeOptions<Metadata> {
-  /** Has no effect. */
+  /** This field has no effect. */
   readonly engine: Engine | (() => Promise<Engine>);
 }
 
 /**
- * Fills defaults and checks every rule, before anything is opened.
+ * Fills in the defaults and validates the options, without opening anything.
  * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
  */
 export function resolveNodeOptions<Metadata = unknown>(

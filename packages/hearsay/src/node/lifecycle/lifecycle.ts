@@ -1,12 +1,13 @@
 /**
- * The life of a node: its sockets, its machine, and the commands and events that go between them and the application.
+ * The lifecycle of a node. It owns the sockets and the state machine, and passes commands and
+ * events between them and the application.
  *
  *     new ──start──▶ starting ──▶ running ──stop──▶ stopped
- *      │                 └─ a socket is refused, or stop ─▶ stopped
- *      └──────────────────stop────────────────────────────▶ stopped
+ *      │                 └─ bind fails, or stop ──▶ stopped
+ *      └──────────────────stop────────────────────▶ stopped
  *
- * Whichever way a node comes to be stopped, nothing of it is left open. `Shutdown` has the steps of `close`, `leave` and `stop`.
- *
+ * However a node reaches `stopped`, none of its resources stay open. `Shutdown` implements the
+ * steps of `close`, `leave` and `stop`.
  * @module
  */
 import { HearsayError, LazySet } from "../../core/kernel/index.ts";
@@ -71,7 +72,10 @@ export class Lifecycle implements ShutdownNode {
   #driver: MachineDriver | undefined;
   #starting: Promise<void> | undefined;
   #hasRun = false;
-  /** Completes the errors of later calls if the program has not closed the node itself. */
+  /**
+   * The text that is appended to the errors of later calls, if the program has not closed the node
+   * itself.
+   */
   #stopReason = "";
   #handles: UnreferencedHandles | undefined;
   #removeSignalHandlers: (() => void) | undefined;
@@ -83,7 +87,7 @@ export class Lifecycle implements ShutdownNode {
     this.#ports = ports;
     this.calls = new Calls(ports.clock);
     this.wire = composeWire(options.wire, ports);
-    // Checks the rules between options.
+    // This call only validates the constraints between options.
     configsOf(blueprintOf(options, this.wire));
     this.emitter = new NodeEmitter(
       (error, { type }) => {
@@ -103,7 +107,7 @@ export class Lifecycle implements ShutdownNode {
     return this.#running;
   }
 
-  /** The state, for people. */
+  /** The state in a human-readable form. */
   get phase(): string {
     if (this.#state === "stopped") return "closed";
     return this.shutdown.hasBegun ? "closing" : this.#state;
@@ -148,7 +152,7 @@ export class Lifecycle implements ShutdownNode {
 
   async release(): Promise<void> {
     await this.#release();
-    // It rejects, and its caller handles that.
+    // An interrupted `start` rejects, and the caller of `start` handles that error.
     await this.#starting?.catch(noop);
   }
 
@@ -182,7 +186,7 @@ export class Lifecycle implements ShutdownNode {
     this.#commands.ask((id) => driver.command(tenant, command(id)), done);
   }
 
-  /** Joins the nodes at these addresses, for the program. */
+  /** Joins the nodes at these addresses at the program's request. */
   async joinAddresses(addresses: readonly Address[]): Promise<JoinResult> {
     const join = this.#exchange(addresses);
     this.#joins.add(join);
@@ -195,7 +199,10 @@ export class Lifecycle implements ShutdownNode {
     return result;
   }
 
-  /** Resolves when the joins that the program has started are over; `undefined` if there are none. */
+  /**
+   * Returns a promise that resolves when the joins that the program has started have finished, or
+   * `undefined` if there are none.
+   */
   pendingJoins(): Promise<unknown> | undefined {
     return this.#joins.size === 0 ? undefined : Promise.allSettled(this.#joins);
   }
@@ -290,7 +297,8 @@ export class Lifecycle implements ShutdownNode {
       const wasStopped = this.#isStopped();
       this.#state = "stopped";
       await this.#release();
-      // A stop that is under way has a trouble to report first.
+      // If a `stop` is in flight, it calls `finish` itself, after it has emitted any `trouble`
+      // event.
       if (!wasStopped) this.finish();
       throw wasStopped ? stopped() : error;
     }
@@ -314,7 +322,8 @@ export class Lifecycle implements ShutdownNode {
     if (doubt !== undefined) this.trouble(doubt);
     const { closeTimeoutMs } = this.#options;
     this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
-    // Writes and messages may wait for the cluster, so a node that still searches withdraws last.
+    // Writes and messages may be waiting for the cluster, so a node that is still searching for it
+    // withdraws from discovery last.
     const withdraw = (): unknown => {
       const { by, successorOverdue } = this.subsystems.readiness;
       const withdrawn = by && seeds.withdraw?.();
@@ -323,7 +332,8 @@ export class Lifecycle implements ShutdownNode {
         : withdrawn;
     };
     if (seeds.withdraw !== undefined) this.shutdown.hooks.add("discovery", withdraw, {});
-    // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
+    // Install the signal handlers before the first contact with the cluster. Until then, a signal
+    // can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();
     if (this.isOwnSeed && discovery === undefined && options.seeds.length === 0)
       declareOwnSeed(running, this.#ports.clock.now());
@@ -356,7 +366,7 @@ export class Lifecycle implements ShutdownNode {
     });
   }
 
-  /** Closes the node without a call of the program. */
+  /** Closes the node for the automatic shutdown, without a call from the program. */
   #close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void {
     if (!this.shutdown.hasBegun)
       this.#stopReason =
@@ -367,14 +377,20 @@ export class Lifecycle implements ShutdownNode {
     this.#holdProcess();
   }
 
-  /** Calls on a node that was never started would wait for ever, so they keep no process alive. */
+  /**
+   * Keeps the process alive during a shutdown and while calls are pending. Calls on a node that was
+   * never started are excluded, because they would wait forever.
+   */
   #holdProcess(): void {
     this.#handles?.hold(
       this.shutdown.hasBegun || (this.calls.pending > 0 && this.#state !== "new"),
     );
   }
 
-  /** Called after an `await`, where the compiler assumes that nothing has changed. */
+  /**
+   * This is a method because the compiler would assume that `#state` cannot change across an
+   * `await`.
+   */
   #isStopped(): boolean {
     return this.#state === "stopped";
   }
@@ -385,10 +401,12 @@ export class Lifecycle implements ShutdownNode {
     this.#released.abort();
     running?.seeds.stop();
     this.#unwatchPlatform?.();
-    // Before the sockets close: a timer of a subsystem would find no node.
+    // Close the subsystems before the sockets, because their timers would otherwise fire without a
+    // running node.
     this.subsystems.close(stopped(this.#stopReason));
     this.#removeExitHandler?.();
-    // Only now: the node's leases have ended, and it handles no further input.
+    // The exit is announced only now that the node's leases have ended and it handles no further
+    // input.
     running?.exits.announceExit();
     await this.#driver?.stop();
   }

@@ -1,5 +1,6 @@
 /**
- * Reports peers that run hearsay before 0.5, and halts the start of a node that has met such a peer.
+ * Reports peers that run hearsay before 0.5, and halts the startup of a node that encounters such a
+ * peer.
  * @module
  */
 import { listed } from "../../coordination/agreement/protocol/index.ts";
@@ -23,14 +24,15 @@ export function onOldPeers(
   if (isKnown || names.length === 0) return;
   const { isStartHalted } = readiness;
   if (isStartHalted) {
-    // Old nodes bootstrap no ring while discovery lists an instance that is not a member.
+    // If discovery keeps listing this node, it must stay a member, because old nodes do not
+    // bootstrap a ring while discovery lists an instance that is not a member.
     const staysListed = discovery?.listsAll === true && discovery.withdraw === undefined;
     const command: MembershipCommand = { type: "haltStart", leaves: !staysListed };
     driver.command(membership.name, command);
     if (seeds.withdraw === undefined) seeds.stop();
     else void seeds.withdraw();
   }
-  // One state can list many old peers, and this event has only the first of them.
+  // One state exchange can list many old peers, but this event names only the first of them.
   const received = [...new Set([...names, ...membership.oldPeers])].toSorted();
   const consequence = isStartHalted
     ? "This node will not become ready: restart it after the upgrade"

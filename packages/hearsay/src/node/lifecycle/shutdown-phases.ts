@@ -10,33 +10,48 @@ import type { Cutoff } from "./deadline.ts";
 import type { ShutdownMethod } from "./shutdown-run.ts";
 import type { ShutdownSteps, StepName } from "./shutdown-steps.ts";
 
-/** Milliseconds from the start of a step. */
+/** A timeout in milliseconds from the start of a step. */
 type Timeout = number | ((steps: ShutdownSteps) => number);
 
-/** A method runs the step if the row has a timeout for that method. */
+/**
+ * A step and its timeouts. `close`, `leave` and `stop` each run the step only if the row has a
+ * timeout for that method.
+ */
 interface Row extends Readonly<Partial<Record<ShutdownMethod, Timeout>>> {
   readonly step: StepName;
 }
 
 interface Phase {
-  /** Applies to all methods, as soon as `close` has been called. */
+  /** The cutoff of the phase. It applies to all three methods, once `close` has been called. */
   readonly until: Cutoff;
   readonly rows: readonly Row[];
-  /** Whether a node that has not started runs the phase too. */
+  /** Whether the phase also runs on a node that has not started. */
   readonly runsUnstarted?: true;
-  /** Whether each step reads all members. In a large cluster, `leave` then yields to the event loop before each step. */
+  /**
+   * Whether each step reads all members. In a large cluster, `leave` then yields to the event loop
+   * before each step.
+   */
   readonly readsAllMembers?: true;
 }
 
-/** Only the cutoff limits the step, or a timeout of the work itself, such as `stopWithinMs`. */
+/**
+ * A step with this timeout is limited only by the cutoff, or by a timeout of the work itself, such
+ * as `stopWithinMs`.
+ */
 const UNLIMITED = Infinity;
 
-/** A vote that stays behind can cost the other members their quorum, so a ring that works gets all the time. */
+/**
+ * A voter that exits without leaving its ring can cost the other members their quorum, so the node
+ * waits until the cutoff if the ring is working.
+ */
 const leavingRings: Timeout = ({ hasLease }) => (hasLease ? UNLIMITED : RESPONSE_MS);
-/** A node without a lease does not wait a second time. */
+/**
+ * A node without a lease gets only the time that `leaveRings` has not used, so that it does not
+ * wait twice.
+ */
 const afterRings: Timeout = ({ leftWithoutLeaseMs }) => leftWithoutLeaseMs ?? RESPONSE_MS;
 const writes: Timeout = ({ joinMs }) => joinMs + RESPONSE_MS;
-/** Short, because nodes that stop without a leave often stop together. */
+/** This timeout is short, because nodes that stop without leaving often stop at the same time. */
 const lastWrites: Timeout = ({ joinMs }) => joinMs + ROUND_TRIP_MS;
 
 export const SHUTDOWN_PHASES: readonly Phase[] = [
@@ -49,7 +64,8 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
       { step: "findSuccessor", close: UNLIMITED, leave: UNLIMITED },
       { step: "endJobs", close: UNLIMITED, leave: UNLIMITED, stop: UNLIMITED },
       { step: "runHooks", close: UNLIMITED, stop: 2000 },
-      // Earlier writes must not wait for a stuck job, because the platform may kill the process sooner.
+      // Earlier writes must not wait for a stuck job, because the platform may kill the process
+      // sooner.
       { step: "flushEarlierWrites", close: UNLIMITED },
     ],
   },
@@ -64,7 +80,8 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
   },
   // A seed that has just learned of this node should also learn of its leave.
   { until: "flush", rows: [{ step: "awaitJoin", close: ROUND_TRIP_MS }] },
-  // From here until the announcement, requests for this node's keys wait, so the phases are short.
+  // From this phase until the leave is announced, requests for this node's keys have to wait, so
+  // these phases are short.
   {
     until: "laterWork",
     rows: [
@@ -83,7 +100,7 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
       { step: "flushWrites", close: RESPONSE_MS, leave: writes },
     ],
   },
-  // Updates can commit until the node has left their rings.
+  // Flush again, because map updates can still commit until the node has left their rings.
   { until: "rings", rows: [{ step: "flushWrites", close: afterRings, leave: RESPONSE_MS }] },
   { until: "intent", rows: [{ step: "announceIntent", close: UNLIMITED, leave: UNLIMITED }] },
   { until: "leave", rows: [{ step: "announceLeave", close: UNLIMITED, leave: UNLIMITED }] },

@@ -1,22 +1,23 @@
 /**
- * One run of `close`, `leave` or `stop`: its outcome, the work that it waits for, and what timed out.
+ * Tracks one execution of `close`, `leave` or `stop`: its outcome, the work that it waits for, and
+ * what has timed out.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 
-// A line of log that can still be read.
+// The limit keeps the log line readable.
 /**
- * Items that the message of a `trouble` event names during a shutdown. The error's `received` has
- * all items.
+ * The number of items that the message of a `trouble` event names during a shutdown. The error's
+ * `received` field lists all items.
  */
 const MAX_NAMED = 20;
 
 export type ShutdownMethod = "close" | "leave" | "stop";
 
 export class ShutdownRun {
-  /** Resolves with whether another member has received the leave. */
+  /** Resolves with `true` if another member has received this node's leave message. */
   readonly outcome: Promise<boolean>;
   readonly method: ShutdownMethod;
   readonly #deadline: Deadline;
@@ -29,12 +30,15 @@ export class ShutdownRun {
     this.outcome = new Promise((resolve) => (this.#settle = resolve));
   }
 
-  /** The outcome exists before the steps start, because they call the program, which may call `close` again. */
+  /**
+   * Ties `outcome` to the steps. `outcome` must exist before the steps start, because they call
+   * into the program, which may call `close` again.
+   */
   start(steps: Promise<boolean>): void {
     this.#settle(steps);
   }
 
-  /** Waits for the work, and returns what is still running at the limit. */
+  /** Waits for the work, and returns the items that are still running when the limit is reached. */
   async work(all: readonly Work[], limit: Limit): Promise<Work[]> {
     if (all.length === 0) return [];
     const running = new Set(all);
@@ -53,7 +57,7 @@ export class ShutdownRun {
     for (const name of names) this.#timedOut.add(name);
   }
 
-  /** Names everything that timed out; `undefined` if nothing did. */
+  /** An error that names everything that timed out, or `undefined` if nothing did. */
   get trouble(): HearsayError | undefined {
     const all = [...this.#timedOut];
     if (all.length === 0) return undefined;

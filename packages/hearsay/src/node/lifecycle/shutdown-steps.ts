@@ -1,5 +1,6 @@
 /**
- * What each step of a shutdown does. `shutdown-phases.ts` has their order and their time limits.
+ * Implements the steps of a shutdown. `shutdown-phases.ts` defines their order and their time
+ * limits.
  * @module
  */
 import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
@@ -13,18 +14,18 @@ import type { Deadline, Limit } from "./deadline.ts";
 import type { ShutdownRun } from "./shutdown-run.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
-/** What a shutdown needs of its node. */
+/** The parts of a node that a shutdown uses. */
 export interface ShutdownNode extends NodeSubsystemHost {
   readonly subsystems: Subsystems;
-  /** From now on it cannot start. */
+  /** Marks the node as stopped, so that it can no longer start. */
   halt(): void;
-  /** Ends the subsystems at once, and resolves when the sockets are closed. */
+  /** Closes the subsystems immediately, and resolves when the sockets are closed. */
   release(): Promise<void>;
-  /** Rejects the commands that are open, and ends the events. */
+  /** Rejects the pending commands, and closes the event emitter. */
   finish(): void;
 }
 
-/** What all runs of a node's shutdown share. */
+/** The state that is shared by all calls of `close`, `leave` and `stop` on one node. */
 export interface ShutdownContext {
   readonly node: ShutdownNode;
   readonly clock: Clock;
@@ -45,21 +46,33 @@ export type StepName = {
 /** How long `stop` runs the hooks one after the other. */
 const STOP_HOOKS_IN_ORDER_MS = 1500;
 
-/** How long a successor may delay the hand-over of votes. PM2 kills a process 1.6 s after the signal. */
+/**
+ * How long the wait for a successor may delay the handover of votes. It is short because PM2 kills
+ * a process 1.6 s after the signal.
+ */
 const SUCCESSOR_MS = RESPONSE_MS + ROUND_TRIP_MS;
-/** The writes of hooks that have ended late get this time, before their replica counts as slow. */
+/**
+ * The extra time for flushing the writes of hooks that finished late, before the receiving replica
+ * counts as slow.
+ */
 const LATE_FLUSH_MS = ROUND_TRIP_MS / 2;
 
-/** The steps of one run. A step that returns no promise has finished. */
+/**
+ * The steps of one call of `close`, `leave` or `stop`. A step that returns no promise has finished
+ * synchronously.
+ */
 export class ShutdownSteps {
-  /** Whether another member has received the leave. */
+  /** Whether another member has received this node's leave message. */
   isLeaveKnown = false;
   readonly #context: ShutdownContext;
   readonly #node: ShutdownNode;
   readonly #deadline: Deadline;
   readonly #run: ShutdownRun;
   #limitWithoutLease: Limit | undefined;
-  /** Whether the search for a successor has outlasted its step, because this node has the only copy of a map. */
+  /**
+   * Whether the search for a successor continues after its step, because this node has the only
+   * copy of a map.
+   */
   #isSearching = false;
   #earlyLeave: Promise<void> | undefined;
 
@@ -74,7 +87,10 @@ export class ShutdownSteps {
     return this.#node.subsystems.need("groups").hasLease;
   }
 
-  /** The time that `leaveRings` has not used; `undefined` if the node had a lease then. */
+  /**
+   * The time that `leaveRings` has not used, or `undefined` if the node had a lease when that step
+   * began.
+   */
   get leftWithoutLeaseMs(): number | undefined {
     return this.#limitWithoutLease && this.#deadline.leftMs(this.#limitWithoutLease);
   }
@@ -88,14 +104,20 @@ export class ShutdownSteps {
     this.#node.halt();
   }
 
-  /** A slow handler takes no further keys, because it could not finish. Those requests wait for the next owner. */
+  /**
+   * Waits for the request handlers. A slow handler gets no further keyed requests, because it could
+   * not finish them. Those requests wait for the key's next owner.
+   */
   async endHandlers(limit: Limit): Promise<void> {
     const slow = await this.#run.work(this.#handlers(), this.#deadline.limit("slowHandlers"));
     this.#node.subsystems.requests?.handlers.refuseKeys(slow);
     await this.#endWork(slow, limit);
   }
 
-  /** The only instance that stays may have started so recently that it is no member yet. A node searches only once. */
+  /**
+   * Searches discovery for a successor, because the only instance that stays may have started so
+   * recently that it is not a member yet. A node searches only once.
+   */
   findSuccessor(limit: Limit): Promise<unknown> | undefined {
     const { subsystems } = this.#node;
     const { readiness, maps } = subsystems;
@@ -135,7 +157,9 @@ export class ShutdownSteps {
     return this.#endWork(jobs, limit);
   }
 
-  /** Runs the hooks one after the other. If a hook is stuck, the remaining hooks run concurrently. */
+  /**
+   * Runs the hooks one after the other. If a hook is stuck, the remaining hooks run concurrently.
+   */
   async runHooks(limit: Limit): Promise<void> {
     const inOrderMs = this.#run.method === "stop" ? STOP_HOOKS_IN_ORDER_MS : Infinity;
     const inOrder = this.#deadline.limit("hooksInOrder", inOrderMs);
@@ -158,7 +182,10 @@ export class ShutdownSteps {
     this.#run.timedOut(channels.unflushed().map((member) => `messages to ${member}`));
   }
 
-  /** Reports no timeout, because `closeChannels` names the channels that still have messages. */
+  /**
+   * This step reports no timeout, because `closeChannels` later names the channels that still have
+   * messages.
+   */
   flushChannels(limit: Limit): Promise<unknown> {
     return this.#deadline.wait(this.#node.subsystems.need("channels").handOn(), limit);
   }
@@ -166,14 +193,15 @@ export class ShutdownSteps {
   async flushWrites(limit: Limit, flush: MapFlush = "await"): Promise<void> {
     const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), flush);
     if (unconfirmed === undefined) return;
-    // The maps have their own timeout, after which they name the unconfirmed ones.
+    // `flushAll` has its own timeout, after which it returns the names of the unconfirmed maps.
     const isDone = await this.#deadline.wait(unconfirmed, this.#deadline.limit("snapshots"));
     this.#run.timedOut(isDone ? await unconfirmed : ["the latest writes to maps"]);
   }
 
   /**
-   * Flushes the writes. A node with the only copy of a map waits for a slow successor until the limit. It first leaves its rings,
-   * because the platform may kill the process meanwhile.
+   * Flushes the writes to maps. A node that has the only copy of a map waits for a slow successor
+   * until the limit. It leaves its rings first, because the platform may kill the process during
+   * that wait.
    */
   async handOverMaps(limit: Limit): Promise<void> {
     const { maps, readiness } = this.#node.subsystems;
@@ -188,7 +216,8 @@ export class ShutdownSteps {
     const others = membership.members().filter(({ state }) => state !== "dead");
     await this.#leaveRingsEarly();
     await Promise.all([flushed, this.#isSearching && this.#finishSearch(limit)]);
-    // A successor that stays blocked is declared dead, which ends the waits without a failure.
+    // A successor that stays blocked is declared dead, which ends the waits without an error, so it
+    // is reported here.
     const dead = others.filter(({ name }) => membership.member(name)?.state === "dead");
     if (!this.#hasFormedPeer) this.#run.timedOut(dead.map(({ name }) => `an answer from ${name}`));
   }
@@ -214,7 +243,10 @@ export class ShutdownSteps {
     return this.#run.work(this.#handlers(), limit);
   }
 
-  /** The node takes part in its own removal, so that it costs the others no vote. */
+  /**
+   * Leaves all rings. The node takes part in its own removal, so that the remaining members do not
+   * lose a vote.
+   */
   async leaveRings(limit: Limit): Promise<void> {
     const groups = this.#node.subsystems.need("groups");
     if (!groups.hasLease) this.#limitWithoutLease = limit;
@@ -225,7 +257,8 @@ export class ShutdownSteps {
         groups.unconfirmed().map((name) => `the leave from ring ${JSON.stringify(name)}`),
       );
     }
-    // The last member of a ring tells all others that it is over.
+    // The last member of a ring notifies all other nodes that the ring has ended, so flush those
+    // messages.
     const channels = this.#node.subsystems.need("channels");
     const flushes = channels.unflushed().map((member) => channels.flush(member));
     await this.#deadline.wait(
@@ -258,7 +291,7 @@ export class ShutdownSteps {
     try {
       await this.#drainRequests(limit);
     } catch (error) {
-      // A node that was stopped meanwhile has left all the same.
+      // A node that was stopped in the meantime has still left successfully.
       if (this.#run.method !== "leave" || this.#node.running !== undefined) throw error;
     }
   }
@@ -286,7 +319,8 @@ export class ShutdownSteps {
   async #leaveRingsEarly(): Promise<void> {
     this.giveUpKeys();
     await this.awaitHandlers(this.#deadline.limit("flush", ROUND_TRIP_MS));
-    // Otherwise requests for this node's keys would wait until it has left the cluster.
+    // Announce that this node is draining, because requests for its keys would otherwise wait until
+    // it has left the cluster.
     this.#node.request("membership", (id) => ({ type: "drain", id })).catch(noop);
     const groups = this.#node.subsystems.need("groups");
     if (this.#isSearching && !this.#hasFormedPeer) {
@@ -312,7 +346,7 @@ export class ShutdownSteps {
     if (requests === undefined) return;
     const seen = new Set<Work>();
     const fresh = (): Work[] => this.#handlers().filter((work) => !seen.has(work));
-    // Requests that were in flight can begin while the node drains.
+    // Requests that were in flight can start new handlers while the node drains.
     do {
       const handlers = fresh();
       for (const work of handlers) seen.add(work);
@@ -335,7 +369,7 @@ export class ShutdownSteps {
     for (const work of stuck) work.giveUp();
   }
 
-  /** The running handlers of requests. */
+  /** Returns the request handlers that are running. */
   #handlers(): Work[] {
     return this.#node.subsystems.requests?.handlers.running() ?? [];
   }

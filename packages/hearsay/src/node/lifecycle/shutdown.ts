@@ -1,6 +1,6 @@
 /**
- * The shutdown of a node: runs the phases of `shutdown-phases.ts`, and resolves overlapping calls of
- * `close`, `leave` and `stop`.
+ * The shutdown of a node: runs the phases of `shutdown-phases.ts`, and resolves overlapping calls
+ * of `close`, `leave` and `stop`.
  * @see docs/production.md#shutdown
  * @module
  */
@@ -22,7 +22,7 @@ export class Shutdown {
   readonly #clock: Clock;
   readonly #deadline: Deadline;
   readonly #context: ShutdownContext;
-  /** The run of `close` or `stop`, whichever came first. */
+  /** The execution of `close` or `stop`, whichever was called first. */
   #final: ShutdownRun | undefined;
   #drain: Drain | undefined;
   #beforeAdapters: (() => Promise<void>) | undefined;
@@ -47,7 +47,10 @@ export class Shutdown {
     return this.#final !== undefined;
   }
 
-  /** Hands over what the cluster needs from this node, which keeps serving. A further call flushes at once. */
+  /**
+   * Hands over this node's responsibilities in the cluster, while the node keeps serving. Each
+   * further call triggers an immediate flush.
+   */
   drain(): void {
     if (this.#drain !== undefined) return this.#drain.review();
     if (this.#final !== undefined || this.#node.running === undefined) return;
@@ -56,7 +59,10 @@ export class Shutdown {
     this.#drain.start();
   }
 
-  /** Names something that an exit at this moment would lose, interrupt or skip. */
+  /**
+   * A description of some work that an exit at this moment would lose, interrupt or skip, or
+   * `undefined` if there is none.
+   */
   get unfinished(): string | undefined {
     const hook = this.hooks.unfinished;
     if (hook !== undefined) return `closing ${JSON.stringify(hook)}`;
@@ -77,7 +83,7 @@ export class Shutdown {
     try {
       return await (this.#closing ?? this.#beginLeave()).outcome;
     } catch (error) {
-      // A `close` has overtaken it, and has announced the leave.
+      // If a `close` has interrupted this `leave`, then `close` has announced the leave instead.
       const overtaker = this.#closing;
       if (overtaker === undefined) throw error;
       return overtaker.outcome;
@@ -85,12 +91,16 @@ export class Shutdown {
   }
 
   async stop(): Promise<void> {
-    // A simulated process that was killed flushes nothing, and its timers would never end the waits.
+    // A killed simulated process cannot flush anything, and its timers would never fire to end the
+    // waits.
     if (this.#isKilled) this.#deadline.interrupt(stopped());
     await (this.#final ?? this.#end("stop")).outcome;
   }
 
-  /** Resolves with whether another member has received the leave. */
+  /**
+   * Runs the phases, and resolves with `true` if another member has received this node's leave
+   * message.
+   */
   async #runPhases(run: ShutdownRun): Promise<boolean> {
     const { method } = run;
     const deadline = this.#deadline;
@@ -111,16 +121,17 @@ export class Shutdown {
         finished.catch(noop);
         pending.push(finished);
       }
-      // Without jobs and discovery, the node has given up its keys when the call of `leave` returns.
+      // Await only if necessary, so that a node without jobs and discovery has given up its keys by
+      // the time the call of `leave` returns.
       if (pending.length > 0) await Promise.all(pending);
     }
     if (method === "leave") this.#report(run);
     return steps.isLeaveKnown;
   }
 
-  /** Runs the phases, and then closes the sockets, whatever has happened. */
+  /** Runs the phases, and then closes the sockets even if a phase has failed. */
   #end(method: "close" | "stop"): ShutdownRun {
-    // The steps call the program, which may call `close` again.
+    // Set `#final` first, because the steps call into the program, which may call `close` again.
     const run = (this.#final = new ShutdownRun(method, this.#deadline));
     const all = async (): Promise<boolean> => {
       try {

@@ -1,6 +1,6 @@
 /**
- * What a node's machine is made of: plain data, so that a recording can store it, and what an application
- * adds in code.
+ * Describes what a node's state machine is built from: the blueprint, which is plain data so that a
+ * recording can store it, and the hooks that an application supplies as code.
  * @module
  */
 import { hasHandshake } from "../../core/codec/index.ts";
@@ -24,11 +24,16 @@ import { configOf } from "../../gossip/scuttlebutt/api/state-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import type { NodeWire } from "../../runtime/driver/node-wire.ts";
 
-/** It never contains an encryption key, or data derived from one. */
+/**
+ * The configuration of a node's state machine. It never contains an encryption key, or data derived
+ * from a key.
+ */
 export interface Blueprint {
   readonly name: string;
   readonly address: Address;
-  /** Seconds since 1970 at boot, and the host's time then. */
+  /**
+   * The startup time in seconds since 1970. `now` is the time on the host's clock at that moment.
+   */
   readonly epoch: number;
   readonly now: Instant;
   readonly cluster: string | undefined;
@@ -37,22 +42,22 @@ export interface Blueprint {
   readonly membership: MembershipOptions;
   readonly messaging: Partial<MessagingConfig>;
   readonly composition: Partial<CompositionConfig>;
-  /** Absent if the node has no topics. */
+  /** The options of topics, or `undefined` if the node has no topics. */
   readonly topics: TopicsOptions | undefined;
-  /** Absent if the node has no aggregates. */
+  /** The options of aggregates, or `undefined` if the node has no aggregates. */
   readonly aggregates: AggregatesOptions | undefined;
-  /** Absent if the node has no state. */
+  /** The options of node state, or `undefined` if the node does not use it. */
   readonly state: Partial<StateConfig> | undefined;
-  /** Absent if the node has no maps. */
+  /** The options of maps, or `undefined` if the node has no maps. */
   readonly maps: MapsConfig | undefined;
-  /** Absent if the node has no requests. */
+  /** The options of requests, or `undefined` if the node has no requests. */
   readonly requests: Partial<RequestsConfig> | undefined;
-  /** Absent if the node has no second failure detector. */
+  /** The options of the second failure detector, or `undefined` if the node has none. */
   readonly detection: DetectionOptions | undefined;
   readonly applicationVersions: ApplicationVersions | undefined;
   readonly serf: Partial<SerfConfig>;
   readonly hasSeeds: boolean;
-  /** Only for a node with `discovery`. */
+  /** Whether the node starts in the forming state. It is set only for a node with `discovery`. */
   readonly isForming?: boolean;
   /** @internal */
   readonly degradation?: false;
@@ -61,21 +66,21 @@ export interface Blueprint {
   /** @internal */
   readonly databaseSchema?: string;
   readonly hasHandshake?: boolean;
-  /** What label, encryption and checksum add to each datagram. */
+  /** The number of bytes that the label, encryption and checksum add to each datagram. */
   readonly envelopeBytes: number;
-  /** Which hooks the application has given. */
+  /** Which hooks the application has supplied. */
   readonly asks: { readonly [Ask in keyof NodeHooks]: boolean };
 }
 
 /** The hooks of an application. */
 export interface NodeHooks extends MembershipHooks {
-  /** Whether an expression of a query's filter is found in a text. */
+  /** Returns whether a pattern from a query's filter matches a string. */
   readonly matchPattern?: ((pattern: string, text: string) => boolean) | undefined;
   /** Whether a member may have this address. */
   readonly allows?: ((address: Address) => boolean) | undefined;
 }
 
-/** What is known only when the sockets are open. */
+/** The fields of a blueprint that are known only once the sockets are open. */
 export type Boot = Pick<Blueprint, "address" | "epoch" | "now">;
 
 export function blueprintOf(

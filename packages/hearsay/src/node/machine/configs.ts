@@ -1,6 +1,7 @@
 /**
- * The checked options of each protocol of a node. Some depend on other options, such as on the room that encryption leaves in a
- * packet. No machine is needed to check them, so `createNode` can do that before the protocols are loaded.
+ * Resolves and validates the options of each protocol of a node. Some depend on other options, for
+ * example on the space that encryption leaves in a packet. Validation needs no state machine, so
+ * `createNode` can run it before the protocols are loaded.
  * @module
  */
 import { resolveAveragingConfig } from "../../gossip/aggregation/protocol/index.ts";
@@ -28,7 +29,10 @@ export interface Configs extends Pick<
   "messaging" | "aggregates" | "maps" | "detection" | "state"
 > {
   readonly composition: CompositionConfig;
-  /** The largest message that fits into a packet. A larger broadcast would wait in its queue for ever. */
+  /**
+   * The size of the largest message that fits into a packet. A larger broadcast would wait in its
+   * queue forever.
+   */
   readonly datagramBytes: number;
   readonly membership: MembershipConfig;
   readonly topics: DeliveryConfigs | undefined;

@@ -1,5 +1,5 @@
 /**
- * Makes the protocols of a blueprint, and the machine that runs them together.
+ * Creates the protocols that a blueprint describes, and the state machine that runs them together.
  * @module
  */
 import { Averaging, AVERAGING_CHANNEL } from "../../gossip/aggregation/protocol/index.ts";
@@ -42,19 +42,24 @@ export interface MadeNode {
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
-  /** `undefined` without a database. */
-  /** @internal */
+  /**
+   * This is `undefined` if the node has no maps, just as `durable` is if the node has no database.
+   * @internal
+   */
   readonly replicas?: ReplicaProtocol | undefined;
   readonly durable: DurableProtocol | undefined;
   readonly requests: Requests | undefined;
   readonly channels: Channels;
   readonly agreement: AgreementProtocol;
   readonly detection: HeartbeatDetection | undefined;
-  /** `undefined` if the cluster's applications do not use Serf's protocol. */
+  /** The Serf layer, or `undefined` if the cluster's applications do not use Serf's protocol. */
   readonly serf: SerfLayer | undefined;
-  /** Names of the application's own tenants. */
+  /** The names of the application's own tenants. */
   readonly ownTenants: readonly string[];
-  /** Dangers in the application's own tenants that do not keep the node from running. */
+  /**
+   * Warnings about problems in the application's own tenants that do not prevent the node from
+   * running.
+   */
   readonly warnings: readonly HearsayError[];
 }
 
@@ -182,7 +187,8 @@ export function makeNode(
     hasExternalWork,
     hasDatabase,
     degraded: membership.degraded,
-    // The first incarnation is the time of the start in seconds, and later ones are close to it.
+    // A member's first incarnation is its start time in seconds, and its later incarnations stay
+    // close to that.
     seniorityMs: (member) =>
       SECOND_MS * (epoch - (membership.member(member)?.incarnation ?? epoch)),
   });

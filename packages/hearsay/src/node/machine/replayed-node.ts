@@ -1,5 +1,5 @@
 /**
- * A recording of a node, run again: see `core/recording/replayer.ts`.
+ * Replays the recording of a node. See `core/recording/replayer.ts`.
  * @module
  */
 import type { Saved, Tenant } from "../../core/kernel/index.ts";
@@ -22,7 +22,7 @@ export interface ReplayedHearsayNode {
  * Recreates a recorded node in its state at the start of the recording. `replayer.step()` runs the
  * node.
  * @param tenants the recorded node's option `tenants`
- * @throws RecordingError `ERR_RECORDING` when it is no recording of such a node
+ * @throws RecordingError `ERR_RECORDING` if the recording is not of such a node
  */
 export function replayNode(
   recording: Recording,
@@ -47,7 +47,10 @@ export function replayNode(
   return { blueprint, replayer, membership };
 }
 
-/** The file can contain any options, so every error here is an error of the recording. */
+/**
+ * The recording can contain arbitrary options, so any error in creating the node is reported as an
+ * error in the recording.
+ */
 function madeOf(...parts: Parameters<typeof makeNode>): MadeNode {
   try {
     return makeNode(...parts);
@@ -57,7 +60,10 @@ function madeOf(...parts: Parameters<typeof makeNode>): MadeNode {
   }
 }
 
-/** Missing fields of a record are `undefined`; required ones are checked. */
+/**
+ * Checks the required fields of a recorded blueprint. Other fields that are missing read as
+ * `undefined`.
+ */
 function blueprintIn(config: Saved): Blueprint {
   const blueprint = config as Partial<Blueprint> | undefined;
   if (typeof blueprint?.name === "string" && typeof blueprint.asks === "object") {

@@ -1,5 +1,5 @@
 /**
- * Membership, as Serf's layer looks things up in it.
+ * Adapts `Membership` to the interface through which the Serf layer looks up members.
  * @module
  */
 import { addressBytes, addressPort } from "../../core/kernel/index.ts";

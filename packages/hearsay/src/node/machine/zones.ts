@@ -1,20 +1,26 @@
 /**
- * The zone of a member, by its tags.
+ * Determines the zone of a member from its tags.
  * @module
  */
 import type { Membership } from "../../gossip/swim/index.ts";
 
-/** Tags that name a zone, unless the option `zoneTag` names another. The first that a member has counts. */
+/**
+ * The tags that name a zone, unless the option `zoneTag` names another tag. The first of these tags
+ * that a member has is used.
+ */
 const ZONE_TAGS = ["zone", "az", "region"];
 
-/** Returns what finds the zone of a member; empty without one. */
+/**
+ * Returns a function that looks up the zone of a member. The function returns an empty string if
+ * the member has no zone.
+ */
 export function zonesOf(
   membership: Membership,
   zoneTag: string | false | undefined,
 ): (member: string) => string {
   if (zoneTag === false) return () => "";
   const names = zoneTag === undefined ? ZONE_TAGS : [zoneTag];
-  // All zones are read every few seconds, and tags seldom change.
+  // The result is cached, because all zones are read every few seconds and tags seldom change.
   const known = new WeakMap<Uint8Array, string>();
   return (member) => {
     const meta = membership.metaOf(member);

@@ -1,10 +1,11 @@
 /**
- * A node examines itself and its paths to the others, for a diagnosis.
+ * Examines a node and its network paths to other members, and produces a `NodeReport` for a
+ * diagnosis. The report has three sources:
  *
- *     members ─▶ a trial of each, some at a time ─▶ smaller packets where large ones were lost ─┐
- *     the dead that it has forgotten ─▶ a connection to each ───────────────────────────────────┼─▶ NodeReport
- *     conflicts, refusals, pauses ──────────────────────────────────────────────────────────────┘
- *
+ * - A path trial to each member, a few at a time. Where large packets are lost, smaller sizes are
+ *   tried.
+ * - A connection attempt to each dead member that the member table has forgotten.
+ * - The name conflicts, refusals and pauses that the node has recorded.
  * @see cluster/diagnosis/api/diagnose.ts, docs/troubleshooting.md#doctor
  * @module
  */
@@ -25,25 +26,28 @@ import { databaseClusterIn } from "../machine/database-clusters.ts";
 import type { RunningNode } from "../running/running-node.ts";
 import { paced, nextTurn } from "../../runtime/calls/pacing.ts";
 
-// Enough to show a pattern, and done in seconds.
+// This many tests are enough to show a pattern, and finish within seconds.
 /**
- * Members that `examine` tests. In a larger cluster, half of the tests are reserved for suspect and
- * dead members, and the rest go to an even sample of the other members.
+ * The number of members that `examine` tests. In a larger cluster, half of the tests are reserved
+ * for suspect and dead members, and the rest go to an even sample of the other members.
  */
 const MAX_TRIED = 64;
-// RFC 6298, section 2: a first timeout of 1 s, which doubles.
-/** TCP itself tries again after one second and after three. */
+// According to RFC 6298, section 2, the first retransmission timeout is 1 s and then doubles.
+/** The timeout covers TCP's own retransmissions after one and three seconds. */
 const CONNECT_TIMEOUT_MS = 4000;
-// Few sizes, because each failed trial takes seconds.
-/** What tunnels usually leave of a packet, largest first. */
+// The list is short, because each failed trial takes seconds.
+/** The packet sizes that common tunnels allow, in descending order. */
 const PACKET_SIZES = [1350, 1200, 1000, 800, SAFE_PACKET_BYTES];
 /** Pings have no checksum, so they are this much smaller than other packets. */
 const CHECKSUM_BYTES = 5;
-// A person waits for the doctor.
-/** After this time, no further size is tried. */
+// The time is limited because a person is waiting for `hearsay doctor`.
+/** After this time, no further packet size is tried. */
 const MEASURE_MS = 15_000;
 
-/** What the node knows now, and the results of trials with other members, which take some seconds. */
+/**
+ * Returns the node's current knowledge, together with the results of path trials to other members.
+ * The trials take several seconds.
+ */
 export async function examine(
   life: Lifecycle,
   clock: Clock,
@@ -60,14 +64,16 @@ export async function examine(
   const { capacities } = life.subsystems;
   const nearlyFull = await capacities.nearlyFullAt(report.name);
   const conditions = await life.subsystems.conditions.at(report.name);
-  // A slow member is often suspect, and only alive members are asked below.
+  // Ask reachable suspects separately, because a slow member is often suspect and only alive
+  // members are asked below.
   const suspects = report.paths.filter(({ name, stream }) => {
     return stream === "answered" && membership.member(name)?.state === "suspect";
   });
   const ofSuspects = Promise.all(suspects.map(({ name }) => life.subsystems.conditions.at(name)));
   const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
     paced(names, clock, async (name) => {
-      // A request to a Serf agent fails at once, so all of them would share one turn.
+      // A request to a Serf agent fails immediately, so without yielding all such requests would
+      // run in one event-loop iteration.
       if (isLarge) await nextTurn(clock);
       const [jobs, full, own] = await Promise.all([
         work.failingJobsOf(name),
@@ -124,7 +130,7 @@ async function examinePaths(examined: Examined): Promise<NodeReport> {
   const trials: PathTried[] = [];
   const ports = new Map<string, TriedPort | undefined>();
   const chosen = [...notAlive, ...sample(alive, MAX_TRIED - notAlive.length)];
-  // Only a large cluster needs a pause here.
+  // Only a large cluster needs to yield to the event loop here.
   if (others.length > MAX_TRIED) await nextTurn(clock);
   const foreign = new Set<string>();
   const stalled = new Set<string>();
@@ -132,13 +138,16 @@ async function examinePaths(examined: Examined): Promise<NodeReport> {
     const { name, address, state } = member;
     const trial = await tried(examined, name, 0);
     if (trial !== undefined) trials.push(trial);
-    // If another member has the address now, its port shows nothing about this one.
+    // If another member has taken over the address, connecting to the port shows nothing about this
+    // member.
     else if (!taken.has(address)) ports.set(name, await driver.knock(address, CONNECT_TIMEOUT_MS));
-    // Serf and memberlist would log the probes as errors.
+    // Only hearsay nodes are tested for stalls, because Serf and memberlist would log the test as
+    // an error.
     const isTestable = trial?.stream === "answered" && channelsIn(member.meta) !== NO_CHANNELS;
     if (isTestable && (await driver.paths.isStalled(address))) return void stalled.add(name);
     const isRunning = trial?.stream === "answered" || ports.get(name) === "open";
-    // The lists of a large cluster are long. There, state exchanges must have found the member first.
+    // Member lists are expensive to fetch in a large cluster, so there a member is checked only if
+    // it is not alive. A state exchange must then have detected the other cluster name first.
     const isCheap = state !== "alive" || others.length <= MAX_TRIED;
     if (isRunning && isCheap && (await isInOtherCluster(examined, member))) foreign.add(name);
   });
@@ -163,7 +172,10 @@ async function examinePaths(examined: Examined): Promise<NodeReport> {
   };
 }
 
-/** Pings carry no cluster name. A request for the member's list has the name that it last had. */
+/**
+ * Pings carry no cluster name, so this function requests the member's list, under the cluster name
+ * that the member last had.
+ */
 async function isInOtherCluster({ node, options }: Examined, member: MemberView): Promise<boolean> {
   if (clusterIn(member.meta) === undefined) return false;
   const config = { ...resolveMembershipConfig(options), streamTimeoutMs: CONNECT_TIMEOUT_MS };
@@ -174,8 +186,9 @@ async function isInOtherCluster({ node, options }: Examined, member: MemberView)
 }
 
 /**
- * The cluster names of members with a database, if those names differ. Metadata shows them even to
- * a node without a database, and for members of earlier versions.
+ * Returns the cluster names of the members that have a database, if those names differ. The names
+ * come from metadata, so they are available even on a node without a database, and for members that
+ * run earlier versions.
  */
 function clusterConditions(members: Iterable<MemberView>): ReportedCondition[] {
   const byCluster = new Map<string, ReportedCondition[]>();
@@ -193,7 +206,10 @@ function sample(all: readonly MemberView[], count: number): MemberView[] {
   return all.filter((_, at) => (at * count) % all.length < count);
 }
 
-/** For each path that loses only large packets, a size that gets through. A size that one path has lost is not tried again. */
+/**
+ * Finds a packet size that gets through, for each path that loses only large packets. A size that
+ * has failed on one path is not tried on the others.
+ */
 async function fittingSizes(
   examined: Examined,
   trials: readonly PathTried[],

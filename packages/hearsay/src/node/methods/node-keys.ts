@@ -1,7 +1,7 @@
 /**
- * `node.keys`: the encryption keys of a node. Changes take effect with the next packet; they are this node's
- * alone and are not kept: give the new keys as options at the next start. A node with a `secret` refuses
- * to install or remove keys: change the secret instead.
+ * Implements `node.keys`, the encryption keys of a node. Changes take effect with the next packet.
+ * They apply only to this node and are not saved, so pass the new keys as options at the next
+ * start. A node with a `secret` refuses to install or remove keys; change the secret instead.
  * @see docs/internals/encryption.md
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The counters of a node, from all of its parts.
+ * Collects the counters of a node from all of its components.
  * @module
  */
 import type { NodeStats } from "../../core/composition/index.ts";
@@ -18,7 +18,7 @@ import type { Capacity } from "../../runtime/subsystem/capacity.ts";
 import { LISTED_NAMES } from "../subsystems/capacities.ts";
 import { NO_TRAFFIC } from "../../runtime/driver/no-traffic.ts";
 
-/** Counters of a node since its start. */
+/** The counters of a node since its start. */
 export interface HearsayStats extends NodeStats, DriverStats {
   /** The number of members in each state, including this node. */
   readonly members: Readonly<Record<MemberView["state"], number>>;
@@ -33,14 +33,14 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly missedEvents: number;
   /** The number of topic messages that could not be decoded. */
   readonly undecodable: number;
-  /** Snapshots of maps. */
+  /** The counters for the snapshots of maps. */
   readonly snapshots: SnapshotStats;
   /**
    * The number of open rings, and the number of those whose halt this node has reported in a
    * `trouble` event.
    */
   readonly rings: Readonly<Record<"open" | "halted", number>>;
-  /** Jobs of `node.single`. */
+  /** The counters for the jobs of `node.single`. */
   readonly jobs: JobStats;
   /**
    * The number of rings with a policy in which this node holds a lease, and the number in which it
@@ -51,17 +51,23 @@ export interface HearsayStats extends NodeStats, DriverStats {
    * The number of open maps, sets and counters, and the number of those that are not `ready` yet.
    */
   readonly maps: Readonly<Record<"open" | "loading", number>>;
-  /** Requests between members. */
+  /** The counters for requests between members. */
   readonly requests: RequestStats;
-  /** Reliable channels. */
+  /** The counters for reliable channels. */
   readonly channels: ChannelStats;
-  /** The usage of the node's limits, fullest first, with up to 16 maps or rings of each kind. See docs/production.md#sizing. */
+  /**
+   * How much of each of the node's limits is in use, sorted with the fullest first. The list has up
+   * to 16 maps or rings for each kind of limit. See docs/production.md#sizing.
+   */
   readonly capacities?: readonly Capacity[];
   /** Up to 16 maps whose replicas on this node may lack writes. */
   readonly replicasBehind?: readonly ReplicaBehind[];
   /** The number of `trouble` events, by error code. */
   readonly troubles?: Readonly<Record<string, number>>;
-  /** Whether statements for durable maps, for leases or for the database's clean-up have failed in the last 30 s. */
+  /**
+   * Whether any SQL statement for durable maps, leases or the database's clean-up has failed in the
+   * last 30 s.
+   */
   readonly isDatabaseFailing?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Refuses a value behind the name in a method that takes only a name. Callers who know Redis write
- * `node.set("theme", "dark")`, which would store nothing.
+ * Rejects a value that is passed as a second argument to a method that takes only a name. Callers
+ * who know Redis write `node.set("theme", "dark")`, which would store nothing.
  * @module
  */
 import { optionError } from "../../core/kernel/index.ts";
@@ -12,8 +12,9 @@ const REMEDIES = {
 };
 
 /**
- * Numbers and objects pass, because `names.map(node.set, node)` adds an index, and programs give
- * the same options to all methods that open something.
+ * Throws if the second argument looks like a value. Numbers and objects are allowed, because
+ * `names.map(node.set, node)` passes an index, and programs pass the same options object to all
+ * methods that open something.
  * @param rest the arguments after the name
  * @throws HearsayError `ERR_OPTION`
  */

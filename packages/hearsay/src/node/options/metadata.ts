@@ -1,9 +1,10 @@
 /**
- * Typed metadata: a value of the application's own type about each node, for all to see.
+ * Typed metadata: a value of an application-defined type that describes a node and that all members
+ * can read.
  *
- * It travels as the text of one tag, beside the tags and within the same 512 bytes, so that Serf's
- * agents show it and pass it on. Text that does not decode counts as no metadata, so that a member
- * with a newer format causes no exception here.
+ * The value is sent as the string value of one tag, and shares the limit of 512 bytes with the
+ * other tags, so that Serf agents display and forward it. A string that cannot be decoded counts as
+ * no metadata, so that a member with a newer format causes no exception on this node.
  * @module
  */
 import { describeThrown, HearsayError, optionError } from "../../core/kernel/index.ts";
@@ -20,7 +21,7 @@ export interface MetadataCodec<Metadata> {
   decode(text: string): Metadata | undefined;
 }
 
-/** The tag that carries the text. */
+/** The key of the tag that carries the encoded metadata. */
 export const METADATA_TAG = "md";
 
 /** A JSON codec that does not validate the parsed values. */
@@ -42,7 +43,7 @@ function metadataJson(value: unknown): string {
 
 /**
  * Encodes the caller's `value`.
- * @throws HearsayError `ERR_OPTION` when the codec does not give text
+ * @throws HearsayError `ERR_OPTION` if the codec does not return a string
  */
 export function encodeMetadata<Metadata>(codec: MetadataCodec<Metadata>, value: Metadata): string {
   const text: unknown = codec.encode(value);
@@ -51,7 +52,10 @@ export function encodeMetadata<Metadata>(codec: MetadataCodec<Metadata>, value: 
   return text;
 }
 
-/** The value in a member's tags; `undefined` when there is none, or none that the codec understands. */
+/**
+ * Decodes the metadata in a member's tags. Returns `undefined` if there is no metadata, or if the
+ * codec cannot decode it.
+ */
 export function decodeMetadata<Metadata>(
   codec: MetadataCodec<Metadata>,
   tags: ReadonlyMap<string, string>,

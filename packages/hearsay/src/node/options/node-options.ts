@@ -1,5 +1,6 @@
 /**
- * Options of a node, and their table. `resolve-options.ts` checks the rules that involve several options.
+ * The options of a node, and the table that validates each of them. `resolve-options.ts` checks the
+ * rules that involve several options.
  * @module
  */
 import { utf8Size } from "../../core/codec/index.ts";
@@ -70,8 +71,8 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   /**
    * The `ip:port` at which other members reach this node, if it differs from `bind`. Port 0 means
    * the bound port.
-   * @default the bound address; for 0.0.0.0 or ::, the local address that discovery or the seeds
-   *   list, or that routes to them, or else the address of the default route
+   * @default the bound address; for 0.0.0.0 or ::, a local address that discovery or the seeds
+   * list, or else the local address that routes to them, or else the address of the default route
    */
   readonly advertise?: string;
   /**
@@ -83,9 +84,9 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   /**
    * The name of the cluster, 1 to 64 bytes long. Nodes with different cluster names never join each
    * other. A node without a cluster name joins any cluster, so you can add the name to a running
-   * cluster one node at a time, unless the cluster has a `database`, whose rows are keyed by the
-   * name: members with a database and different names report `ERR_OPTION`. The name is not a
-   * secret.
+   * cluster one node at a time. That does not work with a `database`, because its rows are keyed by
+   * the cluster name: members that have a database and different cluster names report `ERR_OPTION`.
+   * The name is not a secret.
    * @default none
    */
   readonly cluster?: string;
@@ -210,7 +211,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly seedRetryMs?: number;
   /**
    * The tag that names a member's zone, or `false` to ignore zones. A topic message or a map write
-   * enters each other zone only once. Use the same tag on every node.
+   * is sent into each of the other zones only once. Use the same tag on every node.
    * @default the first of `zone`, `az` and `region` that the member has
    */
   readonly zoneTag?: string | false;
@@ -227,22 +228,23 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    */
   readonly closeTimeoutMs?: number;
   /**
-   * Whether SIGTERM and SIGINT close the node before they terminate the process. Set `false` if your
-   * program calls `close()` itself. With `true`, a node of `createNode` closes even if your program
-   * has its own signal listener, which must then exit the process.
+   * Whether SIGTERM and SIGINT close the node before they terminate the process. Set `false` if
+   * your program calls `close()` itself. With `true`, a node of `createNode` closes even if your
+   * program has its own signal listener, which must then exit the process.
    * @default enabled with `discovery`, unless the program has its own listener
    */
   readonly closeOnSignals?: boolean;
   /**
-   * Set this option if work under this node's jobs, locks or keys can outlive the process, as a
-   * child process can. After a crash, other members then wait until this node's lease has expired.
+   * Set this option if work that this node's jobs, locks or keys protect can outlive the process,
+   * for example in a child process. After a crash, other members then wait until this node's lease
+   * has expired.
    * @default false
    */
   readonly externalWork?: boolean;
   /**
    * Whether this node declares itself degraded, and so gives up keys and leadership, while its
    * network or its event loop keeps failing. With `false`, the node still avoids other degraded
-   * members, so that all nodes name the same owners.
+   * members, so that all nodes agree on the owners.
    * @default true
    */
   readonly degradation?: boolean;
@@ -322,7 +324,10 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
   { needsObject: true },
 );
 
-/** An option that has a table of its own, or that `checkNodeOptions` checks while it converts the value. */
+/**
+ * Creates the row for an option that has a table of its own, or that `checkNodeOptions` validates
+ * while it converts the value.
+ */
 function checkedLater(expected: string): OptionRow<undefined> {
   return option.unchecked(expected, undefined);
 }

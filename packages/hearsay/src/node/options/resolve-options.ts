@@ -1,5 +1,6 @@
 /**
- * The options of a node, with all defaults filled in and every rule checked, before anything is opened.
+ * Fills in the defaults of a node's options and validates them, before any socket or file is
+ * opened.
  * @module
  */
 import { resolveAveragingConfig } from "../../gossip/aggregation/protocol/index.ts";
@@ -56,7 +57,7 @@ import type { TenantContext } from "../../runtime/options/tenant-context.ts";
 import type { CheckedNetworkOptions } from "../../runtime/options/network-options.ts";
 
 /**
- * Every option, filled and checked.
+ * The validated options of a node, with all defaults filled in.
  * @internal
  */
 export interface CheckedNodeOptions<Metadata = unknown> extends CheckedNetworkOptions {
@@ -93,7 +94,7 @@ export interface CheckedNodeOptions<Metadata = unknown> extends CheckedNetworkOp
 export const DEFAULT_EVENT_BUFFER: EventBuffer = EVENT_BUFFER_OPTIONS.defaults;
 
 /**
- * Fills defaults and checks every rule, before anything is opened.
+ * Fills in the defaults and validates the options, without opening anything.
  * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
  * @internal
  */
@@ -160,7 +161,7 @@ export function checkNodeOptions<Metadata = unknown>(
 }
 
 /**
- * Tags as they go on the wire.
+ * Validates the tags, and returns them as the map that is sent on the wire.
  * @throws HearsayError `ERR_OPTION` or `ERR_META_TOO_LARGE`
  */
 export function checkTags(

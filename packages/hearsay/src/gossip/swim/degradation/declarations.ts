@@ -25,7 +25,7 @@ export interface DegradedMember {
 const NO_NAMES: ReadonlySet<string> = /* @__PURE__ */ new Set();
 
 export class Declarations {
-  /** The declarations of live members. */
+  /** The reason that each live, degraded member has declared. */
   readonly reasons: LazyMap<string, DegradedReason> = new LazyMap();
   private counted: ReadonlySet<string> | undefined;
   /** The members that do not support declarations, and whether each is live. */
@@ -81,8 +81,9 @@ export class Declarations {
 
   #capped(liveCount: number): string[] {
     const { reasons } = this;
-    // The whole cluster is overloaded, and moving work would make that worse. A node that is cut
-    // off from all others still counts, so that its state is the same when it returns.
+    // If most members are degraded, the whole cluster is overloaded, and moving work would make
+    // that worse. A node that is partitioned from all others is exempt from this rule, so that its
+    // state is unchanged when it reconnects.
     if (liveCount > 1 && 2 * reasons.size > liveCount) return [];
     const rank = (name: string): number => (reasons.get(name) === "network" ? 0 : 1);
     return [...reasons.keys()]

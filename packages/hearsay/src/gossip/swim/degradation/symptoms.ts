@@ -11,13 +11,19 @@ import { earlier, LazySet, MINUTE_MS, exp, later, ln, NEVER } from "../../../cor
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { DegradedReason } from "../tags.ts";
 
-/** A pause costs less, because it may also count as a blocked window. */
+/**
+ * The penalty for an incident. A pause has the lower penalty, because it may also incur
+ * `BLOCKED_WINDOW_PENALTY`.
+ */
 const INCIDENT_PENALTIES: Readonly<Record<DegradedReason, number>> = {
   network: 1000,
   eventLoop: 700,
 };
 const BLOCKED_WINDOW_PENALTY = 500;
-/** For a missed ping of a node that is already degraded, and has a poor local health score. */
+/**
+ * The penalty for a missed ping while this node is already degraded and has a poor local health
+ * score.
+ */
 const RELAPSE_PENALTY = 500;
 const POOR_HEALTH_SCORE = 2;
 const HALF_LIFE_PROBES = 60;
@@ -27,27 +33,44 @@ const MIN_PAUSE_MS = 1000;
 const MIN_SILENCE_MS = 900;
 const INCIDENT_GAP_MS = 5000;
 
-/** With fewer, one sick member and one lost packet would look like isolation. */
+/**
+ * The number of silent members that indicates isolation. With a lower number, one unhealthy member
+ * and one lost packet would look like isolation.
+ */
 const SILENT_MEMBERS = 3;
 const UNREACHABLE_MEMBERS = 2;
-/** This many direct acks in a row show that a later suspicion has another cause. */
+/**
+ * This many consecutive direct acks clear the evidence, because a later suspicion must have another
+ * cause.
+ */
 const ACKS_TO_CLEAR = 8;
-/** A member is pinged about once in each probe interval. */
+/**
+ * The number of probe intervals without any message that indicates a repeated isolation. A member
+ * is normally pinged about once per probe interval.
+ */
 const QUIET_PROBES = 6;
-/** In a cluster of three, a healthy peer pings this node at least once in so many probe intervals. */
+/**
+ * In a cluster of three, a healthy peer pings this node at least once in this many probe intervals.
+ */
 const UNHEARD_PROBES = 3;
-/** Silent members that prove an isolation if no message has arrived for `UNHEARD_PROBES`. */
+/**
+ * The number of silent members that indicates isolation if, in addition, no message has arrived for
+ * three probe intervals.
+ */
 const UNHEARD_MEMBERS = 2;
 
 export class Symptoms {
   private readonly damping: Damping;
   private readonly loop = new LoopSampler();
-  /** Since the last direct ack or nack: the members that did not answer, and those whose probes failed. */
+  /**
+   * The members that have not answered since the last direct ack or nack. `unreachable` holds the
+   * members whose probes have failed in the same period.
+   */
   private readonly silent = new LazySet<string>();
   private readonly unreachable = new LazySet<string>();
   private silentSince = 0;
   private acksInRow = 0;
-  /** What would explain a suspicion of this node. */
+  /** The observed symptom that would explain why another member suspects this node. */
   private evidence: DegradedReason | undefined;
   private incidentAt = -Infinity;
   private isolatedAt = -Infinity;
@@ -76,7 +99,7 @@ export class Symptoms {
     this.loop.start(now);
   }
 
-  /** Call it before each input, with the lateness of membership's timer. */
+  /** Must be called before each input. `lateMs` is how late the membership timer has fired. */
   handleInput(lateMs: number, now: Instant): void {
     if (lateMs >= MIN_PAUSE_MS && now - lateMs >= this.incidentAt) {
       this.evidence = "eventLoop";
@@ -89,9 +112,9 @@ export class Symptoms {
   }
 
   /**
-   * Another member was heard. The gap since the last message is evidence in two cases: a cluster of
-   * three has too few peers for `SILENT_MEMBERS`, and after an isolation Lifeguard slows the probes
-   * so much that they can miss the next isolation.
+   * Records a message from another member. The time since the previous message is evidence of
+   * isolation in two cases. A cluster of three has too few peers to reach `SILENT_MEMBERS`. And
+   * after an isolation, Lifeguard slows the probes so much that they can miss the next isolation.
    */
   handleHeard(now: Instant): void {
     const gapMs = now - this.heardAt;
@@ -109,12 +132,15 @@ export class Symptoms {
     if (this.evidence !== undefined && ++this.acksInRow >= ACKS_TO_CLEAR) this.evidence = undefined;
   }
 
-  /** A relay has answered, so the target of the probe is at fault and not this node. */
+  /**
+   * Records a nack. A relay has answered, so the problem lies with the target of the probe and not
+   * with this node.
+   */
   handleNack(): void {
     this.#endSilence();
   }
 
-  /** The direct ping of a probe has timed out. */
+  /** Records that the direct ping of a probe has timed out. */
   handleMiss(target: string, healthScore: number, startedAt: Instant, now: Instant): void {
     this.acksInRow = 0;
     if (this.reason === "network" && healthScore >= POOR_HEALTH_SCORE) {
@@ -123,7 +149,7 @@ export class Symptoms {
     this.#addSilent([target], startedAt, now);
   }
 
-  /** Neither the target of a probe nor any relay has answered. */
+  /** Records that neither the target of a probe nor any relay has answered. */
   handleSilence(target: string, relays: readonly string[], startedAt: Instant, now: Instant): void {
     if (startedAt > this.incidentAt && this.unreachable.size < UNREACHABLE_MEMBERS) {
       this.unreachable.add(target);
@@ -131,7 +157,7 @@ export class Symptoms {
     this.#addSilent(relays, startedAt, now);
   }
 
-  /** This node has refuted that it is suspect or dead. */
+  /** Records that this node has refuted a claim that it is suspect or dead. */
   handleRefutation(now: Instant): void {
     this.handleHeard(now);
     if (this.evidence === undefined || now - this.incidentAt < INCIDENT_GAP_MS) return;
@@ -145,7 +171,8 @@ export class Symptoms {
   }
 
   #addSilent(names: readonly string[], startedAt: Instant, now: Instant): void {
-    // That probe belongs to an incident that was already counted.
+    // A probe that started before the last incident belongs to that incident, which is already
+    // counted.
     if (startedAt <= this.incidentAt) return;
     const { silent, unreachable } = this;
     if (silent.size === 0) this.silentSince = startedAt;
@@ -160,11 +187,11 @@ export class Symptoms {
   }
 }
 
-// Flap damping: each symptom adds to a penalty that decays exponentially. A node is degraded from
-// when the penalty exceeds one threshold until it has decayed below a lower one.
-// See RFC 2439; docs/protocols/degradation.md
+// Flap damping: each symptom adds to a penalty that decays exponentially. A node becomes degraded
+// when the penalty exceeds one threshold, and recovers when the penalty has decayed below a lower
+// threshold. See RFC 2439 and docs/protocols/degradation.md.
 
-/** Above the penalty of any single incident. */
+/** This threshold is above the penalty of any single incident. */
 const SUPPRESS_PENALTY = 1400;
 const REUSE_PENALTY = 500;
 /** Limits the recovery to 2.6 half-lives after the last symptom. */
@@ -173,7 +200,7 @@ const CEILING_PENALTY = 3000;
 class Damping {
   /** The symptom that crossed the threshold, or `undefined` while the node is healthy. */
   reason: DegradedReason | undefined;
-  /** When the node recovers, unless it has further symptoms. */
+  /** The time at which the node recovers, unless it has further symptoms. */
   deadline: Instant = NEVER;
   private penalty = 0;
   private penalizedAt = 0;
@@ -199,29 +226,33 @@ class Damping {
   }
 }
 
-// Estimates the share of time for which the event loop is blocked, from the lateness of timers.
+// `LoopSampler` estimates the fraction of time for which the event loop is blocked, from how late
+// timers fire.
 //
-// The probe timer alone cannot show this, because it falls into step with periodic work. The
-// intervals here advance by about a third of each common period, from 100 ms to 1 s.
-// See docs/protocols/degradation.md
+// The probe timer alone cannot show this, because it becomes synchronized with periodic work. With
+// these intervals, each sample shifts by about a third of any common period from 100 ms to 1 s. See
+// docs/protocols/degradation.md.
 
 const IDLE_SAMPLE_MS = 11_337;
 const WINDOW_SAMPLE_MS = 337;
-/** About ten seconds. */
+/** A window lasts about ten seconds. */
 const WINDOW_SAMPLES = 30;
-/** Above the timer resolution of Windows, which is 15.6 ms. */
+/** This threshold is above the timer resolution of Windows, which is 15.6 ms. */
 const LATE_SAMPLE_MS = 20;
 const BLOCKED_SHARE = 0.25;
 
 class LoopSampler {
   deadline: Instant = NEVER;
-  /** The samples of the current window, which begins with a late timer. */
+  /** The number of samples in the current window. A window begins when a timer fires late. */
   private samples = 0;
   private lateSamples = 0;
   private isMeasuring = false;
   private wasBlocked = false;
 
-  /** Whether the loop was blocked in the previous window, or is in the current one so far. */
+  /**
+   * Whether the event loop was blocked in the previous window, or has been blocked so far in the
+   * current window.
+   */
   get isBlocked(): boolean {
     return this.wasBlocked || this.#hasManyLateSamples();
   }
@@ -231,8 +262,8 @@ class LoopSampler {
   }
 
   /**
-   * Returns whether a window has ended in which the loop was blocked. A pause of any length falls
-   * into one window. `lateMs` is the lateness of membership's other timers.
+   * Returns `true` if a window in which the event loop was blocked has just ended. A pause of any
+   * length falls into a single window. `lateMs` is how late the other membership timers have fired.
    */
   handleInput(lateMs: number, now: Instant): boolean {
     if (!this.isMeasuring && lateMs > LATE_SAMPLE_MS && this.deadline !== NEVER) {

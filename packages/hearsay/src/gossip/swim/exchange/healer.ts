@@ -1,14 +1,14 @@
 /**
  * The healer contacts lost members and seeds, so that a partition heals without an operator. A
- * _lost_ member is a dead member that this node still tries to reach.
+ * _lost_ member is a dead member that this node still tries to reach. In every interval:
  *
- *     every interval   ping by name to some of the lost ──ack──▶ state exchange ──▶ a second one, soon after
- *                      "seeds wanted" ──▶ host resolves ──▶ state exchange with some non-members
+ *     ping some lost members by name ──ack──▶ state exchange ──▶ second exchange, soon after
+ *     `seedsWanted` ──▶ the host resolves the seeds ──▶ state exchange with some non-members
  *
- * Another node may have a lost member's address by now. The ping carries the expected name, and a
- * node with another name does not answer: two clusters never merge because an address was reused.
- * Seeds have no name. The operator says that they belong to the cluster, so they are contacted like
- * in a join.
+ * Another node may have taken over a lost member's address. The ping carries the expected name, and
+ * a node with another name does not answer, so two clusters never merge because an address was
+ * reused. Seeds have no name. The operator has declared that they belong to the cluster, so they
+ * are contacted as in a join.
  *
  * In the first exchange, each side learns that the other side considered it dead. The second
  * exchange, after gossip has had time to spread, delivers the refutations.
@@ -32,42 +32,52 @@ export type HealerConfig = Pick<
 >;
 
 /**
- * Rounds that all members together begin in one interval, at most. One answer heals a partition, and
- * members that are gone for good should cost little; a few lost packets must not delay healing.
+ * The maximum number of rounds that the whole cluster starts in one interval. The number is low
+ * because one answer heals a partition and permanently dead members should cost little, but high
+ * enough that a few lost packets do not delay healing.
  */
 const CLUSTER_ROUNDS = 8;
-/** Rounds of gossip between the two exchanges with a lost member: time for a refutation to spread. */
+/**
+ * The number of gossip rounds between the two exchanges with a lost member, which gives a
+ * refutation time to spread.
+ */
 const SECOND_EXCHANGE_GOSSIPS = 10;
 /**
  * Concurrent state exchanges with dead members; each exchange holds a whole state in memory.
- * Further exchanges follow in a later round (`tooManyExchanges`).
+ * Further exchanges are postponed to a later round (`tooManyExchanges`).
  */
 const MAX_EXCHANGES = 16;
-/** Missing seeds that one call dials, and live seeds that it greets. Restarted seeds tell each other. */
+/**
+ * The number of missing seeds that `callSeeds` dials, and of live seeds to which it announces this
+ * node. A few are enough, because restarted seeds inform each other.
+ */
 const CALLED_SEEDS = 3;
-/** Missing seeds that one call greets. A greeting is one datagram, and most of them may be retired. */
+/**
+ * The number of missing seeds to which `callSeeds` announces this node. An announcement costs only
+ * one datagram, and most of these seeds may have been retired.
+ */
 const GREETED_SEEDS = 64;
 
 export interface HealerNeeds {
   readonly lost: LostMembers;
   /** Whether the host answers `seedsWanted`. */
   readonly hasSeeds: boolean;
-  /** Alive members without this node. */
+  /** Returns the number of alive members, excluding this node. */
   alive(): number;
   isAliveAt(address: Address): boolean;
   readonly numbers: PingNumbers;
 }
 
 export interface HealerEffects {
-  /** A ping to the node at the address, which answers only if it has that name. */
+  /** Sends a ping to the node at `address`, which answers only if its name is `name`. */
   pingAt(address: Address, name: string, seq: ProbeSeq): void;
-  /** Opens an exchange as a join does; `handleExchanged` follows. */
+  /** Opens a state exchange as a join does. The result is reported to `handleExchanged`. */
   openExchange(address: Address): ExchangeId;
   notify(event: SeedsWantedEvent): void;
   drop(reason: string): void;
 }
 
-/** An exchange that waits for its time. */
+/** A scheduled second exchange. */
 interface SecondExchange {
   readonly at: Instant;
   readonly address: Address;
@@ -79,18 +89,22 @@ export class Healer {
   private next: Instant = NEVER;
   private lastAt = -Infinity as Instant;
   private lossesSeen = 0;
-  /** Seeds that were no members at the last lookup. */
+  /** The number of seeds that were not members at the last lookup. */
   private unjoined = 0;
-  /** Lost members that were pinged and may still answer: until `answersUntil`. */
+  /**
+   * The addresses of the lost members that were pinged. Their acks are accepted until
+   * `answersUntil`.
+   */
   private readonly pinged = new LazyMap<ProbeSeq, Address>();
   private answersUntil: Instant = NEVER;
-  /** First exchanges under way. */
+  /** The first exchanges that are in flight. */
   private readonly open = new LazyMap<ExchangeId, Address>();
-  /** Where to go for a second exchange, and when; the earliest first. */
+  /** The scheduled second exchanges, ordered by time. */
   private readonly secondExchanges: SecondExchange[] = [];
   /**
-   * Seeds that a call is dialing, or that have answered a call without becoming members, as a
-   * member's second address does. Calls dial them again when the number of members has changed.
+   * The seeds that `callSeeds` is dialing, or that have answered without becoming members, as
+   * happens with a member's second address. `callSeeds` dials them again once the number of members
+   * has changed.
    */
   private readonly called = new LazySet<Address>();
   private aliveAtCall = 0;
@@ -115,7 +129,7 @@ export class Healer {
     this.secondExchanges.length = 0;
   }
 
-  /** Called after every input: a newly lost member may need an earlier round. */
+  /** Must be called after every input, because a newly lost member may require an earlier round. */
   reconsider(now: Instant, rng: Rng): void {
     const { losses } = this.#needs.lost;
     if (losses === this.lossesSeen) return;
@@ -134,7 +148,10 @@ export class Healer {
     else this.#exchange(address, effects);
   }
 
-  /** The current addresses of the seeds. */
+  /**
+   * Opens exchanges with some of the seeds that are not members. `addresses` are the current
+   * addresses of all seeds.
+   */
   handleSeeds(addresses: readonly Address[], rng: Rng, effects: HealerEffects): void {
     const unjoined = addresses.filter((address) => !this.#needs.isAliveAt(address));
     this.unjoined = unjoined.length;
@@ -144,9 +161,9 @@ export class Healer {
   }
 
   /**
-   * Dials missing seeds outside the rounds, and returns the seeds that should get this node's alive
-   * claim. The claim reaches a seed that has restarted so quickly that it still counts as alive,
-   * and a seed whose host has come up while a dial was waiting for its timeout.
+   * Dials missing seeds outside the periodic rounds, and returns the seeds that should be sent this
+   * node's alive claim. The claim reaches a seed that has restarted so quickly that it still counts
+   * as alive, and a seed whose host has come up while a dial was waiting for its timeout.
    */
   callSeeds(addresses: readonly Address[], rng: Rng, effects: HealerEffects): Address[] {
     const alive = addresses.filter((address) => this.#needs.isAliveAt(address));
@@ -156,7 +173,7 @@ export class Healer {
     for (const address of this.called)
       if (!isSameSize || !missing.includes(address)) this.called.delete(address);
     const undialed = missing.filter((address) => !this.called.has(address));
-    // Half of the exchanges stay free for lost members.
+    // Half of `MAX_EXCHANGES` is reserved for lost members.
     const count = Math.min(CALLED_SEEDS, MAX_EXCHANGES / 2 - this.open.size);
     for (const address of takeRandom(undialed, count, rng)) {
       this.called.add(address);
@@ -198,7 +215,9 @@ export class Healer {
     this.open.set(effects.openExchange(address), address);
   }
 
-  /** The next round comes after half an interval at least and one at most. */
+  /**
+   * Schedules the next round after a random delay between half an interval and a whole interval.
+   */
   #schedule(now: Instant, rng: Rng): void {
     const half = Math.ceil(this.#intervalMs / 2);
     this.next = later(now, half + rng.below(half));

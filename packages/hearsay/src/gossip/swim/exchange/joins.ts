@@ -1,14 +1,16 @@
 /**
- * Joins: state exchanges with the addresses that the application gives, a few addresses at a time.
+ * Runs joins. A join exchanges state with the addresses that the application supplies, a few
+ * addresses at a time.
  *
  *     waiting ──▶ open ──▶ contacted
- *                  │  ▲└─▶ failed: no node there, an invalid answer, or tried too often
+ *                  │  ▲└─▶ failed: no node at the address, an invalid answer, or too many tries
  *                  ▼  │
- *                 later: the stream was cut off
+ *                 retry: the stream was closed or reset
  *
  * When hundreds of nodes join at once, the contacted node closes the streams beyond its limit. A
- * closed stream is therefore retried with exponential backoff and jitter. An address without a
- * node, or with another cluster, is reported immediately, because a retry would not help.
+ * closed stream is therefore retried with exponential backoff and jitter. An address that has no
+ * node, or that belongs to another cluster, is reported immediately, because a retry would not
+ * help.
  * @see docs/protocols/healing.md, joins
  * @module
  */
@@ -21,7 +23,10 @@ import type { ExchangeFailure } from "./state-check.ts";
 export type JoinsConfig = Pick<MembershipConfig, "joinConcurrency" | "joinTries" | "joinRetryMs">;
 
 export interface JoinsEffects {
-  /** Opens an exchange; `handleExchanged` follows, never before this has returned. */
+  /**
+   * Opens a state exchange. The result is reported to `handleExchanged`, but never before this call
+   * has returned.
+   */
   openExchange(address: Address): ExchangeId;
   notify(outcome: MembershipOutcome): void;
 }
@@ -31,7 +36,7 @@ interface Join {
   readonly waiting: Address[];
   readonly contacted: Address[];
   readonly failed: FailedAddress[];
-  /** Addresses that are being tried, or will be again. */
+  /** The number of addresses that are being contacted or are waiting for a retry. */
   open: number;
 }
 
@@ -45,7 +50,7 @@ export class Joins {
   readonly #config: JoinsConfig;
   private readonly byExchange = new LazyMap<ExchangeId, Attempt>();
   private readonly retries = new Deadlines<Attempt>();
-  /** Running joins. */
+  /** The number of joins in progress. */
   size = 0;
 
   constructor(config: JoinsConfig) {
@@ -113,7 +118,10 @@ export class Joins {
   }
 }
 
-/** A node was there, but had no room or no time. */
+/**
+ * Returns whether the failure suggests that a node is listening, but lacked the capacity or the
+ * time to answer.
+ */
 function wasCutOff({ reason }: ExchangeFailure): boolean {
   return reason === "reset" || reason === "closed";
 }

@@ -2,18 +2,18 @@
  * State exchanges (memberlist's push/pull): periodically, two members send each other their whole
  * member lists.
  *
- * Gossip retransmits an update only a few times, and state exchanges repair what it has missed. A
- * node also joins by a state exchange. In each interval, which is longer in large clusters, this
+ * Gossip retransmits an update only a few times, and state exchanges repair what gossip has missed.
+ * A node also joins by a state exchange. In each interval, which is longer in large clusters, this
  * node dials one random alive member. It accepts exchanges from other members at any time.
  *
- *     dialed      dialing ──opened──▶ writing ──▶ reading ──whole──▶ merging
- *     accepted    reading ──whole──▶ writing ──all written──▶ merging
+ *     dialed      dialing ──opened──▶ writing ──▶ reading ──complete──▶ merging
+ *     accepted    reading ──complete──▶ writing ──all written──▶ merging
  *                    └── a ping: answered and closed
  *
- * The accepting side checks the state, answers, and then merges it, so that its answer is what it
- * knew before. If it refuses the state, it answers with an error: otherwise the other side would
- * merge, and bring its members by gossip. Neither side waits for the other's end of stream, because
- * all lengths are in the messages.
+ * The accepting side checks the received state, answers, and only then merges, so that its answer
+ * contains what it knew before the exchange. If it refuses the state, it answers with an error.
+ * Otherwise the dialing side would merge, and its members would then arrive by gossip. Neither side
+ * waits for the peer to end the stream, because the messages contain all lengths.
  * @see docs/protocols/swim.md, state exchange
  * @module
  */
@@ -61,30 +61,36 @@ export type PushPullConfig = Pick<
  * seconds instead of half a minute.
  */
 const STREAMS_ONLY_SPEEDUP = 10;
-/** Rounds of gossip between a join and its follow-up exchange. An earlier one would repeat the gossip. */
+/**
+ * The number of gossip rounds between a join and its follow-up exchange. An earlier exchange would
+ * only duplicate the gossip.
+ */
 const FOLLOW_UP_GOSSIPS = 8;
 /** While members keep returning, the delay of follow-up exchanges grows by at most this factor. */
 const MAX_CATCH_UP_BACKOFF = 4;
 
-// As many as one write has. A longer list is merged in steps, since each new member costs events
-// and lines of log.
+// The longest list that is merged at once, which equals the number of rows in one write. A longer
+// list is merged in steps, because each new member causes events and log lines.
 const WHOLE_MERGE_ROWS = 128;
-// A newcomer merges a list of any length at once, because it is ready with the first member of that
-// list. A node that another node joins is a newcomer too, if it knows fewer members than this.
+// A newcomer merges a list of any length at once, because it becomes ready as soon as it has merged
+// the first member of that list. A node that knows fewer members than this is also a newcomer, even
+// if the peer started the join.
 const NEWCOMER_MEMBERS = 16;
-// Open rings read all members after each step with updates, so the number of such steps must not grow with the list.
+// Open rings read all members after each merge step that contains updates, so the number of such
+// steps must not grow with the list.
 const STEPS_WITH_UPDATES = 256;
-// A row without updates costs a lookup, so a regular exchange needs few steps.
+// The maximum number of rows in one merge step. An unchanged row costs only a lookup, so a periodic
+// exchange needs few steps.
 const STEP_ROWS = 256;
 
-/** How a refused state is counted, where it is not malformed. */
+/** The drop reasons under which a refused state is counted, unless the state is malformed. */
 const REFUSALS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
   incompatible: "incompatibleState",
   vetoed: "mergeVetoed",
   otherCluster: "otherCluster",
 };
 
-/** The text for the other side, if there is no detail. */
+/** The error text that is sent to the peer if the failure has no `detail`. */
 const REFUSAL_TEXTS: Readonly<Partial<Record<ExchangeFailure["reason"], string>>> = {
   vetoed: "this cluster does not admit yours",
   otherCluster: "this is a member of another cluster",
@@ -94,16 +100,18 @@ export interface PushPullNeeds {
   /** This node's name. A ping for another name gets no answer. */
   readonly name: string;
   readonly limits: StateLimits;
-  /** This node's current state, to be written in parts. */
+  /** Returns a writer that produces this node's current state in parts. */
   openState(join: boolean): StateWriter;
-  /** Why a received state is refused, if it is. */
+  /**
+   * Returns the reason for refusing a received state, or `undefined` if the state is acceptable.
+   */
   check(
     state: RemoteState,
     exchange: Pick<Session, "role" | "address" | "isJoin">,
   ): ExchangeFailure | undefined;
-  /** The member with this name in a state. */
+  /** Returns the member with this name, as it would appear in this node's state. */
   member(name: string): StateMember | undefined;
-  /** Live members with this node. */
+  /** Returns the number of live members, including this node. */
   liveCount(): number;
   /** Whether this node is still looking for its cluster. */
   isJoining(): boolean;
@@ -111,11 +119,14 @@ export interface PushPullNeeds {
   isStreamsOnly(): boolean;
   /** The address of an alive member, chosen at random. */
   exchangeTarget(rng: Rng): Address | undefined;
-  /** The next rows of the other side's state, which is complete and checked. */
+  /** Merges the next rows of the peer's state, which has been completely received and checked. */
   merge(rows: readonly PushNodeState[], from: Address): void;
-  /** All rows are merged. `joining`: this node has asked for them, to join. */
+  /**
+   * Called when all rows are merged. `joining` is true if this node requested the state in order to
+   * join.
+   */
   merged(state: RemoteState, from: Address, joining: boolean): void;
-  /** An exchange that this node opened has ended. */
+  /** Called when an exchange that this node opened has ended. */
   exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, address: Address): void;
 }
 
@@ -126,7 +137,7 @@ export type StreamEffects = Pick<
 
 type Chunk = Pick<Extract<ExchangeInput, { readonly type: "chunk" }>, "bytes" | "part">;
 
-/** One stream of membership, from its opening to the end of the merge. */
+/** One membership stream, from its opening to the end of the merge. */
 interface Session {
   readonly id: ExchangeId;
   readonly role: "dialed" | "accepted";
@@ -136,9 +147,12 @@ interface Session {
   isJoin: boolean;
   receivedBytes: number;
   writer?: StateWriter | undefined;
-  /** The other side's state. It is merged when this node's state is written. */
+  /** The peer's state, which is merged once this node's state has been written. */
   received?: RemoteState;
-  /** Set once a merge in steps has begun, which does not need the stream. */
+  /**
+   * The number of rows merged so far. It is set once a stepwise merge has begun, which no longer
+   * needs the stream.
+   */
   mergedRows?: number;
 }
 
@@ -148,16 +162,16 @@ export class PushPull {
   private readonly sessions = new LazyMap<ExchangeId, Session>();
   private readonly deadlines = new Deadlines<ExchangeId>();
   private next: Instant = NEVER;
-  /** Delay of the next follow-up exchange; 0 if none is planned. */
+  /** The delay of the next follow-up exchange, or 0 if none is planned. */
   private followUpMs = 0;
-  /** Live members after that exchange. */
+  /** The number of live members when `#followUp` last ran. */
   private lastLiveCount = 0;
-  /** When an exchange may be hastened again. */
+  /** The earliest time at which `exchangeEarly` may open another exchange. */
   private hastenAt = -Infinity as Instant;
-  /** Live members that the other side of the latest exchange knew before it. */
+  /** The number of live members in the state that the peer sent in the latest exchange. */
   private theirLiveCount = 0;
   private inbound = 0;
-  /** Received on all streams that others have opened and that are under way. */
+  /** The total number of bytes received on the inbound streams that are in flight. */
   private inboundBytes = 0;
   private dialed = 0;
 
@@ -176,17 +190,20 @@ export class PushPull {
     return this.sessions.size;
   }
 
-  /** Begins to exchange after a random part of an interval. */
+  /** Starts the periodic exchanges after a random fraction of an interval. */
   start(now: Instant, rng: Rng): void {
     this.next = later(now, rng.below(this.#config.pushPullIntervalMs));
   }
 
-  /** Ends the periodic exchanges. Running ones complete, and inbound ones are still accepted. */
+  /**
+   * Stops the periodic exchanges. Exchanges in flight complete, and inbound exchanges are still
+   * accepted.
+   */
   stop(): void {
     this.next = NEVER;
   }
 
-  /** Opens an exchange with the node at `address`; `exchanged` follows. */
+  /** Opens an exchange with the node at `address`. The result is reported to `exchanged`. */
   open(address: Address, join: boolean, now: Instant, effects: StreamEffects): ExchangeId {
     const id = ++this.dialed as ExchangeId;
     this.#begin(id, "dialed", address, join, now);
@@ -195,8 +212,8 @@ export class PushPull {
   }
 
   /**
-   * Opens an exchange in place of gossip, with members that gossip does not reach: once in a probe
-   * interval.
+   * Opens an exchange with a member that gossip does not reach, as a substitute for gossip. At most
+   * one such exchange is opened per probe interval.
    */
   exchangeEarly(address: Address, now: Instant, effects: StreamEffects): void {
     if (now < this.hastenAt) return;
@@ -205,8 +222,8 @@ export class PushPull {
   }
 
   /**
-   * Many lost members are returning. Gossip needs seconds for so many updates and misses a few, so
-   * this node follows up as after a join.
+   * Schedules follow-up exchanges, as after a join, when many lost members are returning. Gossip
+   * needs seconds for so many updates, and misses a few of them.
    */
   catchUp(now: Instant): void {
     if (this.next === NEVER) return;
@@ -222,7 +239,7 @@ export class PushPull {
       const session = this.sessions.get(id);
       if (session?.mergedRows !== undefined) {
         this.#mergeMore(session, session.mergedRows, now);
-        // One step of one merge for each input. What else is due gets the next input.
+        // Each input runs only one step of one merge. Other due sessions wait for the next input.
         break;
       }
       if (session !== undefined) this.#fail(session, { reason: "timedOut" }, now, effects);
@@ -261,8 +278,8 @@ export class PushPull {
   }
 
   /**
-   * This node was delayed by `lateMs`. Every exchange is extended by that time, and lasts at least
-   * one more probe interval, because the peer may be waiting for this node.
+   * Extends every exchange by `lateMs`, the time for which this node was delayed. Each exchange
+   * also gets at least one more probe interval, because the peer may be waiting for this node.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
     const { probeIntervalMs, streamTimeoutMs } = this.#config;
@@ -279,9 +296,9 @@ export class PushPull {
   }
 
   /**
-   * Brings the next exchange forward. Nodes that join at the same time can miss the updates about each other;
-   * further exchanges with random members repair that, until nobody has joined since the last one and
-   * both sides know the same members.
+   * Brings the next exchange forward. Nodes that join at the same time can miss the updates about
+   * each other. Further exchanges with random members repair that, and continue until no node has
+   * joined since the previous exchange and both sides know the same number of live members.
    */
   #followUp({ isJoin }: Session, hasFailed: boolean, now: Instant): void {
     if (isJoin && hasFailed) return;
@@ -296,7 +313,7 @@ export class PushPull {
     this.next = earlier(this.next, later(now, this.followUpMs));
   }
 
-  /** Inbound states are buffered until they are whole, so their total size has a limit. */
+  /** Inbound states are buffered until they are complete, so their total size is limited. */
   #hasRoomFor(session: Session, bytes: number): boolean {
     session.receivedBytes += bytes;
     if (session.role === "dialed") return true;
@@ -372,12 +389,16 @@ export class PushPull {
     if (session.role === "accepted") this.#close(session, now, effects);
   }
 
-  /** The own state is written and the other one is read: ends the stream, and merges. */
+  /**
+   * Ends the stream and starts the merge, once this node's state is written and the peer's state is
+   * read.
+   */
   #close(session: Session, now: Instant, effects: StreamEffects): void {
     effects.finish(session.id);
     const { rows } = session.received as RemoteState;
     const isNewcomer = this.#needs.liveCount() < NEWCOMER_MEMBERS || this.#needs.isJoining();
-    // Only simulators pass rows as objects, and they have no event loop to hold.
+    // Only simulators pass rows as objects, and simulators have no event loop that a long merge
+    // could block.
     if (rows.length > WHOLE_MERGE_ROWS && !isNewcomer && !(rows[0] instanceof TableRow)) {
       session.mergedRows = 0;
       return this.deadlines.set(session.id, now);
@@ -448,14 +469,14 @@ function isLive({ state }: PushNodeState): boolean {
   return state === NODE_STATE.alive || state === NODE_STATE.suspect;
 }
 
-// Merges the state of another member: row by row, by the rules for single claims.
+// A peer's state is merged row by row, by the same rules as single claims:
 //
 //     alive           an alive claim
-//     left            a leave
-//     suspect, dead   a rumour: the member gets time to refute
+//     left            a graceful leave
+//     suspect, dead   a suspicion, so that the member has time to refute it
 //
-// The state was checked as a whole before: see `state-check.ts`.
-// See docs/protocols/swim.md, state exchange
+// The whole state has already been validated by `state-check.ts`. See docs/protocols/swim.md, state
+// exchange.
 
 /** Merges some rows of the state that came from `from`. */
 export function mergeRows(
@@ -485,16 +506,17 @@ export function mergeRows(
   }
 }
 
-/** Whether a row repeats the very claim that the table has for an alive member. */
+/** Returns whether a row repeats the same claim object that the table has for an alive member. */
 function isKnown({ aliveClaim, incarnation, state, peer }: TableRow, table: MemberTable): boolean {
-  // A lookup by name would double the time. The same claim object proves that the id is right.
+  // Try the peer id first, because a lookup by name would take twice as long. An identical claim
+  // object proves that the id refers to the right member.
   const guess = table.byPeer(peer);
   const member = guess?.aliveClaim === aliveClaim ? guess : table.get(aliveClaim.node);
   const isAlive = state === NODE_STATE.alive && member?.state === "alive";
   return isAlive && member.aliveClaim === aliveClaim && incarnation <= member.incarnation;
 }
 
-/** The row as an alive claim; the member's original claim if the row has it. */
+/** Converts a row to an alive claim, reusing the member's original claim if the row has it. */
 function claimOf(row: PushNodeState): Alive {
   const { name: node, addr, port, meta, incarnation, versions } = row;
   if (row instanceof TableRow && row.aliveClaim.incarnation === incarnation) return row.aliveClaim;

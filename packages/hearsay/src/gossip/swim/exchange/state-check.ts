@@ -15,7 +15,7 @@ import { NODE_STATE } from "../wire.ts";
 import type { PushNodeState } from "../wire.ts";
 import { TableRow } from "./state-stream.ts";
 
-/** Why a state was refused, or an exchange has failed. */
+/** The reason why a state was refused or an exchange has failed. */
 export interface ExchangeFailure {
   readonly reason: JoinFailure;
   readonly detail?: string;
@@ -23,12 +23,14 @@ export interface ExchangeFailure {
 
 /** The members that this node knows. */
 export interface KnownMembers {
-  /** Whether all known members have the most usual versions. */
+  /** Whether all known members have the usual protocol versions (`OWN_VERSIONS`). */
   readonly areAlike: boolean;
   all(): Iterable<Member>;
 }
 
-/** The first rule that `rows` violate when combined with the known members, or `undefined`. */
+/**
+ * Returns the first rule that `rows` violate when combined with the known members, or `undefined`.
+ */
 export function checkState(
   rows: readonly PushNodeState[],
   known: KnownMembers,
@@ -42,7 +44,7 @@ export function checkState(
     if (name === "" || isLonger(name, config.maxNameBytes)) {
       return malformed(`a member's name is empty or longer than ${config.maxNameBytes} bytes`);
     }
-    // Rows that were never encoded come from a table, which has each member once.
+    // A row that was never encoded comes from a member table, so it cannot be a duplicate.
     if (row instanceof TableRow) continue;
     if (names.has(name)) return malformed(`two rows for ${name}`);
     if (state > NODE_STATE.left) return malformed(`${name} in an unknown state (${state})`);
@@ -58,8 +60,9 @@ export function checkState(
 }
 
 /**
- * Fails if every member in `rows` that has a cluster name has a name other than `ours`. Members
- * without a name fit any cluster, so a name can be introduced node by node.
+ * Returns a failure if some alive members in `rows` have a cluster name, but none has the name
+ * `ours`. Members without a cluster name are accepted in any cluster, so that a name can be
+ * introduced node by node.
  */
 export function checkCluster(
   rows: readonly PushNodeState[],
@@ -79,9 +82,9 @@ export function checkCluster(
 }
 
 /**
- * A failure if `rows` lack the member for which a periodic exchange is meant. Addresses are reused,
- * and that must not merge two clusters.
- * @param meant `undefined` if the dialed member has been forgotten meanwhile
+ * Returns a failure if `rows` lack the member that a periodic exchange was meant to reach. The
+ * member's address may have been reused, which must not merge two clusters.
+ * @param meant The dialed member, or `undefined` if it has been forgotten in the meantime.
  */
 export function checkAddressee(
   rows: readonly PushNodeState[],
@@ -98,8 +101,8 @@ export function checkAddressee(
 }
 
 /**
- * A failure if the node that has answered a join has left, and knows no live member but the
- * joining node `self`. Otherwise `self` would take itself for the first node of its cluster.
+ * Returns a failure if the node that answered a join has left and knows no live member except the
+ * joining node `self`. Otherwise `self` would conclude that it is the first node of its cluster.
  */
 export function checkLeft(
   rows: readonly PushNodeState[],
@@ -114,7 +117,9 @@ export function checkLeft(
   return hasLeft ? { reason: "left" } : undefined;
 }
 
-/** One member for each set of versions. Nearly all members have the same. */
+/**
+ * Returns one member for each distinct set of versions. Nearly all members have the same versions.
+ */
 function distinctVersions(
   rows: readonly PushNodeState[],
   known: Iterable<Member>,
@@ -141,7 +146,7 @@ function addDistinct(
   found.push({ name, isAlive, versions });
 }
 
-/** A unit of UTF-16 is three bytes of UTF-8 at most. */
+/** One UTF-16 code unit takes at most three bytes in UTF-8, so short names need not be measured. */
 function isLonger(name: string, bytes: number): boolean {
   return 3 * name.length > bytes && utf8Size(name) > bytes;
 }

@@ -4,8 +4,9 @@
  *     06 · header · row · row · … · row · user state        push/pull
  *     00 · ping          02 · ack          0d · error
  *
- * The state of a large cluster has megabytes. The writer encodes some rows whenever the stream has room, each
- * as it is at that moment. The reader decodes row by row, and allocates nothing for the sizes in a header.
+ * The state of a large cluster takes megabytes. The writer encodes a few rows whenever the stream
+ * is writable, and each row reflects the member at that moment. The reader decodes row by row, and
+ * does not preallocate memory for the sizes that a header declares.
  * @see docs/wire/memberlist.md, push/pull
  * @module
  */
@@ -25,7 +26,7 @@ import {
 } from "../wire.ts";
 import type { Alive, ErrorReply, Ping, PushNodeState, PushPullHeader } from "../wire.ts";
 
-/** A copy of the member's row: the member may change while the state is being sent. */
+/** A copy of a member's row, needed because the member may change while the state is being sent. */
 export class TableRow implements PushNodeState {
   static {
     stateClass("TableRow", this);
@@ -34,7 +35,10 @@ export class TableRow implements PushNodeState {
   readonly aliveClaim: Alive;
   readonly incarnation: Incarnation;
   readonly state: number;
-  /** The member's id at the sender. In simulators with one peer table, it is the receiver's too. */
+  /**
+   * The member's id at the sender. In simulators that share one peer table, it is also the member's
+   * id at the receiver.
+   */
   readonly peer: PeerId;
 
   constructor({ aliveClaim, incarnation, state, peer = NO_PEER }: StateMember) {
@@ -65,7 +69,7 @@ export class TableRow implements PushNodeState {
   }
 }
 
-/** Some rows of a state, the first part with the header. */
+/** A chunk of the rows of a state. The first part also contains the header. */
 export class StatePart implements StreamPart {
   readonly header: PushPullHeader | undefined;
   readonly rows: readonly TableRow[];
@@ -114,7 +118,7 @@ export class StateWriter {
   private readonly application: Uint8Array;
   private cursor = -1;
 
-  /** `join` is sent to the other side. */
+  /** The `join` flag is sent to the peer in the header. */
   constructor(
     members: readonly StateMember[],
     rowsPerWrite: number,
@@ -131,7 +135,7 @@ export class StateWriter {
     return this.cursor >= this.members.length;
   }
 
-  /** The next part. Do not call it after `isDone`. */
+  /** Returns the next part. Must not be called once `isDone` is true. */
   next(): StatePart {
     const isFirst = this.cursor < 0;
     const start = Math.max(this.cursor, 0);
@@ -152,7 +156,9 @@ export class StateWriter {
   }
 }
 
-/** Caches the size of a member's row. A new claim about the member resets it. */
+/**
+ * Computes and caches the size of a member's row. A new claim about the member resets the cache.
+ */
 function countRow(member: { rowBytes?: number }, row: TableRow): number {
   const bytes = PUSH_NODE_STATE.sizeOf(row);
   member.rowBytes = bytes;
@@ -220,7 +226,8 @@ export class StreamMessageReader {
   }
 
   /**
-   * Takes the rows of a part without encoding, unless earlier bytes are still incomplete.
+   * Like `push`, but takes the rows of a part directly, without encoding them, unless earlier bytes
+   * are still waiting to be decoded.
    * @throws DecodeError
    */
   pushPart(part: StreamPart): StreamMessage | undefined {
@@ -250,7 +257,9 @@ export class StreamMessageReader {
     return { type: "state", join: this.header.join, rows: this.rows, application };
   }
 
-  /** Returns whether all of it is there. */
+  /**
+   * Reads the available bytes of the user state, and returns whether the user state is complete.
+   */
   private readApplication(): boolean {
     const piece = this.stream.takeUpTo(this.userStateLeft);
     if (piece.length > 0) this.application.push(piece);
@@ -300,7 +309,8 @@ function joined(pieces: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-// One function each for all streams: the stream reader recognizes it, and does not retry before enough bytes have come.
+// These functions are shared by all streams. The stream reader recognizes a function by its
+// identity, and does not retry it until enough bytes have arrived.
 const readHeader = (reader: Reader): PushPullHeader => PUSH_PULL_HEADER.read(reader);
 const readRow = (reader: Reader): PushNodeState => PUSH_NODE_STATE.read(reader);
 const readPing = (reader: Reader): Ping => PING.read(reader);

@@ -1,11 +1,11 @@
 /**
  * Tombstones: the last incarnation of each member that was removed from the table.
  *
- *     dead, left ──gossipToTheDeadMs──▶ forgotten: name → incarnation ──forgottenMs, or too many──▶ unknown
+ *     dead, left ──gossipToTheDeadMs──▶ tombstone ──forgottenMs, or maxForgotten──▶ unknown
  *
- * Without them, a member that is gone could be resurrected. A node that missed its death reports it
- * as alive, and a node that has forgotten it accepts it as new, again and again. So claims up to
- * the incarnation of a tombstone are ignored.
+ * Without tombstones, a removed member could be resurrected again and again: a node that missed the
+ * member's death reports it as alive, and a node that has forgotten the member accepts it as new.
+ * Claims up to the incarnation of a tombstone are therefore ignored.
  * @see docs/protocols/healing.md, no ghosts
  * @module
  */
@@ -22,7 +22,7 @@ interface Tombstone {
 
 export class Forgotten {
   readonly #config: ForgottenConfig;
-  /** In the order in which they were forgotten. */
+  /** The tombstones, in the order in which their members were forgotten. */
   private readonly tombstones = new LazyMap<string, Tombstone>();
 
   constructor(config: ForgottenConfig) {
@@ -33,7 +33,9 @@ export class Forgotten {
     return this.tombstones.size;
   }
 
-  /** Adds a tombstone. Returns whether the oldest was evicted for it. */
+  /**
+   * Adds a tombstone. Returns whether the oldest tombstone was evicted to stay within the limit.
+   */
   remember(name: string, incarnation: Incarnation, now: Instant): boolean {
     const { maxForgotten, forgottenMs } = this.#config;
     this.tombstones.delete(name);
@@ -53,7 +55,7 @@ export class Forgotten {
     return tombstone.incarnation;
   }
 
-  /** A member with this name has joined. */
+  /** Removes the tombstone when a member with this name joins. */
   remove(name: string): void {
     this.tombstones.delete(name);
   }

@@ -1,7 +1,7 @@
 /**
  * The list of members that died or left recently. It outlasts their rows in the member table.
  *
- *     dead, left ──gossipToTheDeadMs──▶ forgotten by the table, listed here ──goneMs, or back again──▶ not listed
+ *     dead, left ──gossipToTheDeadMs──▶ listed only here ──goneMs, or a rejoin──▶ not listed
  *
  * Only the application reads this list; the protocol does not.
  * @module
@@ -20,13 +20,13 @@ type GoneMember = Pick<
   Member,
   "aliveClaim" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
 > & {
-  /** An operator has hidden it. */
+  /** Set if an operator has hidden the member. */
   readonly pruned?: true;
 };
 
 export class GoneMembers {
   readonly #config: GoneMembersConfig;
-  /** In the order in which they were forgotten. */
+  /** The members, in the order in which the table forgot them. */
   private readonly byName = new LazyMap<string, GoneMember>();
 
   constructor(config: GoneMembersConfig) {
@@ -37,7 +37,10 @@ export class GoneMembers {
     return this.byName.size;
   }
 
-  /** Adds a member that the table has forgotten. Returns whether the oldest was evicted for it. */
+  /**
+   * Adds a member that the table has forgotten. Returns whether the oldest entry was evicted to
+   * stay within the limit.
+   */
   add(
     { aliveClaim, address, incarnation, state, stateChangedAt, reason }: Member,
     now: Instant,
@@ -54,7 +57,7 @@ export class GoneMembers {
     return this.byName.size > this.#config.maxGone && this.byName.delete(oldest as string);
   }
 
-  /** The member is back. */
+  /** Removes a member that has rejoined. */
   remove(name: string): void {
     this.byName.delete(name);
   }
@@ -68,7 +71,10 @@ export class GoneMembers {
     this.byName.set(name, { ...gone, incarnation, state: "left", stateChangedAt: now, reason });
   }
 
-  /** Hides a member, also if the table still has it. It is listed again when it rejoins. */
+  /**
+   * Hides a member, even if it is still in the member table. The member is listed again when it
+   * rejoins.
+   */
   prune(name: string, member: Member | undefined, now: Instant): void {
     if (member !== undefined) this.add(member, now);
     const gone = this.byName.get(name);
@@ -84,7 +90,7 @@ export class GoneMembers {
     return gone !== undefined && this.#isListed(gone, now) ? goneView(gone) : undefined;
   }
 
-  /** All listed members, unordered. */
+  /** Returns all listed members, in no particular order. */
   all(now: Instant): MemberView[] {
     return [...this.byName.values()].filter((gone) => this.#isListed(gone, now)).map(goneView);
   }

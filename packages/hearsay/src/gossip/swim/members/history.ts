@@ -1,13 +1,12 @@
 /**
- * History: the latest changes of each member, with their reasons, so that what happened an hour ago
- * can be explained although the member is forgotten.
+ * Keeps the latest changes of each member with their reasons, so that an event of an hour ago can
+ * be explained even if the member has been forgotten.
  *
- *     a ring buffer per member:  historyEntries       all rings together:  maxHistoryBytes
+ * Each member has a ring buffer of `historyEntries` entries, and all buffers together are limited
+ * to `maxHistoryBytes`. At that limit, the least recently changed history is evicted first.
  *
- * At the memory limit, the least recently changed history is evicted first.
- *
- * Most members have changed only once, when they joined. Their rows stand for that entry until the
- * next change, so they take no memory here.
+ * Most members have changed only once, when they joined. Until the next change, that entry is
+ * derived from the member's row, so it takes no memory here.
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
@@ -30,12 +29,12 @@ export interface HistoryEntry {
   readonly reason: Reason;
 }
 
-/** Memory of an entry without the names in its reason. Our estimate, on the high side. */
+/** A generous estimate of the memory that an entry takes, excluding the names in its reason. */
 const ENTRY_BYTES = 256;
 
 export class History {
   readonly #config: HistoryConfig;
-  /** Least recently changed first. */
+  /** The ring buffer of each member, ordered from the least to the most recently changed. */
   private readonly rings = new LazyMap<string, HistoryEntry[]>();
   bytes = 0;
 
@@ -43,7 +42,7 @@ export class History {
     this.#config = config;
   }
 
-  /** Members that have a ring. */
+  /** The number of members that have a ring buffer. */
   get size(): number {
     return this.rings.size;
   }
@@ -53,7 +52,7 @@ export class History {
     return member?.isOwnHistory === true ? [joinOf(member)] : [...(this.rings.get(name) ?? [])];
   }
 
-  /** Like `record`, for another member that has just joined. */
+  /** Like `record`, but for the join of a member other than this node. */
   recordJoin(member: Member): number {
     if (this.rings.has(member.name)) return this.record(member.name, joinOf(member));
     const { historyEntries, maxHistoryBytes } = this.#config;
@@ -61,14 +60,20 @@ export class History {
     return 0;
   }
 
-  /** Must be called before a member changes, or gets another entry. Returns what `record` returns. */
+  /**
+   * Must be called before a member changes or gets another entry. Returns the number of evicted
+   * histories, as `record` does.
+   */
   beforeChange(member: Member): number {
     if (!member.isOwnHistory) return 0;
     member.isOwnHistory = false;
     return this.record(member.name, joinOf(member));
   }
 
-  /** Returns the number of members whose history was evicted for the entry. */
+  /**
+   * Adds an entry, and returns the number of members whose history was evicted to stay within the
+   * memory limit.
+   */
   record(name: string, entry: HistoryEntry): number {
     const { historyEntries, maxHistoryBytes } = this.#config;
     if (historyEntries === 0) return 0;

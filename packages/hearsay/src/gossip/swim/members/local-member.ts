@@ -18,35 +18,43 @@ import type { Alive, Dead, Suspect } from "../wire.ts";
 import type { Member } from "./member.ts";
 import { StoredClaim } from "./member.ts";
 
-/** Incarnations have 32 bits on the wire. After the last one, no refutation is possible. */
+/**
+ * Incarnations have 32 bits on the wire. A node that has reached the highest incarnation cannot
+ * refute any claim.
+ */
 export const LAST_INCARNATION = 0xffff_ffff;
 
 export class LocalMember {
   readonly member: Member;
-  /** Whether this run has received its first state in a join, which may describe an earlier run. */
+  /**
+   * Whether this process has received its first state in a join. That state may describe an earlier
+   * process with the same name.
+   */
   hasFirstState = false;
-  /** This node has left: it no longer refutes claims. */
+  /** Whether this node has left, after which it no longer refutes claims. */
   isLeaving = false;
 
   constructor(member: Member) {
     this.member = member;
   }
 
-  /** After this node has left: its answer to nodes that still consider it alive. */
+  /**
+   * The claim with which this node, after it has left, answers nodes that still consider it alive.
+   */
   get leaveClaim(): Dead | undefined {
     if (!this.isLeaving) return undefined;
     const { name, incarnation } = this.member;
     return { type: "dead", incarnation, node: name, from: name };
   }
 
-  /** This node's claim that a member is suspect. */
+  /** Creates this node's claim that a member is suspect. */
   suspicionOf(node: string, incarnation: Incarnation): Suspect {
     return { type: "suspect", incarnation, node, from: this.member.name };
   }
 
   /**
-   * Raises the incarnation, above `accused` if that is higher. Returns false if the incarnations
-   * are exhausted, in which case the accusation cannot be refuted.
+   * Raises the incarnation above both its current value and `accused`. Returns false if the
+   * incarnations are exhausted, in which case the accusation cannot be refuted.
    */
   raiseAbove(accused: number): boolean {
     const next = Math.max(this.member.incarnation, accused) + 1;

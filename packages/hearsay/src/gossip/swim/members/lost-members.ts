@@ -1,12 +1,12 @@
 /**
  * Lost members: members that were declared dead, and that this node still tries to reach.
  *
- *     dead ──▶ lost ──▶ alive again, left, or at another address: removed
- *                └───── reconnectTimeoutMs is over, or too many: the oldest are removed, except the last few
+ *     dead ──▶ lost ──▶ removed when it is alive again, has left, or has another address
+ *                └────▶ removed after `reconnectTimeoutMs`, or beyond `maxLost` (oldest first)
  *
- * The member table forgets dead members within minutes; this list keeps the other half of the
- * cluster during a long partition. The last few never expire: a node that lost all others still has
- * addresses to contact.
+ * The member table forgets dead members within minutes, so this list is what remembers the other
+ * half of the cluster during a long partition. The last few entries never expire, so that a node
+ * that has lost all other members still has addresses to contact.
  * @see docs/protocols/healing.md
  * @module
  */
@@ -29,14 +29,17 @@ export interface LostMember {
   readonly triedAt: Instant | undefined;
 }
 
-/** So many never expire. Enough that one probably returns, and few enough to contact for ever. */
+/**
+ * The number of lost members that never expire. It is large enough that one of them probably
+ * returns, and small enough to keep contacting them forever.
+ */
 const KEPT_LOST = 5;
 
 export class LostMembers {
   readonly #config: LostMembersConfig;
-  /** In the order of the next attempts. */
+  /** The lost members, in the order in which they will next be contacted. */
   private readonly byName = new LazyMap<string, LostMember>();
-  /** Number of deaths so far. */
+  /** The number of members that have been declared dead so far. */
   losses = 0;
 
   constructor(config: LostMembersConfig) {
@@ -51,7 +54,10 @@ export class LostMembers {
     return this.byName.get(name);
   }
 
-  /** Adds a dead member. Returns whether the longest lost one was evicted for it. */
+  /**
+   * Adds a dead member. Returns whether the member that had been lost the longest was evicted to
+   * stay within the limit.
+   */
   add({ name, address, incarnation }: Member, now: Instant): boolean {
     this.losses++;
     this.byName.delete(name);
@@ -63,12 +69,12 @@ export class LostMembers {
     return this.byName.delete(longest.name);
   }
 
-  /** The member has returned or left, so it is no longer contacted. */
+  /** Removes a member that has returned or left, so that it is no longer contacted. */
   remove(name: string): boolean {
     return this.byName.delete(name);
   }
 
-  /** Up to `count` members to contact now, in round-robin order. */
+  /** Returns up to `count` members to contact now, in round-robin order. */
   take(count: number, now: Instant): LostMember[] {
     const { reconnectTimeoutMs } = this.#config;
     const taken: LostMember[] = [];
@@ -86,9 +92,9 @@ export class LostMembers {
   }
 
   /**
-   * The lost members as dead rows for a state exchange. A node that considers one alive then
-   * suspects it, so it refutes. The rows have this node's versions, because peers check those of
-   * dead members, too.
+   * Returns the lost members as dead rows for a state exchange. A peer that considers such a member
+   * alive then suspects it, which makes the member refute. The rows carry this node's versions,
+   * because peers also check the versions of dead members.
    */
   rows(versions: Uint8Array): StateMember[] {
     return [...this.byName.values()].map(({ name, address, incarnation }) => {

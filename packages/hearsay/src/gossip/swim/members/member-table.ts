@@ -1,12 +1,12 @@
 /**
- * The member table: all known members, in the orders in which they are needed.
+ * The member table holds all known members, indexed in the ways in which they are needed:
  *
- *     by name, by peer     to find a member
- *     by state             to choose some at random: see `state-order.ts`
+ *     by name, by peer     to look up a member
+ *     by state             to choose members at random: see `state-order.ts`
  *     probe order          shuffled round robin, so that each member is probed within 2n - 1 rounds
  *
- * This node is a member like the others, found and counted, but in neither order, because it does
- * not probe itself or gossip with itself.
+ * This node is looked up and counted like any other member. It is in neither the state order nor
+ * the probe order, because it does not probe itself or gossip with itself.
  * @see SWIM §4.3, docs/protocols/swim.md
  * @module
  */
@@ -46,18 +46,24 @@ export type MemberTableConfig = Pick<
 export class MemberTable implements Audience, PeerSampler {
   readonly #config: MemberTableConfig;
   readonly #peers: Peers;
-  /** In the order in which they became known. */
+  /** The members, in the order in which they became known. */
   private rows: Member[] = [];
-  /** Index: slot of the peer. */
+  /** The members, indexed by the slot of their peer id. */
   private readonly bySlot: (Member | undefined)[] = [];
   private readonly byState = new StateOrder();
   private probeOrder: Member[] = [];
   private probeNext = 0;
-  /** Empty between inputs, so it is not saved. */
+  /**
+   * The members that `takeForgotten` will return. The list is empty between inputs, so it is not
+   * saved.
+   */
   #forgotten: readonly Member[] = NO_MEMBERS;
   /** Whether every member so far has had `OWN_VERSIONS`. */
   areAlike = true;
-  /** The latest member's metadata. Members with equal metadata share the array. */
+  /**
+   * The metadata of the most recently stored claim. The next claim shares this array if its
+   * metadata is equal.
+   */
   #lastMeta = NO_META;
 
   constructor(config: MemberTableConfig, peers: Peers) {
@@ -65,7 +71,10 @@ export class MemberTable implements Audience, PeerSampler {
     this.#peers = peers;
   }
 
-  /** Rows in the table: this node, and dead and left members that are not yet forgotten. */
+  /**
+   * The number of rows in the table, including this node and the dead and left members that are not
+   * yet forgotten.
+   */
   get known(): number {
     return this.rows.length;
   }
@@ -79,7 +88,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.byState.liveCount + 1;
   }
 
-  /** Alive members without this node. */
+  /** The number of alive members, excluding this node. */
   get size(): number {
     return this.byState.alive;
   }
@@ -89,8 +98,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   get(name: string): Member | undefined {
-    // Looks the name up in the shared peer table: a map in each node would be most of a member's
-    // memory.
+    // Look the name up in the shared peer table, because a map in each node would take most of the
+    // memory per member.
     const peers = this.#peers;
     for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
       const member = this.byPeer(peer);
@@ -113,9 +122,9 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * Only alive members get gossip, because another node may have the address of a suspect or dead
-   * one. With `gossipNodes` 0, all do: pings and acks are then their only way to learn of an
-   * accusation.
+   * Returns whether gossip may be sent to the peer. Only alive members get gossip, because another
+   * node may have taken over the address of a suspect or dead member. If `gossipNodes` is 0, all
+   * members get gossip, because pings and acks are then their only way to learn of an accusation.
    */
   hears(peer: PeerId): boolean {
     const member = this.byPeer(peer);
@@ -141,7 +150,7 @@ export class MemberTable implements Audience, PeerSampler {
   /** Adds this node. */
   addSelf(aliveClaim: Alive, address: Address, reason: Reason, now: Instant): Member {
     const peer = this.#peers.intern(aliveClaim.node, address);
-    // Uses the peer table's string, so that rows share it.
+    // Use the peer table's copy of the address string, so that rows share it.
     const home = this.#peers.addressOf(peer);
     const member = new Member(this.internClaim(aliveClaim, peer), peer, home, reason, now);
     invariant(this.get(member.name) === undefined, `member ${member.name} is in the table already`);
@@ -150,7 +159,7 @@ export class MemberTable implements Audience, PeerSampler {
     return member;
   }
 
-  /** Adds an alive member; it will be probed at a random time of the present round. */
+  /** Adds an alive member at a random position of the probe order. */
   add(aliveClaim: Alive, address: Address, reason: Reason, now: Instant, rng: Rng): Member {
     const member = this.addSelf(aliveClaim, address, reason, now);
     this.byState.add(member);
@@ -169,8 +178,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * The claim, or an equal copy that shares its name, metadata and versions with other rows. This
-   * saves memory, because each node stores one for each member.
+   * Returns the claim, or an equal copy that shares its name, metadata and versions with other
+   * rows. This saves memory, because each node stores one claim per member.
    */
   internClaim(claim: Alive, peer: PeerId): StoredClaim {
     const versions = sharedVersions(claim.versions);
@@ -184,7 +193,7 @@ export class MemberTable implements Audience, PeerSampler {
     return new StoredClaim({ incarnation, node, addr, port, meta: this.#lastMeta, versions });
   }
 
-  /** Gives the member another address. Returns its previous peer, which the caller must release. */
+  /** Changes the member's address. Returns its previous peer id, which the caller must release. */
   move(member: Member, address: Address): PeerId {
     const previous = member.peer;
     this.#leave(previous);
@@ -195,8 +204,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * The next member to probe. After each pass, forgotten members are removed and the others
-   * shuffled.
+   * Returns the next member to probe. After each pass through the probe order, long-gone members
+   * are forgotten and the rest are shuffled.
    */
   nextTarget(now: Instant, rng: Rng): Member | undefined {
     for (let wraps = 0; wraps < 2;) {
@@ -216,7 +225,10 @@ export class MemberTable implements Audience, PeerSampler {
     return this.#forgotten !== NO_MEMBERS;
   }
 
-  /** Members forgotten since the last call. The caller must release their peers. */
+  /**
+   * Returns the members that were forgotten since the last call. The caller must release their peer
+   * ids.
+   */
   takeForgotten(): readonly Member[] {
     const forgotten = this.#forgotten;
     this.#forgotten = NO_MEMBERS;
@@ -227,13 +239,14 @@ export class MemberTable implements Audience, PeerSampler {
     return this.byState.sample(count, except, rng);
   }
 
-  /** Up to `count` alive members for an indirect probe of `target`. */
+  /** Chooses up to `count` alive members for an indirect probe of `target`. */
   relays(target: Member, count: number, rng: Rng): Member[] {
     return this.byState.choose("alive", count, rng, (member) => member !== target);
   }
 
   /**
-   * Up to `count` members to gossip with, also suspect and recently dead ones, which may refute.
+   * Chooses up to `count` members to gossip with. Suspect and recently dead members are included,
+   * so that they can refute.
    */
   gossipTargets(count: number, now: Instant, rng: Rng): Member[] {
     return this.byState.choose("dead", count, rng, (member) => {

@@ -1,8 +1,8 @@
 /**
- * A member: its row in the table, and the copy that applications get.
+ * Defines a member's row in the table, and the snapshot of it that applications receive.
  *
- * Rows are small, because each node has one for each member: nothing in them is made before it is
- * needed, and common values (no metadata, the usual versions) are shared.
+ * Rows are kept small, because each node has one row per member: nothing is allocated before it is
+ * needed, and common values (empty metadata, the usual versions) are shared.
  * @module
  */
 import { addressParts, DecodeError, stateClass, Slab } from "../../../core/kernel/index.ts";
@@ -44,20 +44,26 @@ export class Member {
   // Probes and state exchanges read these five fields. They come first, so that they share one or
   // two cache lines.
   peer: PeerId;
-  /** The member's claim about itself as received: passed on unchanged, and never modified. */
+  /**
+   * The member's own alive claim, as it was received. It is forwarded unchanged, and never
+   * modified.
+   */
   aliveClaim: StoredClaim;
-  /** The incarnation of the latest accepted claim about it, from any node. */
+  /** The incarnation of the latest accepted claim about this member, from any node. */
   incarnation: Incarnation;
   state: MemberState = "alive";
-  /** Cached size of its row in a state exchange; 0 if unknown. */
+  /** The cached size of this member's row in a state exchange, or 0 if it is unknown. */
   rowBytes = 0;
   address: Address;
   stateChangedAt: Instant;
-  /** Why it has this state. */
+  /** The reason for the current state. */
   reason: Reason;
-  /** Its index in `StateOrder`, which owns this field. */
+  /** The member's index in `StateOrder`, which owns this field. */
   index = -1;
-  /** Whether this row stands for the only entry of its history. `History` owns this field. */
+  /**
+   * Whether the member's only history entry, its join, is derived from this row instead of being
+   * stored. `History` owns this field.
+   */
   isOwnHistory = false;
 
   constructor(
@@ -79,13 +85,13 @@ export class Member {
     return this.aliveClaim.node;
   }
 
-  /** Stores a new claim of the member about itself. */
+  /** Stores a new alive claim that the member has made about itself. */
   setClaim(aliveClaim: StoredClaim): void {
     this.aliveClaim = aliveClaim;
     this.setIncarnation(aliveClaim.incarnation);
   }
 
-  /** Also invalidates `rowBytes`. */
+  /** Sets the incarnation, and invalidates `rowBytes`. */
   setIncarnation(incarnation: Incarnation): void {
     this.incarnation = incarnation;
     this.rowBytes = 0;
@@ -95,13 +101,13 @@ export class Member {
     return this.aliveClaim.meta ?? NO_META;
   }
 
-  /** Six bytes: see `versions.ts`. */
+  /** The member's protocol versions, as six bytes. See `versions.ts`. */
   get versions(): Uint8Array {
     return this.aliveClaim.versions;
   }
 }
 
-/** An alive claim without metadata. */
+/** Creates an alive claim without metadata. */
 export function aliveClaimAt(
   name: string,
   address: Address,
@@ -112,7 +118,7 @@ export function aliveClaimAt(
   return { type: "alive", incarnation, node: name, addr, port, meta: NO_META, versions };
 }
 
-/** A member in a state exchange. */
+/** The fields of a member that a state exchange needs. */
 export type StateMember = { readonly aliveClaim: Alive } & Pick<Member, "incarnation" | "state"> &
   Partial<Pick<Member, "rowBytes" | "peer">>;
 
@@ -169,8 +175,8 @@ export function viewOf(member: Viewed): MemberView {
 }
 
 /**
- * Whether the metadata differs only in the capability `FORMING`, or in whether the member is
- * degraded. Programs get no event for that.
+ * Returns whether the metadata differs only in the capability `FORMING`, or in whether the member
+ * is degraded. Applications get no event for such a change.
  */
 export function isSilentChange(before: Uint8Array | undefined, after: Uint8Array): boolean {
   if (before === undefined) return false;
@@ -184,7 +190,10 @@ export function isSilentChange(before: Uint8Array | undefined, after: Uint8Array
 
 const NO_TAGS: Tags = /* @__PURE__ */ new Map<string, string>();
 
-/** The tags in metadata, without hearsay's own. Empty if the metadata has another format. */
+/**
+ * Returns the tags in `meta`, excluding hearsay's internal tags. The result is empty if the
+ * metadata has another format.
+ */
 export function tagsOf(meta: Uint8Array): Tags {
   if (meta.length === 0) return NO_TAGS;
   try {
@@ -198,15 +207,18 @@ export function tagsOf(meta: Uint8Array): Tags {
   }
 }
 
-// An alive claim in the form in which the member table stores it. An IPv4 address is a number,
-// because an array of four bytes is larger than the rest of the claim.
+// `StoredClaim` is an alive claim in the form in which the member table stores it. An IPv4 address
+// is stored as a number, because a four-byte array takes more memory than the rest of the claim.
 //
-// `addr` is an own, enumerable property all the same: the claim is also a message, which programs
-// may copy or compare. A restored claim has it as bytes.
+// `addr` is nevertheless an own, enumerable property, because the claim is also a message, which
+// applications may copy or compare. In a restored claim, `addr` is a plain byte array.
 
 const IPV4_BYTES = 4;
 
-/** Holds 64 IPv6 addresses. A buffer for each would take six times their size. */
+/**
+ * Each slab holds 64 IPv6 addresses. A separate buffer for each address would take six times as
+ * much memory.
+ */
 const LONG_IPS = /* @__PURE__ */ new Slab(1 << 10);
 
 export class StoredClaim implements Alive {
@@ -214,7 +226,7 @@ export class StoredClaim implements Alive {
     stateClass("StoredClaim", this);
   }
 
-  /** One getter for all claims, so that they share a hidden class. */
+  /** All claims use the same getter, so that they share a hidden class. */
   static readonly #ipv4Addr: PropertyDescriptor = {
     enumerable: true,
     get(this: StoredClaim): Uint8Array {
@@ -247,7 +259,7 @@ export class StoredClaim implements Alive {
     Object.freeze(this);
   }
 
-  /** Whether the claim has this address, in the same form. */
+  /** Returns whether the claim has this port and exactly these address bytes. */
   isAt(addr: Uint8Array, port: number): boolean {
     if (port !== this.port) return false;
     const ipv4 = #ipv4 in this ? this.#ipv4 : undefined;

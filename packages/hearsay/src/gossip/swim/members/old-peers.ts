@@ -1,8 +1,9 @@
 /**
- * Tracks the peers that run hearsay before 0.5, which a node of `createNode` refuses.
+ * Tracks _old peers_: peers that run a hearsay version before 0.5, which a node created by
+ * `createNode` refuses.
  *
- * An old peer keeps a row in the member table, because every node must halt its exclusive work for
- * as long as that peer lives. Other protocols and the application do not see the row
+ * An old peer keeps a row in the member table, because every node must suspend its exclusive work
+ * for as long as that peer is live. Other protocols and the application do not see the row
  * (visible-members.ts).
  * @see docs/protocols/swim.md#old-peers
  * @module
@@ -32,22 +33,31 @@ type Rows = RemoteState["rows"];
 export const START_HALTED =
   "has met a hearsay version before 0.5 at its start, and must be restarted";
 
-/** The live old peers have changed. @internal */
+/** Reports that the set of live peers with a hearsay version before 0.5 has changed. @internal */
 export interface OldPeersChanged {
   readonly type: "oldPeersChanged";
   readonly names: readonly string[];
 }
 
 export class OldPeers {
-  /** The names of the old peers that are alive or suspect, sorted. The array is replaced, never changed. */
+  /**
+   * The sorted names of the old peers that are alive or suspect. The array is replaced, never
+   * mutated.
+   */
   live: readonly string[] = [];
-  /** The node has met an old peer while it was starting, and runs only membership from then on. */
+  /**
+   * Whether this node encountered an old peer while it was starting. From then on it runs only the
+   * membership protocol.
+   */
   isStartHalted = false;
-  /** Whether this node looks like a plain memberlist node, so that old peers do not wait for its answers. */
+  /**
+   * Whether this node presents itself as a plain memberlist node, so that old peers do not wait for
+   * its answers.
+   */
   hidesChannels = false;
   /** All old peers in the member table. */
   private readonly names = new LazySet<string>();
-  /** Whether this node has been in a cluster with other hearsay nodes, and without old peers. */
+  /** Whether this node has ever been in a cluster that had other hearsay nodes and no old peers. */
   private hasHadCluster = false;
   /** Whether this node refuses old peers. Otherwise it treats them like any other member. */
   readonly #refuses: boolean;
@@ -75,12 +85,12 @@ export class OldPeers {
     return this.isStartHalted || this.has(name) ? NO_CHANNELS : channelsIn(meta);
   }
 
-  /** Returns whether the start is halted. */
+  /** Halts the startup if this node refuses old peers, and returns whether it did. */
   haltStart(): boolean {
     return (this.isStartHalted = this.#refuses);
   }
 
-  /** Called when another member's row has been added, renewed, or marked as gone. */
+  /** Called when another member's row has been added, updated, or marked as dead or left. */
   handleMember({ name, meta, state, peer }: Member): void {
     if (!this.#refuses) return;
     const isOld = isOldVersion(meta);
@@ -102,7 +112,7 @@ export class OldPeers {
 
   /** Updates `hidesChannels`, and returns whether it has changed. */
   settleHiding(): boolean {
-    // A node that works with other hearsay nodes needs its channels for them.
+    // A node that works with other hearsay nodes must keep announcing its channels to them.
     const hides =
       this.isStartHalted ||
       (this.live.length > 0 &&
@@ -114,9 +124,9 @@ export class OldPeers {
   }
 
   /**
-   * Fails a join whose state lists a live old peer. The rows are merged all the same, so that this
-   * node learns when that peer has gone. Old rows come first, because any other row can make a
-   * starting node ready.
+   * Fails a join whose state lists a live old peer. The rows are merged anyway, so that this node
+   * learns when that peer has gone. The rows of old peers are merged first, because any other row
+   * can make a starting node ready.
    */
   checkState(
     rows: Rows,
@@ -125,13 +135,14 @@ export class OldPeers {
   ): ExchangeFailure | undefined {
     if (!this.#refuses) return undefined;
     const ownName = this.#self.member.name;
-    // A halted node proves no cluster, and after its leave it would list exited old peers as alive.
+    // A halted node must not be taken as proof that a cluster exists. After it has left, it would
+    // also list old peers as alive that have since exited.
     if (this.isStartHalted && (isJoin || this.#self.isLeaving)) {
       return { reason: "incompatible", detail: `${ownName} ${START_HALTED}` };
     }
     const oldRows = rows.filter(({ name, state, meta, incarnation }) => {
       if (state !== NODE_STATE.alive || name === ownName) return false;
-      // Most rows are known, and their tags need not be decoded again.
+      // Most rows are already known, so their tags need not be decoded again.
       return this.#table.get(name)?.incarnation === incarnation
         ? this.has(name)
         : isOldVersion(meta);
@@ -144,12 +155,15 @@ export class OldPeers {
     return { reason: "incompatible", detail };
   }
 
-  /** Only `membership` may talk to old peers, or to any peer once the start is halted. */
+  /**
+   * Returns the filter that lets only `membership` communicate with old peers, or with any peer
+   * once the startup is halted.
+   */
   admission(membership: Tenant, peers: Peers): Admission | undefined {
     if (!this.#refuses) return undefined;
     const admits = (name: string): boolean => !this.isStartHalted && !this.has(name);
     return {
-      // A node of 0.3 sends its writes at once, before membership can know its version.
+      // A node that runs 0.3 sends its writes immediately, before membership can know its version.
       admitsHello: ({ channels, identity }) =>
         identity !== undefined || !includesChannels(channels, channelBit(HAS_DIRECTORY)),
       admitsLink: admits,

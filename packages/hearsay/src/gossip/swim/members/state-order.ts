@@ -1,30 +1,31 @@
 /**
- * Members grouped by state in one array, for fast random choice among the first groups.
+ * Keeps the members in one array, grouped by state, for fast random selection from the leading
+ * groups.
  *
  *     alive ┊ suspect ┊ dead ┊ left
  *
- * A change of state costs one swap for each border that the member crosses. Choosing `k` members
- * costs `k` swaps, which are undone afterwards.
+ * A change of state costs one swap for each group boundary that the member crosses. Choosing `k`
+ * members costs `k` swaps, which are undone afterwards.
  * @module
  */
 import type { PeerId, Rng } from "../../../core/kernel/index.ts";
 import type { Member, MemberState } from "./member.ts";
 
-/** The groups, first to last. */
+/** The groups, in the order in which they appear in the array. */
 const GROUPS: readonly MemberState[] = ["alive", "suspect", "dead", "left"];
 
 export class StateOrder {
   private readonly members: Member[] = [];
-  /** Where each group ends. */
+  /** The exclusive end index of each group. */
   private readonly ends = [0, 0, 0, 0];
-  /** The swaps of the current draw, to undo them. */
+  /** The swaps of the current random selection, recorded so that they can be undone. */
   readonly #swaps: number[] = [];
 
   get alive(): number {
     return this.ends[0] as number;
   }
 
-  /** Members that are alive or suspect. */
+  /** The number of members that are alive or suspect. */
   get liveCount(): number {
     return this.ends[1] as number;
   }
@@ -52,7 +53,7 @@ export class StateOrder {
     this.#regroup(member, last, 0);
   }
 
-  /** To be called before `member.state` changes to `state`. */
+  /** Moves a member to the group for `state`. Must be called before `member.state` changes. */
   move(member: Member, state: MemberState): void {
     this.#regroup(member, GROUPS.indexOf(member.state), GROUPS.indexOf(state));
   }
@@ -101,7 +102,7 @@ export class StateOrder {
     return chosen;
   }
 
-  /** Walks the member over the borders between its group and the new one, one swap a border. */
+  /** Moves the member from one group to another, with one swap for each boundary between them. */
   #regroup(member: Member, from: number, to: number): void {
     for (let group = from; group < to; group++) {
       const last = (this.ends[group] as number) - 1;

@@ -47,7 +47,7 @@ export class VisibleMembers {
       .filter(({ name }) => !this.#old.has(name) && (gone.size === 0 || !gone.isPruned(name)));
   }
 
-  /** The number of alive members without this node. */
+  /** The number of alive members, excluding this node. */
   get size(): number {
     const hidden = this.#old.live.filter((name) => this.#table.get(name)?.state === "alive");
     return this.#table.size - hidden.length;
@@ -61,7 +61,10 @@ export class VisibleMembers {
     if (!this.#old.has(name)) this.#call.effects.signal({ type, peer });
   }
 
-  /** A move is always signalled, because the process at the previous address may have been visible. */
+  /**
+   * A change of address is signalled even for an old peer, because the process at the previous
+   * address may have been visible.
+   */
   signalDown(peer: PeerId, reason: DownReason): void {
     if (this.#old.has(this.#peers.nameOf(peer)) && reason !== "moved") return;
     this.#call.effects.signal({ type: "peerDown", peer, reason });

@@ -1,8 +1,8 @@
 /**
- * Local health (memberlist's awareness): a score of how slow this node seems to be itself.
+ * Local health (memberlist's awareness): a score of how slow this node itself appears to be.
  *
  *     0 ──────────────▶ max
- *     healthy           slow: probes wait score + 1 times as long
+ *     healthy           slow: probe timeouts are multiplied by score + 1
  *
  * The score rises with each sign that this node is slow, and falls with each successful probe.
  * `SelfDistrust`, below, detects that this node was paused, which is one of those signs.
@@ -15,7 +15,7 @@ import type { MembershipConfig } from "../config.ts";
 
 export class LocalHealth {
   readonly #maxScore: number;
-  /** 0 is healthy. */
+  /** The local health score, where 0 means healthy. */
   score = 0;
 
   /**
@@ -31,28 +31,30 @@ export class LocalHealth {
     return this.score + 1;
   }
 
-  /** Adds to the score, which stays within its bounds. */
+  /** Adds `delta` to the score, and clamps the result to its range. */
   change(delta: number): void {
     this.score = Math.min(Math.max(this.score + delta, 0), this.#maxScore);
   }
 }
 
-// Self-distrust: a node that was paused does not blame others for what it has missed.
+// Self-distrust: a node that was paused does not blame other members for the answers it has missed.
 //
 //     deadline          now
-//        ├──── late ─────┤   every running probe, suspicion and exchange is extended by this
-//        │    paused     ├─── no accusation for a probe timeout, and no verdict for as long again
+//        ├──── late ─────┤   every running probe, suspicion and exchange is extended by this time
+//        │    paused     ├─── no accusation for one probe timeout, and no verdict for another
 //
 // A process that is stopped, swapped out or busy wakes up late, and all its timeouts seem to have
-// expired. The lateness itself shows the pause, so no extra timer is needed. Every input checks it,
-// because after a pause the sockets are read before the timer fires.
-// See docs/protocols/lifeguard.md, self-distrust
+// expired. The lateness itself reveals the pause, so no extra timer is needed. Lateness is checked
+// on every input, because after a pause the sockets are read before the timer fires. See
+// docs/protocols/lifeguard.md, self-distrust.
 
 export type SelfDistrustConfig = Pick<MembershipConfig, "selfDistrust" | "lateWakeUpMs">;
 
-/** The parts with timeouts for other members. */
+/** The components that wait for other members with a timeout. */
 export interface HasDeadlines {
-  /** Gives all pending probes and suspicions the `lateMs` by which this node was late. */
+  /**
+   * Extends all pending probes and suspicions by `lateMs`, the time by which this node was late.
+   */
   extendDeadlines(lateMs: number, now: Instant): void;
 }
 
@@ -61,10 +63,13 @@ export class SelfDistrust {
   readonly #allowedMs: number;
   readonly #health: LocalHealth;
   readonly #parts: HasDeadlines;
-  /** The last deadline, and when it became due. */
+  /** The most recently seen deadline. `dueAt` is the time from which lateness is measured. */
   private deadline: Instant = NEVER;
   private dueAt: Instant = NEVER;
-  /** How late the current input is for the deadline. Negative if it is early. */
+  /**
+   * How long after the deadline the current input has arrived. The value is negative if the input
+   * is early.
+   */
   lateMs = 0;
   private lastInputAt = -Infinity as Instant;
 
@@ -76,7 +81,8 @@ export class SelfDistrust {
 
   /**
    * Checks whether this input is late for `deadline`, and if so extends all timeouts and returns
-   * true. A deadline that was set in the past counts from the input that set it.
+   * true. If the deadline was already in the past when it was set, lateness is measured from the
+   * input that set it.
    */
   handleInput(deadline: Instant, now: Instant, effects: Pick<TenantEffects, "drop">): boolean {
     if (deadline !== this.deadline) {

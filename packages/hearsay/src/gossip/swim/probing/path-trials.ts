@@ -1,15 +1,17 @@
 /**
- * Path trials: tests of which packets and streams reach a member, for `hearsay doctor`.
+ * Path trials test which packets and streams reach a member, for `hearsay doctor`. A trial has two
+ * phases:
  *
- *     trying      small pings, large pings, a ping over TCP ──all answered, or time is up──▶ listening or done
- *     listening   does any datagram of the member arrive? If there is a link, it is asked for a ping
+ *     trying      send small pings, large pings and a TCP ping, and wait for answers or a timeout
+ *     listening   only if no UDP ping was answered: wait for any datagram from the member
  *
  * A probe tests whether a member is alive, by any route. A trial tests the direct path: it sends
  * datagrams, and uses no relays. It never changes the member's state. But if only TCP reaches the
  * member, UDP counts as blocked from then on, as after a probe.
  *
- * A large ping is a ping and a padding ack, which fills the packet. A member that is asked to ping
- * this node uses a datagram. That tests the reverse direction when the forward one is blocked.
+ * A large ping consists of a ping and a padding ack that fills the packet. In the listening phase,
+ * a member to which there is a link is asked to ping this node. The member sends that ping as a
+ * datagram, which tests the reverse direction when the forward direction is blocked.
  * @see docs/troubleshooting.md#doctor
  * @module
  */
@@ -37,29 +39,34 @@ export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeI
  * 20 packets at once, and opens a connection.
  */
 export const MAX_TRIALS = 64;
-/** Pings of each size. Enough to distinguish a blocked path from random loss. */
+/**
+ * The number of pings of each size, which is enough to distinguish a blocked path from random loss.
+ */
 const PINGS = 10;
-/** Probe timeouts until pings count as lost. A trial should report loss, not delay. */
+/**
+ * Pings count as lost after this many probe timeouts, so that a trial does not mistake delay for
+ * loss.
+ */
 const TIMEOUT_MULT = 2;
 /**
- * Ms until a TCP ping counts as lost. It covers TCP's retransmissions after one and three seconds
- * (RFC 6298).
+ * The time after which a TCP ping counts as lost. It covers TCP's retransmissions after one and
+ * three seconds (RFC 6298).
  */
 const TCP_TIMEOUT_MS = 4000;
-/** Shortest wait for a requested ping. Time to dial a link first. */
+/** The minimum wait for a requested ping, which allows time to dial a link first. */
 const MIN_LISTEN_MS = RESPONSE_MS;
 /**
- * Longest wait for a member's own probe. The limit keeps `hearsay doctor` quick, but misses probes
- * in larger clusters.
+ * The maximum wait for the member's own periodic probe. The limit keeps `hearsay doctor` quick, at
+ * the cost of missing the probe in larger clusters.
  */
 const MAX_LISTEN_MS = 5000;
 
-/** memberlist's `UDPBufferSize` of 1400, less 16 bytes of margin. */
+/** memberlist's `UDPBufferSize` of 1400, minus a margin of 16 bytes. */
 const DEFAULT_PACKET_BYTES = 1384;
 
 /**
- * Bytes that a large ping leaves free: the headers of compound and ack, and by default 26 more.
- * Together 40, a margin so that the ping always fits.
+ * The bytes that a large ping leaves free for the headers of the compound message and the ack. By
+ * default it leaves another 26 bytes, which makes a margin of 40, so that the ping always fits.
  */
 const LARGE_PING_MARGIN_BYTES = 14;
 const USUAL_LESS_BYTES = 26;
@@ -69,17 +76,23 @@ export interface TriedCount {
   readonly answered: number;
 }
 
-/** The result of a trial. Outcome of the command `tryPath`. */
+/** The outcome of the `tryPath` command, with the results of the test. */
 export interface PathTried {
   readonly type: "pathTried";
   readonly id: number;
   readonly name: string;
   readonly address: Address;
-  /** None are sent if one side is `streamsOnly`. */
+  /**
+   * The number of small pings that were sent and answered. None are sent if either side is
+   * `streamsOnly`.
+   */
   readonly packets: TriedCount;
   readonly largePackets: TriedCount;
   readonly rttMs: number | undefined;
-  /** `taken`: the connection was accepted, but no data came. */
+  /**
+   * The result of the TCP ping. `taken` means that the connection was accepted, but no data
+   * arrived.
+   */
   readonly stream: TcpPingResult | "taken";
   /** Whether a datagram from the member arrived during the test. */
   readonly heard: boolean;
@@ -110,7 +123,10 @@ export class PathTrials {
   readonly #pinger: Pinger;
   private readonly trials = new LazyMap<number, Trial>();
   private readonly deadlines = new Deadlines<number>();
-  /** Running trials. A field, because every input reads it. */
+  /**
+   * The number of running trials. It is a field rather than a getter, because it is read on every
+   * input.
+   */
   size = 0;
 
   /** `packetBytes` is the number of bytes available for messages in one packet. */
@@ -196,7 +212,7 @@ export class PathTrials {
     return false;
   }
 
-  /** A datagram of a peer has arrived. */
+  /** Records that a datagram has arrived from `peer`. */
   handleDatagram(peer: PeerId): void {
     for (const trial of this.trials.values()) {
       if (trial.peer !== peer) continue;
@@ -222,7 +238,10 @@ export class PathTrials {
     }
   }
 
-  /** This node was `lateMs` late, so the answers may still wait in its socket. */
+  /**
+   * Extends all trials by `lateMs`, because this node was delayed and the answers may still be
+   * waiting in its socket.
+   */
   extendDeadlines(lateMs: number): void {
     for (const id of this.trials.keys()) {
       this.deadlines.set(id, later(this.deadlines.get(id), lateMs));
@@ -243,7 +262,10 @@ export class PathTrials {
     return later(startedAt, TIMEOUT_MULT * this.#config.probeTimeoutMs);
   }
 
-  /** No ping was answered. Finds out whether datagrams arrive in the reverse direction. */
+  /**
+   * Starts the listening phase after no ping was answered, to find out whether datagrams arrive in
+   * the reverse direction.
+   */
   #listen(trial: Trial, now: Instant): void {
     const { probeIntervalMs, probeTimeoutMs } = this.#config;
     const member = this.#table.get(trial.name);
@@ -254,19 +276,20 @@ export class PathTrials {
     }
     if (trial.heard || member === undefined) return this.#end(trial);
     if (trial.stream === "answered") {
-      // Asks the member for a datagram. The request goes on a link, so only hearsay nodes get it.
+      // Ask the member to send a datagram. The request travels over a link, so only hearsay nodes
+      // receive it.
       if (pinger.udpWatch.isBlocked(member))
         pinger.pingRequest(member, this.#self, pinger.numbers.next(), false);
       const timeoutMs = Math.max(TIMEOUT_MULT * probeTimeoutMs, MIN_LISTEN_MS);
       this.deadlines.set(trial.id, later(now, timeoutMs));
     } else {
-      // The member cannot be asked, but it probes each member once a cycle.
+      // The member cannot be asked for a ping, but it probes each member once per cycle anyway.
       const cycleMs = this.#table.liveCount * probeIntervalMs;
       this.deadlines.set(trial.id, later(now, Math.min(cycleMs, MAX_LISTEN_MS)));
     }
   }
 
-  /** Ends a trial that has nothing more to wait for. */
+  /** Ends the trial if it has nothing more to wait for. */
   #settle(trial: Trial): void {
     const { small, large, stream, isListening, heard } = trial;
     const isAnswered = small.size === 0 && large.size === 0 && stream !== "notTried";
@@ -296,7 +319,10 @@ export class PathTrials {
   }
 }
 
-/** Zeros would be compressed to a small packet. The generator is the LCG of Numerical Recipes. */
+/**
+ * Fills the padding with noise, because zeros would be compressed into a small packet. The
+ * generator is the LCG from Numerical Recipes.
+ */
 function fillWithNoise(bytes: Uint8Array): void {
   for (let i = 0, state = 1; i < bytes.length; i++) {
     state = Math.imul(state, 1_664_525) + 1_013_904_223;

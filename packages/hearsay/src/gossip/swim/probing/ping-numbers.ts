@@ -1,21 +1,29 @@
 /**
- * The sequence numbers of a node's pings, and the part that waits for the ack of each. All numbers
- * come from one sequence, so that an ack matches only one ping.
+ * Allocates the sequence numbers of a node's pings, and records which component waits for each ack.
+ * All numbers come from one sequence, so that an ack matches only one ping.
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
 import type { ProbeSeq, Rng } from "../../../core/kernel/index.ts";
 
-/** The first number is below this. Numbers below 128 take one byte in msgpack. */
+/**
+ * The sequence starts below this value, because numbers below 128 take only one byte in msgpack.
+ */
 const FIRST_SEQS = 32;
 
-/** Numbers wrap here. Larger ones take two more bytes, and so many pings never run at once. */
+/**
+ * The sequence wraps around after this value. Larger numbers would take two more bytes, and there
+ * are never this many pings in flight.
+ */
 const LAST_SEQ = 0xffff;
 
 /** The sequence number of pings and acks that nothing waits for. Probes never use this number. */
 export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
 
-/** The prober is no owner: it has one ping at a time, so an idle node needs no table. */
+/**
+ * A component that waits for acks. The prober is not listed, because it tracks its single ping
+ * itself, so that an idle node needs no table.
+ */
 export type PingOwner =
   | "relay"
   | "sweep"
@@ -29,13 +37,14 @@ export class PingNumbers {
   private last = 0;
   private readonly owners = new LazyMap<ProbeSeq, PingOwner>();
 
-  /** The pings whose owners still wait for an ack. */
+  /** The number of pings whose owners are still waiting for an ack. */
   get size(): number {
     return this.owners.size;
   }
 
   start(rng: Rng): void {
-    // Random, so that a late ack to an earlier process is unlikely to match a ping of this process.
+    // The start is random, so that a late ack to an earlier process is unlikely to match a ping of
+    // this process.
     this.last = rng.below(FIRST_SEQS);
   }
 
@@ -45,7 +54,9 @@ export class PingNumbers {
     return seq;
   }
 
-  /** Ends the wait for an ack, because it has arrived or timed out. Returns who was waiting. */
+  /**
+   * Ends the wait for an ack that has arrived or timed out. Returns the component that was waiting.
+   */
   release(seq: ProbeSeq): PingOwner | undefined {
     const owner = this.owners.get(seq);
     this.owners.delete(seq);

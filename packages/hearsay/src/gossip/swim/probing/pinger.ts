@@ -1,12 +1,13 @@
 /**
- * memberlist's ping messages. This class sends pings by the route that reaches the member, answers
- * the pings of others, and relays pings for members that cannot reach their target.
+ * Implements memberlist's ping messages. `Pinger` sends pings by whichever route reaches the
+ * member, answers the pings of other nodes, and relays pings for members that cannot reach their
+ * target.
  *
- *     this node       the member          packets travel
- *     has UDP         has UDP             as datagrams; if those get lost, on a link to a hearsay node
- *     has UDP         is streamsOnly      on a link
- *     is streamsOnly  a hearsay node      on a link
- *     is streamsOnly  a memberlist node   not at all: TCP pings, and state exchanges in place of gossip
+ *     this node       the member         packets travel
+ *     has UDP         has UDP            as datagrams; if they are lost, on a link (hearsay only)
+ *     has UDP         is streamsOnly     on a link
+ *     is streamsOnly  a hearsay node     on a link
+ *     is streamsOnly  a memberlist node  not at all: TCP pings and state exchanges replace them
  *
  * A _link_ is a TCP connection that carries packets. The node's composition layer routes packets
  * over links, so membership only handles the last case itself.
@@ -42,7 +43,7 @@ type ClaimedSource = Pick<Ping, "sourceAddr" | "sourcePort">;
 
 interface PingerInit {
   readonly peers: Peers;
-  /** The ack payload while the application has set none. */
+  /** Returns the ack payload to use while the application has not set one. */
   readonly ackPayload?: (() => Uint8Array | undefined) | undefined;
 }
 
@@ -52,7 +53,7 @@ export class Pinger implements ProberEffects, RelayEffects {
   readonly tcpPinger: TcpPinger = new TcpPinger();
   readonly udpWatch: UdpWatch = new UdpWatch();
   readonly unreachable: ProberEffects["unreachable"];
-  /** What the application has put on the acks to members. */
+  /** The payload that the application has set for acks to members. */
   ackPayload: Uint8Array | undefined;
   readonly #config: MembershipConfig;
   readonly #peers: Peers;
@@ -103,8 +104,8 @@ export class Pinger implements ProberEffects, RelayEffects {
   // Sending pings.
 
   /**
-   * Lifeguard's buddy system: a ping to a suspect contains the suspicion, so that it can refute
-   * even if gossip has missed it.
+   * Pings a member. A ping to a suspect member also carries the suspicion (Lifeguard's buddy
+   * system), so that the member can refute it even if gossip has not reached it.
    */
   ping(target: Member, seq: ProbeSeq): void {
     if (!this.getsPackets(target)) return this.tcpPing(target, seq);
@@ -126,8 +127,8 @@ export class Pinger implements ProberEffects, RelayEffects {
   }
 
   /**
-   * Pings a member to fetch the gossip on its ack. The ping carries none, because that member is
-   * busy.
+   * Pings a member in order to fetch the gossip that is piggybacked on its ack. The ping itself
+   * carries no gossip, because that member is busy.
    */
   fetchUpdates(target: Member): void {
     if (!this.getsPackets(target)) return;
@@ -199,17 +200,19 @@ export class Pinger implements ProberEffects, RelayEffects {
     if (!this.areStreamsOnly(target)) {
       return this.udpWatch.handleTcpOnlyAck(target, this.#call.now, this.#call.effects);
     }
-    // UDP is not in use, so it is not blocked: the link that should have brought the ack is stuck.
+    // UDP is not in use, so it cannot be blocked. Instead, the link that should have carried the
+    // ack is stuck.
     this.drop("linkStuck");
     this.#call.effects.signal({ type: "packetsLost", peer: target.peer });
   }
 
-  // Answering the pings of others.
+  // Answering pings from other nodes.
 
   handlePing(ping: Ping, from: Address, peer: PeerId): void {
     const isMeant = ping.node === "" || ping.node === this.#source.sourceNode;
     if (!isMeant) return this.drop("pingOfAnother");
-    // Most pings come from a member, and name the very address that they come from.
+    // Most pings come from a member, and the address in the message is the same as the packet's
+    // source.
     const isUsual = this.#table.byPeer(peer)?.aliveClaim.isAt(ping.sourceAddr, ping.sourcePort);
     if (isUsual === true) this.#ack(peer, ping.seq);
     else this.#ackTo(this.#replyAddress(ping, from), ping.seq);
@@ -221,7 +224,7 @@ export class Pinger implements ProberEffects, RelayEffects {
     const target = formatAddress(request.target, port);
     if (target === undefined) return this.drop("badAddress");
     const replyTo = this.#replyAddress(request, from);
-    // A request must not make this node ping a non-member. It answers with a nack.
+    // A request must not make this node ping a non-member, so such a request gets at most a nack.
     if (this.#table.at(target) === undefined) {
       this.drop("relayToStranger");
       if (wantsNack) this.relayNack(replyTo, seq);
@@ -254,8 +257,9 @@ export class Pinger implements ProberEffects, RelayEffects {
   }
 
   /**
-   * The address for an answer: the source of the packet. The address in the message is used only if
-   * a member lives there, or any sender could direct packets at any address.
+   * Returns the address to reply to, which by default is the source of the packet. The address in
+   * the message is used only if it belongs to a member, because otherwise any sender could direct
+   * packets at any address.
    */
   #replyAddress({ sourceAddr, sourcePort }: ClaimedSource, from: Address): Address {
     if (sourceAddr.length === 0 || sourcePort === 0) return from;
@@ -264,15 +268,16 @@ export class Pinger implements ProberEffects, RelayEffects {
   }
 
   /**
-   * Only members get the payload, which prevents amplification and leaks. After this node has left,
-   * the ack also carries its leave: the sender has missed it, and the others no longer gossip it.
+   * Sends an ack to a member. Only members get the payload, which prevents amplification and leaks.
+   * After this node has left, the ack also carries its leave claim, because the pinging member has
+   * missed the claim and the other members no longer gossip it.
    */
   #ack(member: PeerId, seq: ProbeSeq): void {
     const ack: Ack = { type: "ack", seq, payload: this.ackPayload ?? this.#defaultPayload?.() };
     this.#call.effects.send(member, ack, this.#local.leaveClaim);
   }
 
-  /** Acks to an address, which may be a member's. */
+  /** Sends an ack to an address that may or may not belong to a member. */
   #ackTo(to: Address, seq: ProbeSeq): void {
     const member = this.#table.at(to);
     if (member !== undefined) return this.#ack(member.peer, seq);
@@ -282,7 +287,10 @@ export class Pinger implements ProberEffects, RelayEffects {
     if (leaveClaim !== undefined) effects.sendTo(to, leaveClaim, "alone");
   }
 
-  /** To a member if one is at this address, so that the packet can carry all that the member reads. */
+  /**
+   * Sends a reply. If a member has this address, the reply is addressed to the member, so that the
+   * packet can piggyback any message that the member understands.
+   */
   #reply(to: Address, message: Ack | Nack): void {
     const member = this.#table.at(to);
     if (member === undefined) this.#call.effects.sendTo(to, message, "alone");

@@ -19,8 +19,8 @@ import type { Pinger } from "./pinger.ts";
 export type PingsConfig = Pick<MembershipConfig, "probeTimeoutMs">;
 
 /**
- * Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. The limit bounds the burst of
- * packets that a program can cause.
+ * Concurrent calls of `ping`. Further calls are refused with `ERR_QUEUE_FULL`. The limit bounds the
+ * burst of packets that a program can cause.
  */
 export const MAX_PINGS = 256;
 
@@ -89,7 +89,10 @@ export class Pings {
     }
   }
 
-  /** This node was `lateMs` late, so the answers may still wait in its socket. */
+  /**
+   * Extends all pings by `lateMs`, because this node was delayed and the acks may still be waiting
+   * in its socket.
+   */
   extendDeadlines(lateMs: number): void {
     for (const seq of this.waiting.keys()) {
       this.deadlines.set(seq, later(this.deadlines.get(seq), lateMs));

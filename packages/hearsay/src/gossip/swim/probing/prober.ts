@@ -3,11 +3,11 @@
  * as unreachable if no ack arrives.
  *
  *     idle ──interval──▶ direct ──timeout──▶ indirect ──end of interval──▶ idle (unreachable)
- *      ▲                   │ ack                │ ack · a stream's ack
+ *      ▲                   │ ack                │ ack, or TCP ack
  *      └───────────────────┴────────────────────┘ (reachable)
  *
  * The first round begins as soon as this node has joined another node. Later rounds keep their
- * random times:
+ * randomized schedule:
  *
  *     start      joined           random start    random start + interval
  *       ├──────────┼─────────────────────┼──────────────────┼────▶
@@ -16,10 +16,10 @@
  * Local health scales the interval and the timeout when a round begins. Timeouts run from `now`,
  * not from a schedule, and a late wake-up extends them.
  *
- * An ack counts if it has the current round's number, whatever its source: it may come through a
- * relay, or from another address of the peer. A TCP ack counts only at the end of the round,
- * because a UDP ack may still arrive. If the target gets no packets at all, the direct ping uses
- * TCP, and its ack counts at once.
+ * An ack counts if it has the current round's sequence number, whatever its source: it may come
+ * through a relay, or from another address of the peer. A TCP ack counts only at the end of the
+ * round, because a UDP ack may still arrive. If the target gets no packets at all, the direct ping
+ * uses TCP, and its ack counts at once.
  * @see SWIM §3.1; Lifeguard §III.A; docs/protocols/swim.md, lifeguard.md
  * @module
  */
@@ -53,7 +53,10 @@ export interface ProberNeeds {
   relays(target: Member, count: number, rng: Rng): readonly Member[];
   /** A sequence number that no other probe of this node uses. */
   nextSeq(): ProbeSeq;
-  /** Most members may be gone, because most relays of several failed rounds were silent. */
+  /**
+   * Starts a sweep. Called when most relays of several failed rounds were silent, which suggests
+   * that most members are gone.
+   */
   startSweep(now: Instant): void;
 }
 
@@ -61,37 +64,49 @@ export interface ProberNeeds {
 export interface ProberEffects {
   ping(target: Member, seq: ProbeSeq): void;
   pingRequest(relay: Member, target: Member, seq: ProbeSeq, wantsNack: boolean): void;
-  /** A ping over a stream; `handleTcpPinged` follows unless `endTcpPing` comes first. */
+  /**
+   * Sends a ping over TCP. The result is reported to `handleTcpPinged`, unless `endTcpPing` is
+   * called first.
+   */
   tcpPing(target: Member, seq: ProbeSeq): void;
   endTcpPing(seq: ProbeSeq): void;
-  /** The target has answered in time, and this node was not late. Only with `probeEvents`. */
+  /**
+   * Called when the target has answered in time and this node was not delayed. It is called only if
+   * `probeEvents` is set.
+   */
   probed(target: Member, rttMs: number, payload: Uint8Array | undefined): void;
-  /** Neither this node nor a relay has received an ack from the target. */
+  /** Called when neither this node nor a relay has received an ack from the target. */
   unreachable(target: Member, round: ProbeRound): void;
-  /** The target has answered on a stream, but no packet has come through in either direction. */
+  /** Called when the target has answered over TCP, but no ack has arrived in a packet. */
   reachableByTcp(target: Member, round: ProbeRound): void;
 }
 
-/** The facts of a round that got no ack in a packet. */
+/** The details of a round in which no ack arrived in a packet. */
 export interface ProbeRound {
   readonly incarnation: Incarnation;
   readonly seq: ProbeSeq;
   readonly startedAt: Instant;
-  /** The timeout for a direct ack, and for the whole round. */
+  /** The timeout for a direct ack. `intervalMs` is the timeout for the whole round. */
   readonly timeoutMs: number;
   readonly intervalMs: number;
   /** The local health score when the round began; 0 is healthy. */
   readonly localHealth: number;
   readonly relays: readonly Member[];
-  /** Nacks that were requested from the relays, and nacks that arrived. */
+  /**
+   * The number of nacks that were requested from the relays. `nacksReceived` counts those that
+   * arrived.
+   */
   readonly nacksExpected: number;
   readonly nacksReceived: number;
   readonly tcp: TcpPingResult;
-  /** Time added because this node was itself delayed. */
+  /** The time that was added to the round because this node was itself delayed. */
   readonly excusedMs: number;
 }
 
-/** With a tenth of the members lost, one round in 360 is silent, and almost never three in a row. */
+/**
+ * The number of consecutive silent rounds that starts a sweep. If a tenth of the members are lost,
+ * one round in 360 is silent, and three in a row almost never are.
+ */
 const SILENT_ROUNDS = 3;
 
 type Phase = "idle" | "direct" | "indirect";
@@ -115,11 +130,17 @@ export class Prober {
   /** The sources of nacks, so that a duplicated packet counts once. */
   private nackedBy: readonly Address[] = NO_ADDRESSES;
   private tcp: TcpPingResult = "notTried";
-  /** The latest rounds in a row in which the target and most relays were silent. */
+  /**
+   * The number of consecutive rounds, up to the latest, in which the target and most relays were
+   * silent.
+   */
   private silentRounds = 0;
-  /** Whether no member was probed yet. */
+  /** Whether no member has been probed yet. */
   private isUntried = true;
-  /** The random start time, while the first round runs ahead of it. Otherwise `NEVER`. */
+  /**
+   * The randomly chosen start time, kept here while the first round runs ahead of schedule.
+   * Otherwise it is `NEVER`.
+   */
   private randomStart: Instant = NEVER;
 
   constructor(config: ProberConfig, needs: ProberNeeds) {
@@ -132,14 +153,17 @@ export class Prober {
     return this.phase === "idle";
   }
 
-  /** Begins to probe after a random part of an interval, so that nodes started together spread out. */
+  /**
+   * Starts probing after a random fraction of an interval, so that nodes that start together do not
+   * probe at the same time.
+   */
   start(now: Instant, rng: Rng): void {
     this.deadline = later(now, rng.below(this.#config.probeIntervalMs));
   }
 
   /**
-   * This node has joined another one. If it has not probed yet, it does so now, which shows at once
-   * whether packets get through. Later rounds keep their random times.
+   * Called when this node has joined another node. If it has not probed yet, it does so now, which
+   * shows immediately whether packets get through. Later rounds keep their randomized schedule.
    */
   handleJoined(now: Instant): void {
     if (!this.isUntried || this.randomStart !== NEVER || this.deadline === NEVER) return;
@@ -153,7 +177,7 @@ export class Prober {
     this.deadline = NEVER;
   }
 
-  /** Returns whether the ack answers a ping of this part. */
+  /** Returns whether the ack answers the ping of the current round. */
   handleAck(
     seq: ProbeSeq,
     payload: Uint8Array | undefined,
@@ -170,8 +194,8 @@ export class Prober {
   }
 
   /**
-   * A relay reports that it got no answer. That shows that this node and its path to the relay
-   * work.
+   * Handles a relay's report that it got no answer. The nack shows that this node and its path to
+   * the relay work.
    */
   handleNack(seq: ProbeSeq, from: Address): void {
     if (this.phase !== "indirect" || seq !== this.seq) return;
@@ -193,8 +217,8 @@ export class Prober {
   }
 
   /**
-   * This node was `lateMs` late. The round is extended by that, and lasts at least one more
-   * timeout: the socket may have dropped the ack.
+   * Extends the round by `lateMs`, the time for which this node was delayed. The round also gets at
+   * least one more timeout, because the socket may have dropped the ack.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
     if (this.phase === "idle") return;
@@ -256,7 +280,7 @@ export class Prober {
     if (overTcp) effects.tcpPing(target, seq);
   }
 
-  /** The time is up, and no packet has come. */
+  /** Concludes a round that has timed out without an ack in a packet. */
   #conclude(now: Instant, effects: ProberEffects): void {
     const target = this.target as Member;
     const round = {
@@ -276,8 +300,8 @@ export class Prober {
       this.#succeed(now);
       return effects.reachableByTcp(target, round);
     }
-    // Silent relays are a sign that this node is slow; answers of relays are a sign against the
-    // target.
+    // A silent relay suggests that this node is slow, whereas a nack suggests that the target has
+    // failed.
     const missing = this.nacksExpected - this.nackedBy.length;
     this.#needs.health.change(this.nacksExpected > 0 ? missing : 1);
     const isSilent = missing > round.nacksReceived;

@@ -3,12 +3,12 @@
  *
  *     requester ──ask #7──▶ relay ──ping #41──▶ target
  *               ◀──ack #7── relay ◀──ack #41──
- *               ◀──nack #7─ relay    … nothing for 80 % of the time
+ *               ◀──nack #7─ relay    … no ack within 80 % of the timeout
  *
- * A nack shows the requester that the relay is reachable, and only the target is silent. It must
- * arrive before the requester's round ends. So it is sent at 80 % of the probe timeout, or of the
- * rest of the interval if that is shorter. An ack after the nack is still forwarded until the
- * timeout.
+ * A nack shows the requester that the relay is reachable, and only the target is silent. The nack
+ * must arrive before the requester's round ends, so it is sent after 80 % of the probe timeout, or
+ * of the rest of the interval if that is shorter. An ack that arrives after the nack is still
+ * forwarded until the timeout.
  * @see SWIM §3.1, Lifeguard §III.A
  * @module
  */
@@ -23,8 +23,8 @@ export type RelayConfig = Pick<
 >;
 
 /**
- * Share of the requester's timeout after which a nack is sent. The rest is time for the nack to
- * arrive.
+ * The fraction of the requester's timeout after which a nack is sent. The remainder leaves time for
+ * the nack to arrive.
  */
 const NACK_AFTER = 0.8;
 
@@ -33,13 +33,16 @@ export interface RelayRequest {
   readonly seq: ProbeSeq;
   readonly target: Address;
   readonly targetName: string;
-  /** Where the answers go. */
+  /** The address to which the ack or nack is sent. */
   readonly replyTo: Address;
   readonly wantsNack: boolean;
 }
 
 export interface RelayEffects {
-  /** `isForItself`: the sender is the target, and wants to know whether a datagram reaches it. */
+  /**
+   * Pings the target. `isForItself` means that the requester is itself the target, and wants to
+   * know whether a datagram reaches it.
+   */
   relayPing(target: Address, targetName: string, seq: ProbeSeq, isForItself: boolean): void;
   relayAck(to: Address, seq: ProbeSeq): void;
   relayNack(to: Address, seq: ProbeSeq): void;
@@ -55,7 +58,7 @@ interface IndirectProbe {
 export class Relay {
   readonly #config: RelayConfig;
   readonly #numbers: PingNumbers;
-  /** By the number of this node's ping. */
+  /** The indirect probes in flight, keyed by the sequence number of this node's ping. */
   private readonly probes = new LazyMap<ProbeSeq, IndirectProbe>();
   private readonly deadlines = new Deadlines<ProbeSeq>();
 
@@ -69,7 +72,7 @@ export class Relay {
     return this.deadlines.next;
   }
 
-  /** Running indirect probes. */
+  /** The number of indirect probes in flight. */
   get size(): number {
     return this.probes.size;
   }
@@ -107,7 +110,10 @@ export class Relay {
     }
   }
 
-  /** This node was `lateMs` late, so the answers may still wait in its socket. */
+  /**
+   * Extends all probes by `lateMs`, because this node was delayed and the acks may still be waiting
+   * in its socket.
+   */
   extendDeadlines(lateMs: number): void {
     for (const [seq, probe] of this.probes) {
       probe.endsAt = later(probe.endsAt, lateMs);

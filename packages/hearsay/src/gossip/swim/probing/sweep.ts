@@ -1,18 +1,21 @@
 /**
- * A sweep pings all members at once, to detect a mass loss. One probe in each interval would take
- * minutes, especially because the dead relays make a survivor distrust itself and probe slowly.
+ * A sweep pings all members at once, to detect the loss of many members. With one probe per
+ * interval that would take minutes, especially because dead relays worsen a survivor's local health
+ * and so slow its probes.
  *
- *     three silent rounds ───────┬─▶ three direct passes ─▶ two through relays, too ─▶ suspicions
+ *     three silent rounds ───────┬─▶ three direct passes ─▶ two passes with relays ─▶ suspicions
  *     most members are suspect ──┘
  *
  * Each pass pings the members that have not answered yet. Their silence may be this node's own
- * fault, so the sweep keeps Lifeguard's caution:
+ * fault, so the sweep is as cautious as Lifeguard:
  *
  * - The first member that answers is the _control_, and gets a ping in every pass. The sweep
- *   suspects no member unless the control keeps answering. A control that is reached over TCP says
- *   nothing about the members that get datagrams.
- * - A node that no member answers may be isolated. It suspects the members only after `OUTAGE_MS`.
- * - A node that wakes up late repeats the pass. If that happens often, the sweep has no result.
+ *   suspects no member unless the control keeps answering. A control that is reached over TCP
+ *   proves nothing about the members that are reached by datagrams.
+ * - If no member answers, this node may be isolated, so it suspects the members only after
+ *   `OUTAGE_MS`.
+ * - If this node wakes up late, it repeats the pass. If that happens often, the sweep ends without
+ *   a result.
  * @see docs/protocols/lifeguard.md#sweeps
  * @module
  */
@@ -27,13 +30,22 @@ import type { ProberEffects } from "./prober.ts";
 
 const DIRECT_PASSES = 3;
 const PASSES = 5;
-/** The control gets up to four pings, and may miss one. */
+/** The number of acks that the control must send. It gets up to four pings, and may miss one. */
 const CONTROL_ACKS = 3;
-/** A pass sends this many pings in a tenth of a probe interval, so that the acks fit the socket. */
+/**
+ * A pass sends this many pings per tenth of a probe interval, so that the acks fit into the socket
+ * buffer.
+ */
 const BATCH_PINGS = 50;
-/** Ordinary probes confirm fewer suspicions than this within seconds. */
+/**
+ * The minimum number of suspects for a confirming sweep. Ordinary probes confirm a smaller number
+ * of suspicions within seconds.
+ */
 const MANY_SUSPECTS = 8;
-/** The expected number of members that sweep to confirm. Two confirmations are usually enough. */
+/**
+ * The expected number of members that start a sweep to confirm the suspicions. Two confirmations
+ * are usually enough.
+ */
 const CONFIRMING_MEMBERS = 8;
 
 export type SweepConfig = Pick<MembershipConfig, "probeIntervalMs" | "nacks" | "lastCall">;
@@ -59,7 +71,7 @@ interface RunningSweep {
   readonly startedAt: Instant;
   pass: number;
   lateWakeUps: number;
-  /** The unanswered pings that the current pass has yet to send. */
+  /** The sequence numbers of the targets that the current pass has yet to ping. */
   unsent: ProbeSeq[];
   /** The members that have answered a direct pass. The first of them is the control. */
   readonly answered: Member[];
@@ -72,12 +84,18 @@ export class Sweep {
   deadline: Instant = NEVER;
   readonly #config: SweepConfig;
   readonly #needs: SweepNeeds;
-  /** When this node last received a message, plus the time for which it was late since then. */
+  /**
+   * The time at which this node last received a message, moved forward by any time for which the
+   * node has been delayed since.
+   */
   private heardAt: Instant;
   /** Whether this node has reacted to the current majority of suspects. */
   private hasConfirmed = false;
   private running: RunningSweep | undefined;
-  /** A target keeps its number in all passes, so that a slow ack counts. */
+  /**
+   * The targets that have not answered. A target keeps its sequence number in all passes, so that a
+   * slow ack still counts.
+   */
   private readonly unanswered = new LazyMap<ProbeSeq, Target>();
 
   constructor(config: SweepConfig, now: Instant, needs: SweepNeeds) {
@@ -92,7 +110,8 @@ export class Sweep {
 
   /**
    * Called after every change of the member list. When another member's sweep has made most members
-   * suspect, a few members sweep too, because unconfirmed suspicions last six times as long.
+   * suspect, a few members start their own sweeps, because unconfirmed suspicions last six times as
+   * long.
    */
   reconsider(suspects: number, alive: number, now: Instant, rng: Rng): void {
     const isOutnumbered = suspects >= MANY_SUSPECTS && suspects > alive;
@@ -100,7 +119,8 @@ export class Sweep {
     this.hasConfirmed = isOutnumbered;
     if (this.running !== undefined) return;
     if (!isOutnumbered) this.deadline = NEVER;
-    // When a partition heals, most members are suspect only until their refutations arrive.
+    // Wait one interval first, because when a partition heals, most members are suspect only until
+    // their refutations arrive.
     if (isNew && rng.below(alive) < CONFIRMING_MEMBERS) {
       this.deadline = later(now, this.#config.probeIntervalMs);
     }
@@ -131,7 +151,9 @@ export class Sweep {
     this.deadline = later(now, isLastBatch ? probeIntervalMs : Math.ceil(probeIntervalMs / 10));
   }
 
-  /** This node was `lateMs` late, so it may have missed acks. */
+  /**
+   * Repeats the current pass, because this node was delayed by `lateMs` and may have missed acks.
+   */
   extendDeadlines(lateMs: number, now: Instant): void {
     this.heardAt = earlier(later(this.heardAt, lateMs), now);
     const sweep = this.running;
@@ -152,7 +174,10 @@ export class Sweep {
     this.deadline = NEVER;
   }
 
-  /** Nacks show silent relays, and last calls protect the members that a sweep suspects wrongly. */
+  /**
+   * A sweep requires `nacks`, which reveal silent relays, and `lastCall`, which protects the
+   * members that a sweep suspects wrongly.
+   */
   get #isEnabled(): boolean {
     return this.#config.nacks && this.#config.lastCall;
   }

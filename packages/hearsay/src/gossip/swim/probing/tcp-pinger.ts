@@ -1,12 +1,12 @@
 /**
- * The ping over TCP: the last attempt of a probe whose packets get no answer.
+ * The TCP ping, which is the last attempt of a probe whose packets get no answer.
  *
- *     dial ──opened──▶ ping ──▶ ack with its number        answered
- *       └── refused, reset, another number, an error       why not
+ *     dial ──opened──▶ ping ──▶ ack with the same sequence number     result: `answered`
+ *       └── refused, reset, wrong sequence number, or error           result: the failure
  *
- * Without it, a path that drops UDP or large packets would get a healthy member declared dead. A
- * `streamsOnly` node pings memberlist's nodes and non-members only this way. A ping ends with its
- * round, or when its stream times out.
+ * Without the TCP ping, a path that drops UDP or large packets would get a healthy member declared
+ * dead. It is also the only way in which a `streamsOnly` node pings memberlist nodes and
+ * non-members. A ping ends with its round, or when its stream times out.
  * @see docs/wire/memberlist.md, ping over TCP; docs/protocols/lifeguard.md, TCP ping
  * @module
  */
@@ -43,8 +43,8 @@ export interface TcpPinged {
 }
 
 /**
- * Exchange ids of TCP pings start at 2^40. Those of state exchanges start at 1, and never get
- * there.
+ * The exchange ids of TCP pings start at 2^40. The ids of state exchanges start at 1, and never
+ * reach that value.
  */
 const FIRST_EXCHANGE = 0x100_0000_0000;
 
@@ -56,7 +56,10 @@ interface Attempt {
   isOpen: boolean;
 }
 
-/** Running pings over TCP. More are not sent (`tooManyTcpPings`). Each takes a socket. */
+/**
+ * Concurrent pings over TCP, each of which takes a socket. Further pings are not sent
+ * (`tooManyTcpPings`).
+ */
 const MAX_ATTEMPTS = 64;
 
 export class TcpPinger {
@@ -143,7 +146,7 @@ export class TcpPinger {
   }
 }
 
-/** The ack once it is whole. */
+/** Consumes the bytes, and returns the ack once it is complete. */
 function readAck(attempt: Attempt, bytes: Uint8Array): Ack | undefined {
   const { stream } = attempt;
   stream.push(bytes);

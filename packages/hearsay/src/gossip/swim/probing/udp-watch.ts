@@ -1,13 +1,15 @@
 /**
- * Finds members that datagrams do not reach, although streams do.
+ * Detects members that are reachable over TCP, but not by datagrams.
  *
- *     passes ──a probe that a stream alone has answered──▶ blocked ──a trial is answered──▶ passes
- *              event udpBlocked                              │  ▲    event udpRestored
- *              packetsLost: packets go on a link             └──┘ at each probe a trial: a ping as a datagram
+ *     passing ──a probe is answered only over TCP──▶ blocked   `udpBlocked`, `packetsLost`
+ *     blocked ──a test datagram is answered────────▶ passing   `udpRestored`, `packetsPass`
  *
- * Such a member is alive and stays so, but an operator should check a firewall. A hearsay node gets
- * all packets on a link until datagrams work again; memberlist's nodes get updates by state
- * exchanges only. An application gets one event for a member every ten minutes at most.
+ * While a member is blocked, each probe of it also sends a test ping as a datagram.
+ *
+ * A blocked member stays alive, but an operator should check the firewall. A hearsay node gets all
+ * packets on a link until datagrams work again, whereas a memberlist node gets updates only by
+ * state exchanges. The application gets at most one `udpBlocked` event per member every ten
+ * minutes.
  * @see docs/discovery.md#networks-without-udp
  * @module
  */
@@ -39,8 +41,8 @@ export interface UdpRestoredEvent extends NodeEvent {
 }
 
 /**
- * Shortest time between two events `udpBlocked` about one member. A reminder that does not flood a
- * log.
+ * The minimum time between two `udpBlocked` events about the same member, so that the reminders do
+ * not flood the log.
  */
 export const UDP_BLOCKED_EVERY_MS: number = 10 * MINUTE_MS;
 
@@ -60,18 +62,21 @@ interface Trial {
 }
 
 export class UdpWatch {
-  /** When to report a member again. Each report removes the entries that have expired. */
+  /**
+   * The earliest time at which each member may be reported again. Each report removes the entries
+   * that have expired.
+   */
   private readonly reportAgainAt = new LazyMap<Member, Instant>();
-  /** Usually `undefined`, which is fast to check at each probe. */
+  /** The blocked members. The map is usually `undefined`, which is fast to check on each probe. */
   private blocked: Map<PeerId, Blocked> | undefined;
-  /** Only the latest is kept, because one probe runs at a time. */
+  /** The latest test datagram. Only one is kept, because only one probe runs at a time. */
   private trial: Trial | undefined;
 
   isBlocked({ peer }: Member): boolean {
     return this.blocked?.has(peer) === true;
   }
 
-  /** A probe of `member` has succeeded over a stream alone. */
+  /** Marks `member` as blocked, after a probe was answered only over TCP. */
   handleTcpOnlyAck(member: Member, now: Instant, effects: UdpWatchEffects): void {
     effects.drop("udpBlocked");
     const { peer } = member;
@@ -85,7 +90,10 @@ export class UdpWatch {
     effects.notify({ type: "udpBlocked", member: viewOf(member), at: now });
   }
 
-  /** Records a test datagram to a blocked member. Returns the ping that it replaces. */
+  /**
+   * Records a test datagram to a blocked member. Returns the sequence number of the test that it
+   * replaces.
+   */
   handleTrial({ peer }: Member, seq: ProbeSeq): ProbeSeq | undefined {
     const replaced = this.trial?.seq;
     this.trial = { seq, peer };
@@ -104,7 +112,7 @@ export class UdpWatch {
     if (isReported) effects.notify({ type: "udpRestored", member: viewOf(member), at: now });
   }
 
-  /** The member is gone or has moved, so its path is unknown again. */
+  /** Forgets the state of a member's path when the member has gone or changed its address. */
   handleDown(peer: PeerId): void {
     this.blocked?.delete(peer);
   }

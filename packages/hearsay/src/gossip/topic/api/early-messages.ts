@@ -11,8 +11,9 @@ import type { After } from "../../../runtime/schemas/validation-queue.ts";
  */
 export const MAX_EARLY_MS = 30_000;
 /**
- * Bytes that all topics of a node hold for their first subscribers. Each message counts as 256
- * bytes plus its payload. Further messages are dropped, and reported to the subscriber as missed.
+ * The total size in bytes of the messages that all topics of a node hold for their first
+ * subscribers. Each message counts as 256 bytes plus its payload. Further messages are dropped, and
+ * reported to the subscriber as missed.
  */
 export const MAX_EARLY_BYTES: number = 32 << 20;
 
@@ -27,7 +28,7 @@ interface Owner {
 /** The bytes that the topics of each node hold. */
 const USAGE = /* @__PURE__ */ new WeakMap<Owner, number>();
 
-/** A message, or the report of a loss. */
+/** A held message, or a held report of lost messages. */
 interface Entry {
   readonly origin: string;
   readonly count: number;
@@ -59,7 +60,7 @@ export class EarlyMessages {
     const bytes = ENTRY_BYTES + payload.length;
     if ((USAGE.get(this.#owner) ?? 0) + bytes > MAX_EARLY_BYTES) return this.#drop(entry);
     this.#charge(bytes);
-    // The payload is a view of a buffer that is larger, or will be reused.
+    // Copy the payload, because it is a view of a buffer that is larger or will be reused.
     this.#held.push([entry, new Uint8Array(payload)]);
     this.#cancelTimer ??= this.#owner.after(remainingMs + 1, () => {
       for (const [expired] of this.take()) if (expired.isHistory) this.#drop(expired);

@@ -1,6 +1,6 @@
 /**
- * The options of a topic. They are set per topic, so a library that is given a node can choose its
- * own.
+ * The options of a topic. They are set per topic, so that a library that is given a node can choose
+ * its own options.
  * @module
  */
 import { MAX_TOPIC_BYTES } from "../../broadcast/index.ts";
@@ -89,7 +89,8 @@ export function resolveTopicOptions<T>(
 }
 
 /**
- * An open topic already has its options. Open it again without them, or with the same ones.
+ * Checks the options with which an already open topic is opened again. Each option must be omitted,
+ * or equal to the topic's current option.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkSameOptions<T>(

@@ -1,10 +1,10 @@
 /**
- * A topic: every subscriber gets what any node publishes on it.
+ * A topic delivers the messages that any node publishes on it to every subscriber.
  *
- *     publish ── encoding ──▶ the nodes that want it ── encoding ──▶ subscribers
+ *     publish ── encode ──▶ the interested nodes ── decode ──▶ subscribers
  *
- * Created by `node.topic`. The type of its values comes from the encoding, which is JSON by
- * default.
+ * Topics are created by `node.topic`. The type of a topic's values comes from its encoding, which
+ * is JSON by default.
  * @module
  */
 import type { Delivered } from "../../broadcast/index.ts";
@@ -35,11 +35,13 @@ import type { Tracing } from "../../../runtime/options/tracing.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Traced } from "../../../core/codec/index.ts";
 
-/** Consecutive messages of one publisher. The first has `number`. */
+/**
+ * Consecutive messages from one publisher. `number` is the sequence number of the first message.
+ */
 interface ReceivedBatch extends Traced {
   readonly origin: string;
   readonly number: number;
-  /** For `unpackPayloads`. */
+  /** The packed payloads, which `unpackPayloads` reads. */
   readonly payloads: Uint8Array;
   readonly hops: number;
   readonly ageMs: number;
@@ -64,8 +66,8 @@ export interface MissedMessages extends MissedEvents {
   /** The name of the node that published the messages. */
   readonly origin: string;
   /**
-   * Set by a gossip node that cannot tell which earlier messages it has lost, if any. Then `count` is 1,
-   * and `origin` may be empty.
+   * Set by a gossip node that cannot determine which earlier messages it has lost, if any. In that
+   * case `count` is 1, and `origin` may be empty.
    */
   readonly uncertain?: true;
 }
@@ -91,7 +93,10 @@ export interface TopicOwner {
   /** @internal @deprecated Internal. */
   readonly tracing?: Tracing | undefined;
   readonly publications: {
-    /** Sends bytes at once, or resolves when the links have taken them. */
+    /**
+     * Sends the payload immediately if it can. Otherwise it returns a promise that resolves when
+     * the links have accepted the payload.
+     */
     publish(
       topic: string,
       payload: Uint8Array,
@@ -109,7 +114,10 @@ export interface TopicOwner {
   ready(topic: string, options: AbortOptions): Promise<void>;
   /** Schedules a call of `decide` for the end of the current tick. */
   reconsider(topic: string): void;
-  /** Frees the topic's name. Resolves when the receivers have its publications. */
+  /**
+   * Frees the topic's name. Resolves when the receivers have the messages that this node published
+   * on it.
+   */
   closeTopic(topic: string): Promise<void>;
 }
 
@@ -130,7 +138,10 @@ export interface TopicView {
   readonly missed: number;
 }
 
-/** By message, because a message that a subscriber publishes is delivered later. */
+/**
+ * The trace context of each message. It is stored per message, because a message that a subscriber
+ * publishes is delivered later.
+ */
 const TRACES = /* @__PURE__ */ new WeakMap<object, string>();
 
 /** The messages that were published before their topic was opened. */
@@ -139,7 +150,9 @@ const HISTORY = /* @__PURE__ */ new WeakSet<object>();
 const FELL_BEHIND =
   "the node fell further behind than the option repair (topics.repair of createNode) allows, or the topic's delivery does not repair losses";
 
-/** The schema of a topic, and the messages that wait for it in each direction. */
+/**
+ * The schema of a topic, and the outgoing and incoming messages that are waiting for validation.
+ */
 interface TopicSchema<T> {
   readonly encoding: SchemaEncoding<T>;
   readonly outgoing: ValidationQueue;
@@ -154,26 +167,32 @@ export class Topic<T = unknown, Input = any> {
   readonly #owner: TopicOwner;
   readonly #schema: TopicSchema<T> | undefined;
   readonly #emitter: Emitter<TopicMessage<T> | MissedMessages>;
-  /** Encoded size of the message that is being delivered. */
+  /** The encoded size of the message that is being delivered. */
   #bytes = 0;
   #published = 0;
   #waiting = 0;
-  /** Earlier messages are not delivered. */
+  /** Messages that were published before this time are not delivered. */
   #since: number = NEVER;
   #openedAt: number = NEVER;
-  /** Whether the program has published or subscribed: from then on the topic wants messages only for subscribers. */
+  /**
+   * Whether the program has published or subscribed. From then on, the topic wants messages only
+   * while it has subscribers.
+   */
   #isUsed = false;
   /** The last result of `decide`. */
   #wantsMessages = true;
-  /** Why nothing can be published any more. */
+  /** The reason why publishing is refused, once the topic has ended. */
   #ended: string | undefined;
   #closed: Promise<void> | undefined;
   #delivered = 0;
   #subscribers = 0;
-  /** Handlers without `onMissed`. */
+  /** The number of handlers that were subscribed without `onMissed`. */
   #withoutOnMissed = 0;
   #lost = 0;
-  /** Exists until the first subscriber has the early messages, or the program publishes. */
+  /**
+   * The buffer for early messages. It exists until the first subscriber has received them, or until
+   * the program publishes.
+   */
   #early: EarlyMessages | undefined;
 
   constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
@@ -244,7 +263,8 @@ export class Topic<T = unknown, Input = any> {
    * @throws HearsayError `ERR_OPTION`
    */
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
-    // A method that is passed as a callback gets further arguments, such as an index.
+    // If `subscribe` is itself passed as a callback, it may get further arguments, such as an
+    // index.
     const { onMissed } = SUBSCRIBE_OPTIONS.resolve(
       typeof options === "object" ? options : undefined,
     );
@@ -305,7 +325,10 @@ export class Topic<T = unknown, Input = any> {
     };
   }
 
-  /** @internal Resolves when the publications that wait for an asynchronous schema have been sent. @deprecated Internal. */
+  /**
+   * @internal Resolves when the publications that wait for an asynchronous schema have been sent.
+   * @deprecated Internal.
+   */
   get validating(): Promise<void> | undefined {
     return this.#schema?.outgoing.pending;
   }
@@ -334,7 +357,11 @@ export class Topic<T = unknown, Input = any> {
     });
   }
 
-  /** @internal Messages of this publisher will not come. Without a count, the loss is only possible. @deprecated Internal. */
+  /**
+   * @internal Reports that messages from this publisher are lost. If `count` is undefined, the loss
+   * is possible but not certain.
+   * @deprecated Internal.
+   */
   miss(origin: string, count: number | undefined): void {
     this.#lost += count ?? 1;
     const deliver = (): void => this.#missInOrder(origin, count, FELL_BEHIND);
@@ -364,7 +391,7 @@ export class Topic<T = unknown, Input = any> {
     this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
 
-  /** @internal Messages can arrive from now on. @deprecated Internal. */
+  /** @internal Marks the time from which messages can arrive. @deprecated Internal. */
   begin(): void {
     this.#openedAt = this.#owner.clock.now();
     this.#since = this.options.history ? -Infinity : this.#openedAt;
@@ -380,7 +407,11 @@ export class Topic<T = unknown, Input = any> {
     return this.#wantsMessages;
   }
 
-  /** @internal Ends every iterator. Later publications are refused with the first reason. @deprecated Internal. */
+  /**
+   * @internal Ends every iterator. Later publications are refused with the `reason` of the first
+   * call.
+   * @deprecated Internal.
+   */
   end(reason: string): void {
     this.#ended ??= reason;
     this.#discardEarly();
@@ -415,13 +446,16 @@ export class Topic<T = unknown, Input = any> {
     trace?: string,
   ): void {
     if (this.#early === undefined) return;
-    // Held messages reach an iterator at once, so they all count as history for its buffer.
+    // Held messages reach an iterator in one burst, so its buffer counts all of them as history.
     const deliver = (copy: Uint8Array): void =>
       this.#decode(copy, origin, number, hops, true, trace);
     this.#early.hold({ origin, count: 1, isHistory, deliver }, payload);
   }
 
-  /** Gives the early messages to the first subscribers, and reports those that were dropped. */
+  /**
+   * Delivers the early messages to the first subscribers, and reports the messages that were
+   * dropped.
+   */
   #releaseEarly(): void {
     const early = this.#early;
     if (early === undefined) return;
@@ -491,20 +525,26 @@ export class Topic<T = unknown, Input = any> {
   #count(change: number, hasOnMissed = false): void {
     this.#subscribers += change;
     if (!this.#isUsed && this.#early !== undefined) {
-      // A program may subscribe late on purpose, so only `onMissed` learns of an expired history.
+      // A program may subscribe late on purpose, so an expired history is reported only to
+      // `onMissed`.
       const isOwed = change > 0 && (hasOnMissed || this.#early.remainingMs >= 0);
-      // Deferred, because a handler may use the function that `subscribe` has not returned yet.
+      // The release is deferred, because a handler may call the unsubscribe function, which
+      // `subscribe` has not returned yet.
       if (isOwed) void Promise.resolve().then(() => this.#releaseEarly());
       else this.#discardEarly();
     }
     this.#isUsed = true;
     if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
-    // What was published while this node had no subscriber is not for a later subscriber.
+    // A later subscriber must not get the messages that were published while this node had no
+    // subscriber.
     if (!this.#wantsMessages) this.#since = this.#owner.clock.now();
     this.#owner.reconsider(this.name);
   }
 
-  /** No async function: most publications wait for nothing, and need no promise of their own. */
+  /**
+   * This method is not `async`, because most publications wait for nothing and need no promise of
+   * their own.
+   */
   #publish(value: unknown): Promise<void> | undefined {
     if (this.#isUsed) this.#releaseEarly();
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
@@ -528,7 +568,8 @@ export class Topic<T = unknown, Input = any> {
       schema.encoding.write(value),
       (outcome) => this.#send(valueOf(outcome).bytes, trace),
     );
-    // As with a synchronous schema, own subscribers have the message when the call resolves.
+    // As with a synchronous schema, local subscribers must have received the message when the call
+    // resolves.
     return sent instanceof Promise ? sent.then(() => schema.incoming.pending) : undefined;
   }
 
@@ -557,7 +598,7 @@ export class Topic<T = unknown, Input = any> {
   }
 }
 
-/** Calls each subscriber in the trace of its message. */
+/** Wraps `calls` so that each subscriber is called within the trace context of its message. */
 function tracedCalls(calls: Calls, tracing: Tracing): Pick<Calls, "notify" | "waits"> {
   return {
     waits: calls.waits,

@@ -1,5 +1,5 @@
 /**
- * Which processes of a machine belong together.
+ * Determines which processes on a machine belong to the same application.
  * @module
  */
 import fs from "node:fs";
@@ -14,11 +14,12 @@ export interface Launch {
 }
 
 /**
- * The nearest folder with a `package.json` above the main script, or else the script's own folder. A script in `node_modules` is a
- * tool such as `next`, and then the working directory counts.
+ * Returns the nearest folder above the main script that has a `package.json`, or else the script's
+ * own folder. A script in `node_modules` is a tool such as `next`, so in that case the search
+ * starts from the working directory.
  */
 export function applicationFolder({ env, script, cwd }: Launch): string {
-  // PM2 starts its own script, which loads the program's.
+  // PM2 starts its own script, which then loads the program's script.
   const main = env["pm_exec_path"] || script;
   const isOwn = main !== undefined && !main.split(sep).includes("node_modules") && isScript(main);
   const start = isOwn ? folderOf(resolve(cwd, main)) : cwd;
@@ -29,11 +30,13 @@ export function applicationFolder({ env, script, cwd }: Launch): string {
 }
 
 /**
- * Other paths of an application's folder, through a link that each deployment moves to its release.
- * After `cd current`, the system reports the working directory with the link resolved. A shell
- * keeps the link in `PWD`; systemd does not, so a link named `current` is also looked for.
+ * Returns the other paths that lead to an application's folder through a symbolic link, which each
+ * deployment points at its new release. After `cd current`, the system reports the working
+ * directory with the link resolved. A shell keeps the link in `PWD`, but systemd does not, so this
+ * function also looks for a link named `current`.
  *
- * Windows ignores case, and reports a path as the terminal spelled it, so the lower-case paths are added there.
+ * Windows ignores case, and reports a path as the terminal spelled it, so the lower-case paths are
+ * added there.
  */
 export function linksTo(folder: string, { env }: Launch): string[] {
   const links = foldersAbove(folder).map((above) => join(above, "current"));
@@ -63,12 +66,18 @@ function realPathOf(path: string): string | undefined {
   }
 }
 
-/** `node .` names a folder. Links in the script's path stay, so that all releases behind one link are one application. */
+/**
+ * Returns the folder of `main`, which is itself a folder after `node .`. Symbolic links are not
+ * resolved, so that all releases behind one link count as one application.
+ */
 function folderOf(main: string): string {
   return fs.existsSync(join(main, "package.json")) ? main : dirname(main);
 }
 
-/** `pm2 start npm` names a program, and `node -e CODE ARGUMENT` no file at all. */
+/**
+ * Returns whether the path names a script. With `pm2 start npm` it names an executable, and with
+ * `node -e CODE ARGUMENT` it names no file at all.
+ */
 function isScript(path: string): boolean {
   return !/^(?:npm|npx|pnpm|yarn|bash|sh)$/u.test(basename(path)) && /[\\/]/u.test(path);
 }

@@ -1,9 +1,12 @@
 /**
- * Chooses the options that a program with `discovery` or a `database` has left out: provider, name,
- * port and address.
+ * Chooses the options that a program with `discovery` or a `database` has left out: the discovery
+ * provider, name, port and address. The sources are, in order of precedence:
  *
- *     the program's options ──▶ HEARSAY_* ──▶ the database ──▶ the platform's variables ──▶ this machine alone
- *
+ * 1. the program's options
+ * 2. the `HEARSAY_*` environment variables
+ * 3. the database
+ * 4. the platform's environment variables
+ * 5. discovery on this machine only
  * @see docs/discovery.md
  * @module
  */
@@ -33,7 +36,7 @@ import { isVisible, probe, visibleHostname } from "../../../runtime/platform/pro
 export interface Chosen<Metadata> {
   readonly options: NodeOptions<Metadata>;
   readonly choice: NonNullable<Ports["choice"]>;
-  /** Whether any free port will do if the usual one is taken. */
+  /** Whether the node may use any free port if the default port is taken. */
   readonly mayMove: boolean;
 }
 
@@ -82,9 +85,9 @@ export function choose<Metadata>(
 }
 
 interface Source {
-  /** `undefined` leaves discovery to the database. */
+  /** The discovery setting, or `undefined` to use the database's discovery. */
   readonly source: DiscoveryOption | undefined;
-  /** The option that errors name. */
+  /** The name of the option or variable that error messages refer to. */
   readonly option: string;
   readonly reason: string;
   readonly doubt?: string | undefined;
@@ -116,7 +119,10 @@ function providerIn(source: Source["source"], option: string): Discovery | undef
   return typeof source === "string" ? providerFromText(source, option) : providerOf(source, option);
 }
 
-/** Nodes without a secret in common could not read each other, so they are not listed to each other. */
+/**
+ * Creates the discovery for processes on this machine. Nodes without a common secret could not
+ * decrypt each other's messages, so they are not listed to each other.
+ */
 function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
   const application = cluster === undefined ? folderOf(launch) : `the cluster ${cluster}`;
   const run = testRunName(launch);
@@ -130,7 +136,10 @@ function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
   return localDiscovery(identities, name, [application, run].join("\n"));
 }
 
-/** A sandbox can refuse the search for a `package.json`, and the main script's folder counts then. */
+/**
+ * Returns the application's folder. If a sandbox refuses the search for a `package.json`, the main
+ * script's folder is used instead.
+ */
 function folderOf(launch: Launch): string {
   const main = launch.env["pm_exec_path"] || launch.script;
   return probe(() => applicationFolder(launch)) ?? (main ? dirname(main) : launch.cwd);
@@ -153,13 +162,16 @@ function requireSecret(
   throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
 }
 
-/** New for each process: old and new ones overlap in a deployment, and several may share a machine. */
+/**
+ * Generates a new name for each process, because old and new processes overlap during a deployment,
+ * and several may share a machine.
+ */
 function nameOf({ instance }: Platform): string {
   const machine = (instance || visibleHostname().split(".")[0] || "node").slice(0, 40);
   return `${machine}-${crypto.randomBytes(4).toString("hex")}`;
 }
 
-/** Docker and Podman leave these files. */
+/** Docker and Podman create these files in their containers. */
 function isContainer(): boolean {
   return ["/.dockerenv", "/run/.containerenv"].some((path) => isVisible(path));
 }

@@ -1,8 +1,9 @@
 /**
- * Finds settings of the platform that turn an orderly stop into a crash, and reports each with its remedy.
+ * Detects platform settings that turn a graceful shutdown into a crash, and reports each with its
+ * remedy.
  *
- * Each check reads what its platform exposes. Checks run when the node starts, and then every
- * second, because some settings show only by their effect.
+ * Each check reads what its platform exposes. The checks run when the node starts, and then every
+ * second, because some settings can be detected only by their effects.
  * @see docs/internals/lifecycle.md#platform-settings
  * @module
  */
@@ -13,16 +14,22 @@ import type { Variables } from "./platforms.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
 
 const CHECK_INTERVAL_MS = 1000;
-/** The time that a remedy leaves the program beside `closeTimeoutMs`, as Docker's 10 s do beside the default. */
+/**
+ * The margin by which a suggested grace period exceeds `closeTimeoutMs`. Docker's 10 s exceed the
+ * default by the same margin.
+ */
 const MARGIN_MS = 2000;
-/** A shorter gap between two checks may be a busy host, or a correction of the clock. */
+/**
+ * A gap between two checks counts as a suspension above this length. A shorter gap may be caused by
+ * a busy host or a clock correction.
+ */
 const SUSPENSION_MS = 10_000;
 
 export interface Host {
   readonly env: Variables;
   /** The application's folder. */
   readonly folder: string;
-  /** Whether the node has members on other machines. */
+  /** Whether the cluster can have members on other machines. */
   readonly isNetworked: boolean;
 }
 
@@ -45,7 +52,8 @@ export function watchSettings(
       problems.push(problem);
       pending.delete(check);
     }
-    // One error for all, because process warnings with the same code are throttled.
+    // All problems are reported in one error, because process warnings with the same code are
+    // throttled.
     if (problems.length > 0) report(new HearsayError("ERR_PLATFORM", problems.join(". ")));
   };
   const timer = realTime.setInterval(run, CHECK_INTERVAL_MS).unref();
@@ -53,7 +61,10 @@ export function watchSettings(
   return () => realTime.clearInterval(timer);
 }
 
-/** PM2 copies an application's settings into its variables. The defaults are those of its `constants.js`. */
+/**
+ * PM2 copies an application's settings into its environment variables. The defaults here come from
+ * PM2's `constants.js`.
+ */
 function pm2({ env }: Host, closeTimeoutMs: number): Check[] {
   if (env["pm_id"] === undefined || env["pm_exec_path"] === undefined) return [];
   const killMs = Number(env["kill_timeout"]) || Number(env["PM2_KILL_TIMEOUT"]) || 1600;
@@ -79,7 +90,8 @@ function pm2({ env }: Host, closeTimeoutMs: number): Check[] {
         `This worker took about ${startMs} ms to listen, but PM2 waits only ${listenMs} ms, so \`pm2 reload\` ${earlyStop}. ${startWith("listen", Math.max(60_000, 2000 * Math.ceil(startMs / 1000)))}`
       );
     },
-    // PM2 sends that message at a stop or a restart, but not at a reload (`God.killProcess`).
+    // PM2 sends its `shutdown` message on a stop or a restart, but not on a reload
+    // (`God.killProcess`).
     () =>
       process.platform === "win32" &&
       env["shutdown_with_message"] !== "true" &&
@@ -88,7 +100,10 @@ function pm2({ env }: Host, closeTimeoutMs: number): Check[] {
   ];
 }
 
-/** A draining time in the service's settings or in `railway.json` is not documented to show as the variable. */
+/**
+ * Railway does not document whether a draining time from the service's settings or from
+ * `railway.json` appears in the environment variable.
+ */
 function railway({ env, isNetworked }: Host, closeTimeoutMs: number): Check[] {
   if (!env["RAILWAY_PRIVATE_DOMAIN"] || !isNetworked) return [];
   const variable = "RAILWAY_DEPLOYMENT_DRAINING_SECONDS";
@@ -102,7 +117,10 @@ function railway({ env, isNetworked }: Host, closeTimeoutMs: number): Check[] {
   ];
 }
 
-/** Fly.io has no variables for its settings, and only some images contain `fly.toml`. */
+/**
+ * Fly.io does not expose its settings as environment variables, and only some images contain
+ * `fly.toml`.
+ */
 function fly({ env, folder, isNetworked }: Host, closeTimeoutMs: number): Check[] {
   const app = env["FLY_APP_NAME"];
   if (!app || !isNetworked) return [];
@@ -134,7 +152,11 @@ function fly({ env, folder, isNetworked }: Host, closeTimeoutMs: number): Check[
   ];
 }
 
-/** @param remedy how to set a grace period, which is a whole number of seconds */
+/**
+ * Describes the problem if the platform's grace period is shorter than `closeTimeoutMs`.
+ * @param remedy returns the instructions for setting a grace period, which is a whole number of
+ * seconds
+ */
 function tooShort(
   platform: string,
   graceMs: number,
@@ -147,8 +169,9 @@ function tooShort(
 }
 
 /**
- * Returns the time since the last call in which the process did not compute. It reads the wall
- * clock, because a monotonic clock may stand still in a suspended virtual machine.
+ * Returns a function that measures how much time has passed since its previous call without the
+ * process using the CPU. It reads the wall clock, because a monotonic clock may stop in a suspended
+ * virtual machine.
  */
 function pauseMeter(): () => number {
   const idleMs = (): number => {
