@@ -73,3 +73,15 @@ test("a reported loss is remembered after its publisher has gone, so it is repor
   const node = keeping(9, subscriber()).peerDown(PUBLISHER, "left").gone(5, 2).gone(5, 2);
   expect(node.take(/lost/)).toEqual(["lost 2 of 1-102"]);
 });
+
+test("a publisher that returns with an earlier epoch counts as live", () => {
+  const node = keeping(9, subscriber()).batch(1, 1, { stream: { ...STREAM, id: 8, epoch: 2 } });
+  node.peerDown(PUBLISHER, "left").members.add(PUBLISHER);
+  expect(remembers(node.gone(PUBLISHER, 2, 1), STREAM.id)).toBe(true);
+});
+
+test("a remembered stream that grows again is not forgotten while it has a batch", () => {
+  const node = keeping(9, subscriber()).gone(PUBLISHER, 2).batch(1, 3).subscribe(false);
+  node.command({ type: "subscribe", topic: "u", isSubscribed: true });
+  expect(remembers(node.have(1, 1, { stream: { ...STREAM, id: 8, topic: "u" } }), 7)).toBe(true);
+});

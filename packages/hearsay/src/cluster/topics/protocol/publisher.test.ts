@@ -375,3 +375,19 @@ describe("a hand-over", () => {
     ).toHaveLength(1);
   });
 });
+
+describe("a publisher with several topics or much to send", () => {
+  test("announces only the streams that have grown, and never to a successor", () => {
+    const node = publisher(MANY).publish().run(999).publish(1, { epoch: 2 });
+    expect(node.timeline(999, /^8/)).toEqual(["@50 8: have 1 wait 300"]);
+    expect(publisher([1]).subscribe().run(0).publish().machine.deadline).toBe(NEVER);
+  });
+
+  test("holds the batches that did not fit into one input", () => {
+    const node = blocked([1], { maxCount: 1 }).publish(4, logged(300_000));
+    expect(node.session("sessionFree", 1).session("sessionFree", 1).take(/:/)).toEqual([
+      "1: batch 2",
+      "1: batch 3",
+    ]);
+  });
+});

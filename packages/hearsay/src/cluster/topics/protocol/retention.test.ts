@@ -65,3 +65,21 @@ test("an evicted watermark still prevents a duplicate", () => {
   expect(publishers.mayRepeat(again, 1, 0.8 * now, now)).toBe(true);
   expect(publishers.mayRepeat(again, 2, 0, now)).toBe(false);
 });
+
+test("a watermark never falls", () => {
+  const { publishers, receive } = subscriber();
+  const older = receive("open", "live");
+  receive("closed", "live");
+  publishers.onForgotten(older);
+  expect(publishers.mayRepeat(receive("open", "live"), 2, 0, NOW)).toBe(true);
+});
+
+test("a kept stream that becomes idle again takes only one place", () => {
+  const { streams, receive } = subscriber();
+  const first = receive("open", "live");
+  for (let i = 0; i < 99; i++) {
+    streams.idle.add(first);
+    receive("open", "live");
+  }
+  expect([...streams.all]).toHaveLength(100);
+});

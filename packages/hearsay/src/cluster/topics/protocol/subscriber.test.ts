@@ -133,6 +133,24 @@ describe("edges", () => {
     expect(node.batch(9, 2).take()).toEqual(["5: prune", "received 102"]);
   });
 
+  test("an empty stream is not announced to new receivers", () => {
+    expect(subscriber([1]).have(9, 1, { isTree: true, reach: 15 }).take()).toEqual([]);
+  });
+
+  test("a relay sends no history unasked, even during its first survey", () => {
+    const node = subscriber().batch(9, 1, { reach: 15 }).clear();
+    expect(node.change(1, true).settle(true).take(/:/)).toEqual(["1: have 1 reach 5"]);
+  });
+
+  test("a large batch is sent if the graft was complete, or if its receiver is behind", () => {
+    const large = { isTree: false, reach: 15, payloads: packed(1, 20_000) };
+    const node = asking([1]).batch(5, 1, { count: 3, isTree: false, reach: 15 }).clear();
+    expect(node.batch(5, 4, large).take(/:/)).toEqual(["1: batch 4 reach 5"]);
+    node.session("sessionFull", 1).batch(5, 5, large).transferMs = 999;
+    node.batch(5, 6, large).session("sessionFree", 1);
+    expect(node.take(/batch/)).toEqual(["1: batch 5 reach 5", "1: batch 6 reach 5"]);
+  });
+
   test("a grafted peer that becomes the parent is not pruned", () => {
     expect(grafted().batch(5, 2).batch(9, 3).take(/prune/)).toEqual([]);
   });
@@ -180,6 +198,22 @@ describe("a gap", () => {
     for (const [i, head] of [5, 3, 6, 7, 2].entries()) node.have(i + 1, head, { waitMs: 10 });
     const asked = node.run(9000).take(/graft/);
     expect(asked).toEqual([1, 3, 4, 5, 20].map((peer) => `${peer}: graft 1`));
+  });
+
+  test("never drops the asked source, or one that lacks the start, for a fifth source", () => {
+    const node = subscriber().have(1, 2).run(0).gone(2, 1);
+    for (const peer of [3, 4, 5]) node.have(peer, 2 + peer, { waitMs: 10 });
+    expect(node.timeline(2500, /graft/)).toEqual(["@1000 4: graft 1", "@2000 5: graft 1"]);
+  });
+
+  test("keeps waiting for the asked source when another source is lost", () => {
+    const node = asking().have(6, 3).have(7, 3).gone(6, 0);
+    expect(node.timeline(1500, /graft/)).toEqual(["@1000 7: graft 1"]);
+  });
+
+  test("waits anew for a source after progress", () => {
+    const node = subscriber().have(PUBLISHER, 3).run(0).peerDown(PUBLISHER, "left").run(4000);
+    expect(node.batch(9, 1).timeline(9000, /lost/)).toEqual(["@5000 lost 2 of 102-103"]);
   });
 
   test("waits a round trip for the answer to a pruned request", () => {
@@ -279,6 +313,18 @@ describe("the successor on the ring", () => {
     const node = subscriber(MANY);
     for (let position = 1; position <= 20; position++) node.batch(15, position).run(100);
     expect(node.take(/have/)).toEqual(["1: have 10 wait 300", "1: have 20 wait 300"]);
+  });
+
+  test("is not told later because another stream grows", () => {
+    const node = subscriber([2]).batch(9, 1).run(50);
+    node.batch(9, 1, { stream: { ...STREAM, id: 8 } });
+    expect(node.timeline(999)[0]).toBe("@150 2: have 1 wait 200");
+  });
+
+  test("is told by a relay of the publisher, and by no node that has closed the topic", () => {
+    const relay = subscriber([2]).batch(PUBLISHER, 1, { hops: 1, reach: 5 });
+    expect(relay.timeline(999)).toEqual(["@200 2: have 1 wait 200"]);
+    expect(subscriber([2]).batch(9, 1).subscribe(false).timeline(999)).toEqual([]);
   });
 
   test("is told nothing if it gets the batches themselves", () => {
