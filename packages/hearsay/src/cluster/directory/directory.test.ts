@@ -31,8 +31,14 @@ const isSettled = (node: ScriptedDirectory, name = "news") => node.machine.isSet
 
 describe("a node's own names", () => {
   test("cost nothing until a tenant uses the directory", () => {
-    const node = start("ab").down("b");
+    const node = start("ab").down("b").tell({ type: "zonesChanged" });
     expect([node.effects, node.machine.deadline, isSettled(node)]).toEqual([[], NEVER, false]);
+  });
+
+  test("begin with a look at the zones, and with a check of the neighbours", () => {
+    const node = start("a", { self: "near" }).wake();
+    expect([node.signals, node.machine.zone]).toEqual([[{ type: "zonesChanged" }], "near"]);
+    expect(node.ack("a").run(250).posts("check")).toMatchObject([{ to: "a", at: 250 }]);
   });
 
   test("go to all members in a survey, and settle with the last acknowledgement", () => {
@@ -146,7 +152,8 @@ describe("a multicast whose acknowledgement names rows", () => {
     const node = waiting("a").run(9000);
     expect(wants(node)).toEqual([]);
     expect(isSettled(node.receive("a", { ...rows(), isLast: false }))).toBe(false);
-    expect(isSettled(node.receive("b", rows()))).toBe(false);
+    expect(wants(node.receive("b", rows()).run(9000))).toEqual([]);
+    expect(isSettled(node)).toBe(false);
     expect(isSettled(end(node))).toBe(true);
   });
 
@@ -166,6 +173,9 @@ describe("a multicast whose acknowledgement names rows", () => {
   test("asks one owner at a time for all remaining rows", () => {
     const node = waiting("a", "b", "c").run(1000);
     expect(wants(node)).toEqual([expect.stringMatching(/^\w\w from \w at 1000$/u)]);
+    const { to, members } = node.posts("want")[0]!;
+    const last = members.find((member) => member !== to);
+    expect(wants(node.receive(to, rows()).run(250))).toEqual([`${last} from ${last} at 1250`]);
   });
 
   test("waits for the version that it first named, and counts each row once", () => {
@@ -263,6 +273,7 @@ describe("another member's multicast", () => {
     expect(echoed(node.multicastOf("a", { keys: ["tx"] }))).toEqual([]);
     expect(echoed(node.multicastOf("a", { keys: ["tx", "tnews"] }))).toEqual(own);
     expect(echoed(start("a").wake().multicastOf("a", SURVEY))).toEqual([]);
+    expect(echoed(start("a").wake().declare("x").multicastOf("a", SURVEY))).toHaveLength(1);
   });
 
   test("that is a survey with relays is answered only with keys that were multicast", () => {
@@ -283,6 +294,13 @@ describe("another member's multicast", () => {
       undefined,
     ]);
     expect(echoed(node.ack("b", versionOf("b")))).toEqual([versionOf("b")]);
+  });
+
+  test.for([0, FIRST])("with the base %i names a silent member only if it is a survey", (base) => {
+    const changes = { ...row("a"), base, closed: [] };
+    const node = start("ab", { a: "far" });
+    node.receive("a", { type: "changes", id: 7, reach: WHOLE_RING, changes });
+    expect(echoed(node.run(750))).toEqual(base === 0 ? [versionOf("b", 0)] : []);
   });
 
   test("with keys is acknowledged once its origin is a member, or after 2 s", () => {
@@ -399,6 +417,12 @@ describe("the row of a member", () => {
     expect(node.machine.zone).toBe("near");
   });
 
+  test("has a distance on the ring only while the member is in the directory", () => {
+    const node = start("a");
+    expect(node.machine.distanceTo(node.peer("a"))).toBeGreaterThan(0);
+    expect(node.down("a").machine.distanceTo(node.peer("a"))).toBe(0);
+  });
+
   test("is degraded only while the member is in the directory", () => {
     const node = start("ab");
     node.degraded.add("a").add("x");
@@ -415,6 +439,15 @@ describe("repair", () => {
     const checks = node.run(15_000).posts("check");
     expect(checks.map(({ to }) => to).toSorted()).toEqual(["a", "b", "c"]);
     expect(checks.map(({ at }) => at - checks[0]!.at)).toEqual([0, 5000, 10_000]);
+  });
+
+  test("checks a member that joins, and one that replaces a lost gateway", () => {
+    const node = start("a", { b: "far", c: "far" }).multicastOf("a").run(250);
+    const checks = node.up("b").up("c").run(250).posts("check");
+    expect(checks).toMatchObject([{ at: 500 }]);
+    const gateway = checks[0]!.to;
+    const next = { to: gateway === "b" ? "c" : "b", at: 750 };
+    expect(node.down(gateway).run(250).posts("check")).toMatchObject([next]);
   });
 
   test("sends all versions if the sums over the live members and the node differ", () => {
@@ -519,6 +552,7 @@ describe("the rate of frames", () => {
 
   test("is one in 4 ms after a burst, and the messages for one peer share a frame", () => {
     const node = exhausted().receive("a", want()).receive("b", want()).receive("a", want());
+    expect(node.input({ type: "timeout" }).effects).toEqual([]);
     expect(node.run(4).posts("rows")).toMatchObject([..."aab"].map((to) => ({ to, at: 4 })));
     expect(node.receive("a", want()).run(100).posts("rows")).toMatchObject([{ at: 12 }]);
   });

@@ -102,11 +102,11 @@ export class ScriptedDirectory {
   }
 
   wake(): this {
-    return this.#tell({ type: "wake" });
+    return this.tell({ type: "wake" });
   }
 
   declare(name: string, isOpen = true): this {
-    return this.#tell({ type: "declare", kind: "topic", name, isOpen });
+    return this.tell({ type: "declare", kind: "topic", name, isOpen });
   }
 
   session(
@@ -140,7 +140,7 @@ export class ScriptedDirectory {
     return this;
   }
 
-  #tell(input: DirectoryInput): this {
+  tell(input: DirectoryInput): this {
     this.machine.handleDirectory(input, this.now, this.#rng, this.#recorded);
     return this.run(0);
   }

@@ -195,6 +195,9 @@ describe("a request to the owner of a key", () => {
     node.run(10).command({ type: "route", id: 1, to: "b" });
     expect(node.posts).toMatchObject([{ to: "b", id: 2, isRetry: false }]);
     expect(node.command({ type: "route", id: 1, to: "c" }).effects).toEqual([]);
+    expect(node.run(990).recalled("b", 2, true).events).toMatchObject([
+      { member: "b", message: "b has not answered within 1000 ms" },
+    ]);
   });
 
   test.for([
@@ -238,7 +241,7 @@ describe("the reader of a stream", () => {
   test("has no timeout while parts are unread, and a new one when it has read all", () => {
     const node = reading(200, 300);
     expect(node.events).toMatchObject([{ type: "requestPart", id: 1, bytes: 300 }]);
-    expect(node.run(5000).command(take(200)).posts).toEqual([]);
+    expect([node.run(5000).effects, node.command(take(200)).effects]).toEqual([[], []]);
     expect(node.machine.deadline).toBe(NEVER);
     expect(node.command(take(300)).posts).toEqual([{ to: "a", type: "more", id: 1, bytes: 500 }]);
     expect(node.run(999).effects).toEqual([]);
@@ -314,6 +317,12 @@ describe("a receiver", () => {
     }
     expect(node.requestedBy("a", 8).posts).toMatchObject(BUSY);
     expect(node.command(answer(1)).requestedBy("a", 9, { handler: "h0" }).posts).toEqual([]);
+  });
+
+  test("keeps no counter for a handler without requests", () => {
+    const node = start().requestedBy("a", 1);
+    expect(JSON.stringify(node.machine.save())).toContain("job");
+    expect(JSON.stringify(node.command(answer(1)).machine.save())).not.toContain("job");
   });
 
   test("cancels only the requests of the member that cancels or is lost", () => {

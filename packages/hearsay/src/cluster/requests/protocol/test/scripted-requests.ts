@@ -41,7 +41,7 @@ export class ScriptedRequests {
 
   get posts(): (RequestsMessage & { to: string })[] {
     return this.#all("post").map(({ peer, message }) => {
-      return { ...message, to: this.peers.nameOf(peer) };
+      return Object.assign({ to: this.peers.nameOf(peer) }, message);
     });
   }
 
