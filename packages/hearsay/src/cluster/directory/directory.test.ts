@@ -417,10 +417,11 @@ describe("the row of a member", () => {
     expect(node.machine.zone).toBe("near");
   });
 
-  test("has a distance on the ring only while the member is in the directory", () => {
-    const node = start("a");
+  test("has a distance and a zone only while the member is in the directory", () => {
+    const node = start("a", { a: "far" });
     expect(node.machine.distanceTo(node.peer("a"))).toBeGreaterThan(0);
     expect(node.down("a").machine.distanceTo(node.peer("a"))).toBe(0);
+    expect(node.machine.zoneOf(node.peer("a"))).toBe("");
   });
 
   test("is degraded only while the member is in the directory", () => {
