@@ -1,0 +1,178 @@
+/** One `Searches`, for whose store, directory and peers the test speaks. Peers are numbers. */
+import { RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import type { InputContext } from "../input-context.ts";
+import type { AntiEntropyMessage, Seek, Sought } from "../messages.ts";
+import type { AntiEntropyParts } from "../parts.ts";
+import { LostReplicas } from "../replicas.ts";
+import { Searches } from "../searches.ts";
+import type { SearchGap, StoreSearch } from "../store.ts";
+
+export function peers(count: number): number[] {
+  return Array.from({ length: count }, (_, i) => i + 1);
+}
+
+export class ScriptedSearch {
+  readonly machine: Searches;
+  readonly lost = new LostReplicas();
+  replicas: number[];
+  members: number[];
+  /** The members in the zone of the node. If none of them is a replica, the node is a root. */
+  near: number[] = [];
+  unlisted: number[] = [];
+  relayed: number[] = [];
+  isSettled = true;
+  isDirectoryComplete = true;
+  isSearching = true;
+  isFull = false;
+  isReceiving = false;
+  isStalled = false;
+  hasInherited = false;
+  /** Whether the store still has to merge a snapshot when its search ends. */
+  hasSnapshot = false;
+  rows = 0;
+  others = 0;
+  gap: SearchGap | undefined;
+  now = 0 as Instant;
+  readonly #rng = new Sfc32(1);
+  readonly #effects = new RecordedEffects<AntiEntropyMessage>();
+  readonly #log: string[] = [];
+
+  constructor(replicas: number[], members = replicas) {
+    this.replicas = replicas;
+    this.members = members;
+    const search: StoreSearch = {
+      isOn: () => this.isSearching,
+      isFound: () => false,
+      isFull: () => this.isFull,
+      isReceiving: () => this.isReceiving,
+      isStalled: () => this.isStalled,
+      hasInherited: () => this.hasInherited,
+      rows: () => this.rows,
+      others: () => this.others,
+      gap: () => this.gap,
+      expect: (rows) => this.#record("expect", rows),
+      waits: (_turn, names) => this.#record("waits", ...names),
+      end: (_turn, lostRows, gap) => {
+        this.#record("end", gap, lostRows);
+        [this.isSearching, this.gap] = [this.hasSnapshot, gap];
+      },
+    };
+    const isComplete = (): boolean => this.isDirectoryComplete;
+    this.machine = new Searches({
+      name: "self",
+      peers: { has: (peer: number) => this.members.includes(peer), nameOf: String },
+      replicas: {
+        hasDirectory: true,
+        get isComplete() {
+          return isComplete();
+        },
+        of: () => this.replicas,
+        candidates: () => this.members,
+        byZone: () => [this.replicas.filter((peer) => this.near.includes(peer))],
+        isMember: (peer: number) => this.members.includes(peer),
+        isNear: (peer: number) => this.near.includes(peer),
+        isSettled: () => this.isSettled,
+      },
+      lost: this.lost,
+      unlisted: { sample: () => [...this.unlisted] },
+      stores: new Map([["map", { comparison: { search } }]]),
+      members: () => this.members,
+      turn: () => ({ wallMs: 0 }),
+      compare: (_stores: string[], peer: number, _context: unknown, isPosted?: boolean) =>
+        this.#record("compare", peer, isPosted && "in session"),
+    } as unknown as AntiEntropyParts);
+    this.machine.opened("map");
+  }
+
+  get context(): InputContext {
+    const isRelayed = (peer: PeerId): boolean => this.relayed.includes(peer);
+    return { now: this.now, rng: this.#rng, effects: Object.assign(this.#effects, { isRelayed }) };
+  }
+
+  set(changes: Partial<ScriptedSearch>): this {
+    return Object.assign(this, changes);
+  }
+
+  begin(options: Parameters<Searches["begin"]>[2] = {}): this {
+    this.machine.begin("map", this.context, options);
+    return this;
+  }
+
+  answer(peer: number, state: Sought["state"], rows = 0, gap = "", isPosted = false): this {
+    const response = { type: "sought", store: "map", state, rows, gap } as const;
+    this.machine.onSyncResponse(response, peer as PeerId, isPosted, this.context);
+    return this;
+  }
+
+  askedBy(peer: number, more: Partial<Seek> = {}, isPosted = false): this {
+    const request = { type: "seek", store: "map", isChosen: false, gap: "", ...more } as const;
+    this.machine.onSyncRequest(request, peer as PeerId, isPosted, this.context);
+    return this;
+  }
+
+  /** A replica closes the store. */
+  closes(peer: number): this {
+    this.replicas = this.replicas.filter((other) => other !== peer);
+    this.machine.onReplica("map", peer as PeerId, false);
+    return this;
+  }
+
+  down(peer: number, reason: "failed" | "left"): this {
+    this.members = this.members.filter((other) => other !== peer);
+    this.machine.onGone(peer as PeerId, reason === "failed", this.context);
+    return this.replicas.includes(peer) ? this.closes(peer) : this;
+  }
+
+  exits(peer: number): this {
+    this.machine.onEnded(peer as PeerId, this.context);
+    return this;
+  }
+
+  /** A comparison has brought a complete copy. */
+  copied(): this {
+    this.isSearching = false;
+    this.machine.review("map", this.context);
+    return this;
+  }
+
+  run(ms: number): this {
+    const end = (this.now + ms) as Instant;
+    while (this.machine.deadline <= end) {
+      this.now = this.machine.deadline;
+      this.machine.timeout(this.context);
+    }
+    this.now = end;
+    return this;
+  }
+
+  /** Empties the log of the node's actions, and returns the lines that start with `prefix`. */
+  take(prefix = ""): string[] {
+    this.#logMessages();
+    return this.#log.splice(0).filter((line) => line.startsWith(prefix));
+  }
+
+  /** Empties the log. */
+  skip(): this {
+    this.take();
+    return this;
+  }
+
+  #record(...words: unknown[]): void {
+    this.#logMessages();
+    this.#log.push(words.filter(Boolean).join(" "));
+  }
+
+  #logMessages(): void {
+    for (const effect of this.#effects.take()) {
+      if (effect.type !== "send" && effect.type !== "post") continue;
+      const message = effect.message as Seek | Sought;
+      const words =
+        message.type === "seek"
+          ? [message.isChosen ? "choose" : "ask", effect.peer]
+          : ["tell", effect.peer, message.state, message.rows];
+      const path = effect.type === "post" && "in session";
+      this.#log.push([...words, message.gap, path].filter(Boolean).join(" "));
+    }
+  }
+}
