@@ -1,0 +1,169 @@
+/**
+ * The removal of rows from one map, and the filters that keep removed rows from returning.
+ *
+ *     value ── `Expiries`, or a deletion ──▶ tombstone ─┬─ `Disposal`: after a minute, if disposable
+ *                                                       └─ the sweep: behind `Forgetting`'s horizon
+ *
+ * The map reports each change with `added`, `removed` or `forgot`, and `advance` runs the next step
+ * of each stage. Steps are short, so that many rows do not block the event loop.
+ * @module
+ */
+import { PackedRows } from "../../crdt/index.ts";
+import type { Row } from "../../crdt/index.ts";
+import { Disposal } from "./disposal.ts";
+import { hasExpired, KeyExpiries, SlotExpiries } from "./expiries.ts";
+import type { Expiries } from "./expiries.ts";
+import type { Forgetting } from "./forgetting.ts";
+import type { SharedCrdt } from "./kinds/map-kind.ts";
+import type { MapRoom } from "./map-room.ts";
+
+/** A step of the sweep takes a few ms. */
+const SWEEP_STEP_KEYS = 1024;
+
+export class RowRemoval {
+  readonly #map: SharedCrdt;
+  readonly #room: MapRoom;
+  readonly #forgetting: Forgetting;
+  readonly expiries: Expiries;
+  private readonly disposal: Disposal;
+  /** The number of keys that the current sweep has not examined yet. */
+  private keysToSweep = 0;
+  /** While values expire in steps, reads skip the values that had expired at this time. */
+  private expiringMs: number | undefined = undefined;
+
+  constructor(map: SharedCrdt, room: MapRoom, forgetting: Forgetting, maxDriftMs: number) {
+    const packed = map.table instanceof PackedRows ? map.table : undefined;
+    this.#map = map;
+    this.#room = room;
+    this.#forgetting = forgetting;
+    this.expiries = packed ? new SlotExpiries(packed) : new KeyExpiries();
+    this.disposal = new Disposal(packed, maxDriftMs);
+  }
+
+  /** Whether `advance` has left work for a further step. */
+  get isActive(): boolean {
+    const { expiringMs, keysToSweep, disposal, expiries } = this;
+    return expiringMs !== undefined || keysToSweep > 0 || disposal.isOn || expiries.isReviewing;
+  }
+
+  /** Sets the time at which a new row expires, or is dropped. */
+  added(row: Row<unknown>): void {
+    this.expiries.added(row);
+    if (this.#room.lengthOf(row) === undefined) this.disposal.added(row);
+  }
+
+  /** Cancels the disposal of a row that was removed or replaced. */
+  removed(row: Row<unknown>): void {
+    this.disposal.removed(row);
+  }
+
+  /** Called when a tombstone is garbage-collected. */
+  forgot(row: Row<unknown>): void {
+    this.#forgetting.forgot(row);
+    this.expiries.forgot(row, this.#map);
+  }
+
+  /**
+   * Runs one step of each stage, and returns the keys that have lost a value. `expiryMs` is the
+   * cluster time `nowMs`, or 0 while the clock is unchecked.
+   */
+  advance(nowMs: number, expiryMs: number, isSynchronized: boolean): string[] {
+    const map = this.#map;
+    this.expiries.review(map, nowMs);
+    const expired = this.expiries.expire(map, expiryMs);
+    this.expiringMs = this.expiries.next <= expiryMs ? expiryMs : undefined;
+    this.disposal.advance(map, expiryMs);
+    if (this.keysToSweep > 0) this.#sweep(nowMs);
+    else if (!this.#room.hasTooManyDeletions) this.forget(nowMs, 0, isSynchronized);
+    else this.forget(nowMs, map.middleDeletionMs(nowMs), isSynchronized);
+    return expired;
+  }
+
+  /** Drops the rows that a replica with the cluster time `peerMs` has already dropped. */
+  onPeerTime(peerMs: number, nowMs: number): void {
+    this.disposal.advance(this.#map, nowMs, peerMs);
+  }
+
+  /** Moves the horizon, at least to `earlyMs`, and starts a sweep if the horizon has advanced. */
+  forget(nowMs: number, earlyMs: number, isSynchronized: boolean): void {
+    const map = this.#map;
+    const isTooMany = this.keysToSweep === 0 && map.tombstones > map.limits.maxEntries;
+    const early = isTooMany ? Math.max(earlyMs, map.middleDeletionMs(nowMs)) : earlyMs;
+    if (early > 0) this.#forgetting.forgetEarly(early, nowMs);
+    if (!this.#forgetting.advance(nowMs)) return;
+    this.keysToSweep = map.tombstoneKeys?.size ?? 0;
+    this.#sweep(nowMs);
+    if (isSynchronized) map.tidySeen();
+  }
+
+  /** Removes the old tombstones of the first keys in the map's queue. A short queue takes one step. */
+  #sweep(nowMs: number): void {
+    const queue = this.#map.tombstoneKeys;
+    if (queue === undefined || queue.size <= SWEEP_STEP_KEYS) {
+      this.keysToSweep = 0;
+      return void this.#map.forget(this.#forgetting.beforeMs, nowMs);
+    }
+    const keys: string[] = [];
+    for (const key of queue) if (keys.push(key) === SWEEP_STEP_KEYS) break;
+    this.keysToSweep = Math.max(0, this.keysToSweep - SWEEP_STEP_KEYS);
+    this.#map.forget(this.#forgetting.beforeMs, nowMs, keys);
+    this.requeue(keys);
+  }
+
+  /** Moves those of the keys that have tombstones to the end of the sweep's queue. */
+  requeue(keys: readonly string[]): void {
+    const queue = this.#map.tombstoneKeys;
+    for (const key of keys) if (queue?.delete(key) === true) queue.add(key);
+  }
+
+  /** Whether all values of the key have expired, although no step may have removed them yet. */
+  isExpiring(key: string): boolean {
+    const { expiringMs } = this;
+    if (expiringMs === undefined) return false;
+    return this.#map.rowsAt(key).every((row) => hasExpired(row, expiringMs));
+  }
+
+  withoutExpiring(keys: Iterable<string>): Iterable<string> {
+    return this.expiringMs === undefined ? keys : this.#skipExpiring(keys);
+  }
+
+  *#skipExpiring(keys: Iterable<string>): Iterable<string> {
+    for (const key of keys) if (!this.isExpiring(key)) yield key;
+  }
+
+  /** Turns the rows whose time to live is over into tombstones. */
+  withoutExpired(rows: readonly Row<unknown>[], nowMs: number): readonly Row<unknown>[] {
+    const isExpired = (row: Row<unknown>): boolean => hasExpired(row, nowMs);
+    if (!rows.some(isExpired)) return rows;
+    return rows.map((row) => (isExpired(row) ? this.#map.asExpired(row) : row));
+  }
+
+  /**
+   * Deletes again the received rows that were deleted here, so that their sender deletes them too.
+   * Returns the other rows.
+   */
+  withoutDeleted(rows: readonly Row<unknown>[], nowMs: number, expiryMs: number): Row<unknown>[] {
+    const map = this.#map;
+    const { beforeMs, horizonMs } = this.#forgetting;
+    return this.withoutExpired(rows, expiryMs).filter((row) => {
+      // If the clocks differ by more than `forgetAfterMs`, a new deletion can look forgotten.
+      if (map.isForgotten(row, beforeMs, nowMs)) return map.replaces(row);
+      if (this.disposal.isDue(row)) return map.replacedBy(row).length > 0;
+      const wasDeleted =
+        map.wasDeleted(row, horizonMs, nowMs) && !this.disposal.mayHaveDropped(row);
+      if (!wasDeleted && !this.#mayBeInvalidated(row)) return true;
+      map.deleteAgain(row, nowMs);
+      return false;
+    });
+  }
+
+  /**
+   * A forgotten deletion may have covered a value that this node never saw. A cache prefers a miss
+   * to a stale value.
+   */
+  #mayBeInvalidated(row: Row<unknown>): boolean {
+    if (this.#room.cacheBytes === undefined || row.value === undefined) return false;
+    if (!this.#forgetting.predatesEarlyForgetting(row) || this.#map.covers(row)) return false;
+    return this.#map.rowsAt(row.key).every(({ value }) => value === undefined);
+  }
+}
