@@ -27,7 +27,6 @@ import {
   later,
   LazyMap,
   LazySet,
-  NEVER,
   NO_PEER,
   RESPONSE_MS,
 } from "../../core/kernel/index.ts";
@@ -45,12 +44,33 @@ interface Answer {
   readonly rows: number;
 }
 
+/**
+ * The phases of a search, in their order:
+ * - `opening`: the store reads its snapshot, or the node does not know its members yet.
+ * - `waiting`: the search has begun, but the directory does not know the replicas yet.
+ * - `asking`: the node sends sync requests. Only this phase has a deadline and takes responses.
+ * - `loading`: the search has ended without a source, and the store merges its snapshot in steps.
+ */
+type Phase = "opening" | "waiting" | "asking" | "loading";
+
+/** The state that a sync response shows for each phase. */
+const SHOWN_STATE = {
+  opening: "opening",
+  waiting: "searching",
+  asking: "searching",
+  loading: "opening",
+} as const;
+
+/**
+ * An observation that the contents may be incomplete. `lost`: a node that may have had rows is
+ * gone. `silent`: a member was declared dead before it responded. See `SearchGap` for the others.
+ */
+type Evidence = "lost" | "silent" | "unread" | "unreached";
+
 /** What a node knows in its search for the contents of one store. */
 interface SearchState {
-  /** `loading`: the search has ended without a source, and the store merges its own snapshot in steps. */
-  phase: "opening" | "searching" | "loading";
-  /** When the next try is due; `NEVER` until the replicas are known. */
-  dueAt: Instant;
+  readonly store: string;
+  phase: Phase;
   /** Tries since the search began, or since contents last arrived. */
   tries: number;
   /** Whether a member was declared dead during the search. */
@@ -59,8 +79,8 @@ interface SearchState {
   hasMetSnapshot: boolean;
   /** Whether a comparison has begun in this try. */
   hasCompared: boolean;
-  /** Why the contents may be incomplete if no complete replica is found. */
-  doubt: SearchGap | undefined;
+  /** The observations in their order, from which `suspectedGap` derives the report. */
+  readonly evidence: Set<Evidence>;
   /** The gap of the replica that this node copies. */
   sourceGap: SearchGap | undefined;
   /** The replica with the most writes, if no replica is complete. */
@@ -149,9 +169,8 @@ export class Searches {
    * comparison begins with a part of this node's snapshot and ends after the rest has loaded.
    */
   isTooEarly(store: string): boolean {
-    const state = this.states.get(store);
-    if (state?.phase === "loading") return true;
-    return this.#parts.replicas.hasDirectory && state?.dueAt === NEVER;
+    const phase = this.states.get(store)?.phase ?? "asking";
+    return phase === "loading" || (phase !== "asking" && this.#parts.replicas.hasDirectory);
   }
 
   /**
@@ -170,7 +189,7 @@ export class Searches {
 
   opened(store: string): void {
     if (!this.has(store) && this.#searchOf(store)?.isOn() === true) {
-      this.states.set(store, newSearchState());
+      this.states.set(store, newSearchState(store));
     }
   }
 
@@ -186,24 +205,21 @@ export class Searches {
   begin(
     store: string,
     context: InputContext,
-    {
-      hasUnreached,
-      isUnread,
-    }: { readonly hasUnreached?: boolean; readonly isUnread?: boolean } = {},
+    known: { readonly hasUnreached?: boolean; readonly isUnread?: boolean } = {},
   ): void {
     const state = this.states.get(store);
     if (state?.phase !== "opening") return;
-    state.phase = "searching";
-    if (isUnread === true) state.doubt ??= "unread";
-    if (hasUnreached === true) state.doubt ??= "unreached";
-    if (this.#parts.lost.isOrphaned(store, context.now)) state.doubt = "lost";
-    this.#answerAskers(store, state, context);
-    this.#start(store, state, context);
+    state.phase = "waiting";
+    if (known.isUnread === true) state.evidence.add("unread");
+    if (known.hasUnreached === true) state.evidence.add("unreached");
+    if (this.#parts.lost.isOrphaned(store, context.now)) state.evidence.add("lost");
+    this.#answerAskers(state, context);
+    this.#start(state, context);
   }
 
   /** Resumes the searches that have waited for the replicas of their store to be known. */
   settled(context: InputContext): void {
-    for (const [store, state] of this.states) this.#start(store, state, context);
+    for (const state of this.states.values()) this.#start(state, context);
   }
 
   /** Ends the search if a comparison, or the application, has ended it for the store. */
@@ -211,8 +227,8 @@ export class Searches {
     const state = this.states.get(store);
     const search = this.#searchOf(store);
     if (state === undefined || search === undefined) return;
-    if (search.isOn()) return this.#conclude(store, state, search, context);
-    this.#end(store, state, state.sourceGap, context);
+    if (search.isOn()) return this.#conclude(state, search, context);
+    this.#end(state, state.sourceGap, context);
   }
 
   /** The store may have merged the last part of its snapshot. */
@@ -227,8 +243,8 @@ export class Searches {
     if (this.saved.has(store) && this.#parts.stores.get(store) === undefined) {
       notifyApplication(context, { type: "storeSought", store });
     }
-    if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
-      return this.#end(store, state, state.doubt ?? inherited(gap), context);
+    if (isChosen && state?.phase === "asking") {
+      return this.#end(state, suspectedGap(state) ?? inherited(gap), context);
     }
     this.#send(peer, this.#answer(store, peer, context), context, isPosted);
   }
@@ -240,16 +256,16 @@ export class Searches {
     context: InputContext,
   ): void {
     const state = this.states.get(store);
-    if (state?.phase !== "searching" || state.dueAt === NEVER) return;
+    if (state?.phase !== "asking") return;
     const search = this.#searchOf(store) as StoreSearch;
     const isFull = said === "complete" && gap === "full" && peer !== state.chosen;
     const answer: Answer = { state: isFull ? "full" : said, rows };
-    if (isFull || (said !== "complete" && gap === "lost")) state.doubt = "lost";
-    if (said === "searching" && gap === "unread") state.doubt ??= gap;
+    if (isFull || (said !== "complete" && gap === "lost")) state.evidence.add("lost");
+    if (said === "searching" && gap === "unread") state.evidence.add("unread");
     // For a node that comes later, the replica's copy is all that the cluster has.
     const before = state.answers.get(peer)?.state;
     const hasWaited = state.hasMetSnapshot || before === "searching" || before === "opening";
-    const sharesGap = state.doubt !== undefined || hasWaited;
+    const sharesGap = state.evidence.size > 0 || hasWaited;
     state.answers.set(peer, answer);
     state.unanswered.delete(peer);
     state.hasMetSnapshot ||= isOpeningSnapshot(state, peer);
@@ -264,9 +280,9 @@ export class Searches {
       return this.#parts.compare([store], peer, context, isPosted);
     }
     const next = state.queue.pop();
-    if (next !== undefined) this.#ask(store, state, next, false, context);
+    if (next !== undefined) this.#ask(state, next, false, context);
     if (answer.state !== "opening" && state.awaited?.delete(peer) === true) {
-      this.#conclude(store, state, search, context);
+      this.#conclude(state, search, context);
     }
   }
 
@@ -295,12 +311,12 @@ export class Searches {
     for (const [store, state] of this.states) {
       state.hasLost ||= hasFailed;
       // It has never said whether it has the contents, and may only be paused or partitioned.
-      const wasAwaited = state.unanswered.has(peer) || state.dueAt === NEVER;
-      if (hasFailed && wasAwaited && !state.answers.has(peer)) state.doubt ??= "lost";
-      if (hasFailed && isOpeningSnapshot(state, peer)) state.doubt = "lost";
+      const wasAwaited = state.unanswered.has(peer) || state.phase !== "asking";
+      if (hasFailed && wasAwaited && !state.answers.has(peer)) state.evidence.add("silent");
+      if (hasFailed && isOpeningSnapshot(state, peer)) state.evidence.add("lost");
       if (state.awaited?.has(peer) !== true) continue;
       askAgain(state);
-      this.due.set(store, (state.dueAt = context.now));
+      this.due.set(store, context.now);
     }
   }
 
@@ -317,7 +333,7 @@ export class Searches {
 
   timeout(context: InputContext): void {
     for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
-      this.#try(store, this.states.get(store) as SearchState, context);
+      this.#try(this.states.get(store) as SearchState, context);
     }
   }
 
@@ -325,19 +341,21 @@ export class Searches {
     return this.#parts.stores.get(store)?.comparison.search;
   }
 
-  #start(store: string, state: SearchState, context: InputContext): void {
-    if (state.phase !== "searching" || state.dueAt !== NEVER || !this.knowsReplicas(store)) return;
-    this.#try(store, state, context);
+  #start(state: SearchState, context: InputContext): void {
+    if (state.phase !== "waiting" || !this.knowsReplicas(state.store)) return;
+    state.phase = "asking";
+    this.#try(state, context);
   }
 
-  #try(store: string, state: SearchState, context: InputContext): void {
+  #try(state: SearchState, context: InputContext): void {
     const { now } = context;
+    const { store } = state;
     const search = this.#searchOf(store) as StoreSearch;
-    state.dueAt = later(now, Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest));
-    this.due.set(store, state.dueAt);
+    const waitMs = Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest);
+    this.due.set(store, later(now, waitMs));
     state.hasCompared = false;
     if (!search.isOn()) return this.review(store, context);
-    if (search.isFull()) return this.#end(store, state, "full", context);
+    if (search.isFull()) return this.#end(state, "full", context);
     const isReceiving = search.isReceiving(now);
     if (isReceiving && (now < this.busyUntil || !search.isStalled(now))) {
       [state.tries, state.awaited] = [0, undefined];
@@ -345,29 +363,24 @@ export class Searches {
     }
     const isThorough = ++state.tries % THOROUGH_EVERY === 0 || isReceiving;
     [state.awaited, state.queue] = [undefined, []];
-    if (state.tries === REPORT_AFTER_TRIES) this.#reportWait(store, state, search, context);
-    if (this.#asksAncestor(store, state, isThorough, context)) return;
-    this.#askAll(store, state, this.#parts.replicas.of(store), context);
-    this.#compareUnlisted(store, state, context);
-    this.#conclude(store, state, search, context);
+    if (state.tries === REPORT_AFTER_TRIES) this.#reportWait(state, search, context);
+    if (this.#asksAncestor(state, isThorough, context)) return;
+    this.#askAll(state, this.#parts.replicas.of(store), context);
+    this.#compareUnlisted(state, context);
+    this.#conclude(state, search, context);
   }
 
   /** Returns false if this node has no ancestor that answers. It then acts as a root. */
-  #asksAncestor(
-    store: string,
-    state: SearchState,
-    isThorough: boolean,
-    context: InputContext,
-  ): boolean {
+  #asksAncestor(state: SearchState, isThorough: boolean, context: InputContext): boolean {
     const { name, peers, replicas } = this.#parts;
-    const [near] = replicas.byZone(store);
-    for (const peer of ancestorsOf(store, name, near, (one) => peers.nameOf(one))) {
+    const [near] = replicas.byZone(state.store);
+    for (const peer of ancestorsOf(state.store, name, near, (one) => peers.nameOf(one))) {
       const answer = state.answers.get(peer)?.state;
       const isSilent = state.unanswered.has(peer);
       const isSlow = answer === "opening" && state.tries > THOROUGH_EVERY;
       if (answer === "closed" || answer === "full" || isSlow) continue;
       if (isThorough || (!isSilent && (answer === undefined || answer === "complete"))) {
-        this.#ask(store, state, peer, isThorough && answer === "complete", context);
+        this.#ask(state, peer, isThorough && answer === "complete", context);
       }
       if (!isSilent) return true;
     }
@@ -375,27 +388,23 @@ export class Searches {
   }
 
   /** Asks those of these members that have not confirmed yet that they lack the contents. */
-  #askAll(
-    store: string,
-    state: SearchState,
-    members: readonly PeerId[],
-    context: InputContext,
-  ): void {
+  #askAll(state: SearchState, members: readonly PeerId[], context: InputContext): void {
     const { replicas } = this.#parts;
+    const isReceiving = this.#searchOf(state.store)?.isReceiving(context.now) === true;
     const awaited = members.filter((peer) => !lacksContents(state, peer));
-    const isThorough = state.tries % THOROUGH_EVERY === 0 || this.#isReceiving(store, context);
+    const isThorough = state.tries % THOROUGH_EVERY === 0 || isReceiving;
     const rankOf = (peer: PeerId): number =>
       2 * (state.unanswered.get(peer) ?? 0) + Number(!replicas.isNear(peer));
     state.awaited = new Set(awaited);
     state.queue = awaited.sort((a, b) => rankOf(b) - rankOf(a));
     const count = state.tries === 1 ? ASKED.first : ASKED.later;
     for (const [i, peer] of state.queue.splice(-count).toReversed().entries()) {
-      this.#ask(store, state, peer, isThorough && i < ASKED.posted, context);
+      this.#ask(state, peer, isThorough && i < ASKED.posted, context);
     }
   }
 
   /** Unlisted members get a comparison instead of a question: each in turn, and more in each try. */
-  #compareUnlisted(store: string, state: SearchState, context: InputContext): void {
+  #compareUnlisted(state: SearchState, context: InputContext): void {
     const { unlisted, compare } = this.#parts;
     if (state.unlisted.length === 0)
       state.unlisted = unlisted.sample(unlisted.size, NO_PEER, context.rng);
@@ -403,27 +412,22 @@ export class Searches {
       -Math.min(state.tries * state.tries * state.tries, UNLISTED.most),
     );
     if (state.unlisted.length === 0) state.passes++;
-    for (const peer of next) compare([store], peer, context);
+    for (const peer of next) compare([state.store], peer, context);
   }
 
-  #ask(
-    store: string,
-    state: SearchState,
-    peer: PeerId,
-    isPosted: boolean,
-    context: InputContext,
-  ): void {
-    const request: Seek = { type: "seek", store, isChosen: false, gap: "" };
+  #ask(state: SearchState, peer: PeerId, isPosted: boolean, context: InputContext): void {
+    const request: Seek = { type: "seek", store: state.store, isChosen: false, gap: "" };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
     this.#send(peer, request, context, isPosted);
   }
 
   /** If all members lack the store or search too, none has more than its snapshot and its first writes. The one with the most goes first. */
-  #conclude(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
+  #conclude(state: SearchState, search: StoreSearch, context: InputContext): void {
     const { replicas, unlisted } = this.#parts;
+    const { store } = state;
     if (state.awaited?.size !== 0 || search.isReceiving(context.now)) return;
     if (!this.knowsReplicas(store) || (state.hasLost && context.now < this.busyUntil)) return;
-    this.#askAll(store, state, replicas.candidates(), context);
+    this.#askAll(state, replicas.candidates(), context);
     if (state.awaited.size > 0) return;
     const { length } = unlisted.sample(unlisted.size, NO_PEER, context.rng);
     const hasAskedAll = state.tries > UNLISTED.tries && state.passes > 0;
@@ -433,7 +437,7 @@ export class Searches {
       .filter((peer) => replicas.isMember(peer))
       .sort((a, b) => rowsOf(b) - rowsOf(a));
     if (richest === undefined || rowsOf(richest) <= writesOf(search)) {
-      return this.#end(store, state, gapOf(state, search), context);
+      return this.#end(state, gapOf(state, search), context);
     }
     state.awaited.add(richest);
     state.chosen = richest;
@@ -441,12 +445,8 @@ export class Searches {
     this.#send(richest, request, context, state.tries % THOROUGH_EVERY === 0);
   }
 
-  #end(
-    store: string,
-    state: SearchState,
-    feared: SearchGap | undefined,
-    context: InputContext,
-  ): void {
+  #end(state: SearchState, feared: SearchGap | undefined, context: InputContext): void {
+    const { store } = state;
     this.closed(store);
     this.#parts.lost.setOrphaned(store, false, context.now);
     const search = this.#searchOf(store) as StoreSearch;
@@ -455,24 +455,20 @@ export class Searches {
     if (search.isOn() || gap !== undefined)
       search.end(this.#parts.turn(store, context), lostRows, gap);
     if (search.isOn()) {
-      this.states.set(store, { ...newSearchState(), phase: "loading", askers: state.askers });
+      this.states.set(store, { ...newSearchState(store), phase: "loading", askers: state.askers });
     }
-    this.#answerAskers(store, state, context);
+    this.#answerAskers(state, context);
   }
 
-  #reportWait(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
+  #reportWait(state: SearchState, search: StoreSearch, context: InputContext): void {
     const { peers, replicas, turn } = this.#parts;
     const asked = [...new Set([...state.unanswered.keys(), ...state.answers.keys()])];
     const awaited = asked.filter((peer) => replicas.isMember(peer) && !lacksContents(state, peer));
     const names = awaited.map((peer) => peers.nameOf(peer));
-    if (names.length > 0) search.waits?.(turn(store, context), names);
+    if (names.length > 0) search.waits?.(turn(state.store, context), names);
   }
 
-  #isReceiving(store: string, { now }: InputContext): boolean {
-    return this.#searchOf(store)?.isReceiving(now) === true;
-  }
-
-  #answerAskers(store: string, { askers }: SearchState, context: InputContext): void {
+  #answerAskers({ store, askers }: SearchState, context: InputContext): void {
     for (const peer of askers) {
       if (this.#parts.peers.has(peer))
         this.#send(peer, this.#answer(store, peer, context), context);
@@ -500,9 +496,9 @@ export class Searches {
       return { ...CLOSED, store, state, rows: unread };
     }
     const search = this.#searchOf(store);
-    const phase = this.states.get(store)?.phase ?? "complete";
-    const state = phase === "loading" ? "opening" : phase;
-    const ended = this.states.get(store)?.doubt === "unread" ? "unread" : (search?.gap?.() ?? "");
+    const own = this.states.get(store);
+    const state = own === undefined ? "complete" : SHOWN_STATE[own.phase];
+    const ended = own && suspectedGap(own) === "unread" ? "unread" : (search?.gap?.() ?? "");
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
     const rows = Math.max(writesOf(search), state === "opening" ? unread : 0);
     return { type: "sought", store, state, rows, gap };
@@ -557,23 +553,29 @@ function askAgain(state: SearchState): void {
 /** The process of a listed replica is gone. Unless it has answered that it has nothing, its contents may be lost. */
 function noteLoss(state: SearchState, peer: PeerId): void {
   const answer = state.answers.get(peer);
-  if (answer === undefined || answer.rows > 0) state.doubt = "lost";
+  if (answer === undefined || answer.rows > 0) state.evidence.add("lost");
+}
+
+/** Why the contents may be incomplete. A loss outranks other evidence; otherwise the first counts. */
+function suspectedGap({ evidence }: SearchState): SearchGap | undefined {
+  const [first] = evidence;
+  return evidence.has("lost") || first === "silent" ? "lost" : first;
 }
 
 /** What a search lacks that ends without a complete replica. */
-function gapOf({ mostRows, doubt }: SearchState, search: StoreSearch): SearchGap | undefined {
-  return mostRows > search.rows() ? "lost" : doubt;
+function gapOf(state: SearchState, search: StoreSearch): SearchGap | undefined {
+  return state.mostRows > search.rows() ? "lost" : suspectedGap(state);
 }
 
-function newSearchState(): SearchState {
+function newSearchState(store: string): SearchState {
   return {
+    store,
     phase: "opening",
-    dueAt: NEVER,
     tries: 0,
     hasLost: false,
     hasMetSnapshot: false,
     hasCompared: false,
-    doubt: undefined,
+    evidence: new Set(),
     sourceGap: undefined,
     chosen: NO_PEER,
     mostRows: 0,
