@@ -119,6 +119,12 @@ describe("a transfer", () => {
     expect(node.answer(1, "closed").take()).toEqual([]);
   });
 
+  test("postpones the conclusion until the next try", () => {
+    const node = nextTry(searching([1]).set({ isReceiving: true })).set({ isReceiving: false });
+    expect(node.answer(1, "closed").take()).toEqual([]);
+    expect(nextTry(node).take()).toEqual(["end"]);
+  });
+
   test("resets the time between tries", () => {
     const node = nextTry(searching([1]).run(5000).set({ isReceiving: true }));
     expect(nextTry(node).machine.deadline - node.now).toBe(200);
@@ -349,6 +355,16 @@ describe("the report", () => {
     expect(node.answer(1, "complete", 0, "unreached").copied().take("end")).toEqual([
       "end unreached",
     ]);
+  });
+
+  test("a node that suspects a loss shares the gap of its source", () => {
+    const node = searching([1, 2]).down(2, "failed").answer(1, "complete", 0, "lost");
+    expect(node.copied().take("end")).toEqual(["end lost"]);
+  });
+
+  test("the death of a member that has closed the store without a response is no loss", () => {
+    const node = searching([1, 2]).closes(2).down(2, "failed");
+    expect(nextTry(node).answer(1, "closed").take("end")).toEqual(["end"]);
   });
 
   test("the lost rows are counted against the largest complete replica", () => {

@@ -198,6 +198,18 @@ describe.for([
       expect(node.set("next").at(100_000).store.size).toBe(1);
     });
 
+    test("keys that were written again leave no work for the disposal", () => {
+      const node = replica().fill(1025, 1000).at(1000).at(1000).at(1000).fill(1025, DAY_MS);
+      expect(node.at(70_000).store.isTending).toBe(false);
+    });
+
+    test("a value that a wrong clock has dropped returns, also after earlier rows were dropped", () => {
+      const row = peer().set("k", 500_000).row("k");
+      const node = replica({ forgetAfterMs: 160_000 }).receive(row).at(570_000);
+      expect(node.at(200_000).set("earlier", 1000).at(400_000).rows).toBe(0);
+      expect(node.receive(row).store.size).toBe(1);
+    });
+
     test("1,024 rows are dropped in a step", () => {
       const node = replica().fill(1025, 1000).at(1000).at(1000).at(1000).at(70_000);
       expect([node.rows, node.store.isTending]).toEqual([1, true]);
@@ -273,6 +285,21 @@ describe.for([
       }
     });
 
+    test("a forgotten key leaves no work for the expiry", () => {
+      const node = replica().fill(513, 3 * DAY_MS);
+      for (let i = 0; i < 513; i++) node.delete(`k${i}`);
+      expect(node.at(2 * DAY_MS).at(3 * DAY_MS).store.isTending).toBe(false);
+    });
+
+    test("a sweep compacts the context only after the first synchronization", () => {
+      const node = replica();
+      const tidySeen = vi.spyOn(node.store.map, "tidySeen");
+      node.at(DAY_MS).store.nothingMissing("peer", node.turn);
+      expect(tidySeen).not.toHaveBeenCalled();
+      node.at(2 * DAY_MS);
+      expect(tidySeen).toHaveBeenCalledOnce();
+    });
+
     test("tombstones up to `maxEntries` are not forgotten early", () => {
       const node = replica({ limits: { maxEntries: 4 } });
       for (; node.now < 4; node.now++) node.set(`${node.now}`).delete(`${node.now}`);
@@ -287,6 +314,12 @@ describe.for([
       expect([node.rows, node.store.size, node.at(3 * DAY_MS + 1).store.size]).toEqual([1, 1, 0]);
     });
   });
+});
+
+test("while values expire in steps, a key with a live concurrent value stays readable", () => {
+  const lasting = new Replica("observed-remove", { replica: "b" }).set("k0").row("k0");
+  const node = new Replica("observed-remove").fill(513, 1000).receive(lasting).at(1000);
+  expect([node.store.isTending, [...node.store.keys()]]).toEqual([true, ["k0"]]);
 });
 
 describe("the horizon of forgotten deletions", () => {
