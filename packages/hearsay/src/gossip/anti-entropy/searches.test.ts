@@ -100,7 +100,7 @@ describe("the requests of a root", () => {
 
   test("a replica that was complete is awaited, although it has earlier denied having contents", () => {
     const node = nextTry(searching([1, 2]).answer(1, "searching")).answer(1, "complete");
-    expect(node.answer(2, "closed").take("end")).toEqual([]);
+    expect(node.skip().answer(2, "closed").take()).toEqual([]);
   });
 
   test("the members that a search waits for are reported in the 60th try", () => {
@@ -198,6 +198,12 @@ describe("the replica that goes first", () => {
     const node = new ScriptedSearch([1]).begin({ hasUnreached: true }).answer(1, "searching", 1);
     const tries = peers(2).flatMap(() => nextTry(node).take());
     expect(tries).toEqual(["choose 1 unreached", "choose 1 unreached in session"]);
+  });
+
+  test("is chosen only once in a try", () => {
+    const node = searching([1]).answer(1, "searching", 1);
+    node.machine.review("map", node.context);
+    expect(node.take()).toEqual(["choose 1"]);
   });
 
   test("may be full, and is then copied", () => {

@@ -128,7 +128,7 @@ describe.for([
       const rows = Array.from({ length: 1030 }, (_, i) => ({
         ...row,
         key: `k${i}`,
-        number: 1 + 4096 * i,
+        number: 4096 * (i + 1),
       }));
       const node = replica().receive(...rows);
       expect([node.store.size, node.at(1000).store.size]).toEqual([1030, 0]);
@@ -154,6 +154,12 @@ describe.for([
           expect([row.expires, row.arrived]).toEqual([expires, arrived]);
         }
       }
+    });
+
+    test("the latest expiry among the tombstones shows that the clock was set back", () => {
+      const earlier = peer().set("earlier", 1000).at(1000).row("earlier");
+      const node = replica().set("k", 5000).at(5000).receive(earlier).at(2000);
+      expect(node.row("k").expires).toBeUndefined();
     });
 
     test("after the clock was set back, 512 keys are reviewed in a step, and only once", () => {
@@ -283,6 +289,23 @@ describe.for([
       for (const one of [node.restored(), node]) {
         expect([one.at(DAY_MS + HOUR_MS).rows, one.store.isTending]).toEqual([1030, false]);
       }
+    });
+
+    test("a tombstone from behind the horizon still removes the value that it has replaced", () => {
+      const writer = peer().set("k");
+      const node = replica()
+        .receive(writer.row("k"))
+        .at(2 * DAY_MS);
+      expect(node.receive(writer.delete("k").row("k")).store.size).toBe(0);
+    });
+
+    test("too many tombstones do not move the horizon again during a sweep", () => {
+      const node = replica({ limits: { maxEntries: 550 } });
+      for (; node.now < 1100; node.now++) node.set(`${node.now}`).delete(`${node.now}`);
+      const { store } = node.at(10_100);
+      node.now = 20_000;
+      store.forget(node.turn);
+      expect([store.isTending, store.forgetting.earlyMs]).toEqual([true, START_MS + 100]);
     });
 
     test("a forgotten key leaves no work for the expiry", () => {
