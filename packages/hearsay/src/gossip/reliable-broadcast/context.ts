@@ -13,11 +13,11 @@ export interface RepairState {
   readonly clock: ClusterClock;
   readonly links: LinkLeases;
   readonly peers: Peers;
-  /** The bytes of the lists in one message on a link. */
+  /** The maximum total size, in bytes, of the list items in one message on a link. */
   readonly pageBytes: number;
 }
 
-/** The input that is being handled. */
+/** The time, the random generator and the effects of the input that is being handled. */
 export interface RepairContext {
   readonly now: Instant;
   readonly rng: Rng;

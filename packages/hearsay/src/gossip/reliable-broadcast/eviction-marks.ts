@@ -1,11 +1,12 @@
 /**
  * Records when the evicted messages of a publisher were published, as a few segments of consecutive
- * sequence numbers.
+ * sequence numbers. Each segment is called a _mark_.
  *
- * A node that lacks evicted messages needs these times, because only messages from after its start
- * are a loss. Recent segments are short and old segments are long, and a long pause between
- * messages remains a segment boundary.
- * @see Datar et al. 2002, Maintaining Stream Statistics over Sliding Windows (exponential histograms)
+ * A node that lacks evicted messages needs these times, because a message counts as lost only if it
+ * was published after the node started. Recent segments are short and old segments are long, and a
+ * long pause between messages remains a segment boundary.
+ * @see Datar et al. 2002, Maintaining Stream Statistics over Sliding Windows (exponential
+ * histograms)
  * @module
  */
 import { clipped, eachRange, highestOf, NO_RANGES, span, union, without } from "./number-ranges.ts";
@@ -19,17 +20,23 @@ export interface EvictionMark {
   readonly lastStamp: number;
 }
 
-/** Disjoint, and in the order of their numbers. */
+/** A list of disjoint marks, sorted by sequence number. */
 export type EvictionMarks = readonly EvictionMark[];
 
-/** Segments that describe a publisher's evicted messages. Beyond the limit, two segments are merged. */
+/**
+ * The number of segments that describe a publisher's evicted messages. Beyond the limit, two
+ * segments are merged.
+ */
 export const MAX_MARKS = 16;
-/** How much more a silence between two segments counts than the time within them. */
+/**
+ * The weight of a pause between two segments in the cost of merging them. A high weight keeps long
+ * pauses as segment boundaries.
+ */
 const SILENCE_WEIGHT = 16;
 
 export const NO_MARKS: EvictionMarks = [];
 
-/** The mark of messages with one stamp. */
+/** Creates a mark for consecutive messages that all have the same stamp. */
 export function markOf(first: number, last: number, stamp: number): EvictionMark {
   return { first, last, firstStamp: stamp, lastStamp: stamp };
 }
@@ -51,7 +58,7 @@ export function withEviction(marks: EvictionMarks, number: number, stamp: number
   return withMarksOf(marks, [markOf(number, number, stamp)], [number, number]);
 }
 
-/** Merges the marks that `others` have for these sequence numbers. */
+/** Returns `marks` extended by the parts of `others` that describe the given sequence numbers. */
 export function withMarksOf(
   marks: EvictionMarks,
   others: EvictionMarks,
@@ -66,22 +73,25 @@ export function withMarksOf(
   return thinned(all.sort((a, b) => a.first - b.first));
 }
 
-/** The highest evicted number that is certainly older than `stamp`, or 0. */
+/** Returns the highest evicted sequence number that is certainly older than `stamp`, or 0. */
 export function lastBefore(marks: EvictionMarks, stamp: number): number {
   return marks.findLast(({ lastStamp }) => lastStamp < stamp)?.last ?? 0;
 }
 
-/** The highest evicted number that may be older than `stamp`, or 0. */
+/** Returns the highest evicted sequence number that may be older than `stamp`, or 0. */
 export function lastPerhapsBefore(marks: EvictionMarks, stamp: number): number {
   return marks.findLast(({ firstStamp }) => firstStamp < stamp)?.last ?? 0;
 }
 
-/** An upper bound of the stamp of an evicted number. */
+/** Returns an upper bound for the stamp of the evicted message with this sequence number. */
 export function latestStampOf(marks: EvictionMarks, number: number): number {
   return marks.find(({ last }) => last >= number)?.lastStamp ?? 0;
 }
 
-/** Merges the neighbours whose common span is shortest in relation to their age, until few enough are left. */
+/**
+ * Merges adjacent marks until at most `MAX_MARKS` remain. Each step merges the pair whose combined
+ * time span is shortest relative to its age.
+ */
 function thinned(marks: EvictionMark[]): EvictionMarks {
   while (marks.length > MAX_MARKS) {
     const newest = (marks.at(-1) as EvictionMark).lastStamp;

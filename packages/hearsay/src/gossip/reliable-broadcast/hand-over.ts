@@ -1,14 +1,15 @@
 /**
- * Finds a peer that acknowledges this node's messages. At shutdown, this includes the messages that
- * this node has acknowledged to others.
+ * Finds a peer that confirms that it has this node's messages. At shutdown, the node also needs a
+ * confirmation for the messages that it has itself confirmed to other nodes.
  *
  *     offer: rows ──▶
- *                 ◀── fetch      if the peer lacks some, and the broadcast has had its chance
+ *                 ◀── fetch      if the peer lacks messages that should have arrived by now
  *     fetched     ──▶
  *                 ◀── receipt
  *
- * Normally the node makes one offer in each round of repair. While the application waits, the node
- * polls its view, and then all other peers that it knows, until one confirms or all are gone.
+ * Normally the node makes one offer in each round of repair. While the application waits for a
+ * confirmation, the node polls the peers in its view, and then all other peers that it knows, until
+ * a peer confirms or all peers are gone.
  * @module
  */
 import {
@@ -40,22 +41,22 @@ export interface HandOverOptions {
 }
 
 interface Attempt {
-  /** 0 until the link is up. */
+  /** The number that matches the offer to its receipt. It is 0 until the link is up. */
   ticket: number;
   rows: readonly PublisherRow[];
   /** The version of the obligations at the time of the offer. */
   version: number;
   startedAt: Instant;
-  /** Whether the peer has just become a neighbour, so that no broadcast is on its way there. */
+  /** Whether the peer has just become a neighbour, so that no broadcast is in flight to it. */
   readonly isNew: boolean;
 }
 
-/** Peers that are asked at a time, so that one slow peer does not delay the result. */
+/** Several peers get an offer concurrently, so that one slow peer does not delay the result. */
 const WITNESSES = 2;
-/** Peers outside the view that are dialed at a time. Most of them may have exited. */
+/** The number of peers outside the view that are dialed at a time. Most of them may have exited. */
 const DIALS = 8;
 const FIRST_WAIT_MS = 20;
-/** An offer or its receipt can be dropped from a full link. */
+/** Offers need a timeout because a link with a full queue can drop an offer or its receipt. */
 const OFFER_TIMEOUT_MS = 5 * RESPONSE_MS;
 
 export class HandOverSearch {
@@ -67,7 +68,10 @@ export class HandOverSearch {
   readonly #summaries: SummaryExchange;
   /** The application waits for the confirmation of the messages up to this number. */
   private awaited = 0;
-  /** The same for a flush, after which the application may stop the node. */
+  /**
+   * The highest sequence number that a flush waits for. After a flush, the application may stop the
+   * node.
+   */
   private flushed = 0;
   private waitMs = FIRST_WAIT_MS;
   private tickets = 0;
@@ -102,7 +106,7 @@ export class HandOverSearch {
     this.search(context);
   }
 
-  /** Makes the next offers. */
+  /** Sends the next offers and schedules the next search. */
   search(context: RepairContext): void {
     const { now, rng, effects } = context;
     const { log, peers } = this.#shared;
@@ -119,7 +123,8 @@ export class HandOverSearch {
     if (obligations.phase === "open" && log.confirmed >= this.awaited)
       return this.#offerLazily(context);
 
-    // A function can list no seed for a while, so a job with seeds waits for its first peer.
+    // A seed function can return no seeds for a while, so a short-lived node that has seeds
+    // configured waits for its first peer.
     if ((known.hasHadPeer || isStandalone) && known.isAlone(now)) {
       return obligations.phase === "closing"
         ? this.#finish(context)
@@ -135,7 +140,7 @@ export class HandOverSearch {
       return now - startedAt < (ticket > 0 ? RESPONSE_MS : ROUND_TRIP_MS);
     });
     const left = this.#offerTo(near, WITNESSES - recent.length, context);
-    // The whole view may be closing, too.
+    // All peers in the view may be closing too, so a stuck node also tries peers outside the view.
     const isStuck = obligations.phase === "closing" && this.waitMs === ROUND_TRIP_MS;
     if (near.length === 0 || isStuck) {
       const far = known.remembered.filter(mayBeAlive);
@@ -177,7 +182,9 @@ export class HandOverSearch {
     this.attempts.delete(peer);
     const { log } = this.#shared;
     const obligations = this.#obligations;
-    // A publisher whose only peers are short jobs must not stall. It keeps the duty to pass its messages on.
+    // A publisher whose only peers are short-lived jobs must not stall, so it also accepts a
+    // receipt from a closing peer that has the messages but does not confirm them. The publisher
+    // then remains responsible for handing the messages over.
     const isStalling =
       obligations.phase === "open" && this.flushed <= log.confirmed && log.confirmed < this.awaited;
     if (!isConfirmed && !(hasAll && isStalling)) return;
@@ -188,7 +195,8 @@ export class HandOverSearch {
       context.effects.notify({ type: "publicationsConfirmed" });
     }
     if (!isConfirmed) obligations.owe(first);
-    // With another version, the peer may have passed the same messages back since.
+    // If the version has changed since the offer, the peer may have handed the same messages back
+    // to this node, so the obligation must remain.
     else if (attempt.version === obligations.version) obligations.discharge(attempt.rows);
     this.waitMs = FIRST_WAIT_MS;
     if (this.deadline !== NEVER) this.deadline = context.now;
@@ -201,7 +209,8 @@ export class HandOverSearch {
 
   #finish(context: RepairContext): void {
     const { peers } = this.#shared;
-    // A node that owes no message makes no offer. It does not wait for its tally to be taken.
+    // A node with no messages to hand over sends no offer, so it sends its tally of forgotten
+    // messages to the running peers here. It does not wait for an acknowledgement.
     const heirs = this.#summaries.settleTally() ? this.#options.known.running : [];
     for (const [name, address] of new Map(heirs.map((one) => [one.name, one.address]))) {
       const peer = peers.intern(name, address);
@@ -220,7 +229,7 @@ export class HandOverSearch {
     if (peer !== undefined) this.#begin(peer, { isNew: false }, context);
   }
 
-  /** Begins up to `count` attempts, and returns how many of them are left. */
+  /** Begins up to `count` attempts. Returns `count` minus the number of attempts begun. */
   #offerTo(candidates: readonly PeerEntry[], count: number, context: RepairContext): number {
     const { peers } = this.#shared;
     let left = count;
@@ -272,7 +281,7 @@ export class HandOverSearch {
     const oldest = own.get(confirmed + 1) ?? own.oldest;
     const unconfirmedSince = unconfirmed.length > 0 ? (oldest?.stamp ?? 0) : 0;
     const ageMs = now - (oldest?.since ?? now);
-    // A peer remembers a publisher for this time, so it does not drop a younger message.
+    // Peers remember a publisher for at least `OUTAGE_MS`, so they can drop only older messages.
     if (unconfirmedSince > 0 && ageMs >= OUTAGE_MS) this.#losses.offeredSince = unconfirmedSince;
     const isOverdue = ageMs >= RESPONSE_MS;
     effects.sendLinked(peer, {
@@ -285,7 +294,10 @@ export class HandOverSearch {
     });
   }
 
-  /** The highest number of this node's messages that the broadcast should have delivered by now. */
+  /**
+   * Returns the highest sequence number among this node's messages that the broadcast should have
+   * delivered by now.
+   */
   #lastSettled(now: Instant): number {
     const { log, clock } = this.#shared;
     return highestOf(log.own.progressAt(clock.stampAt(now - IN_FLIGHT_MS))?.settled ?? []);

@@ -1,9 +1,9 @@
 /**
- * The links that repair, hand-over and large rumors open on demand.
+ * Manages the links that repair, hand-over and large rumors open on demand.
  *
- * A protocol holds at most one reference to a link, and the side that dialed closes it. Callers
- * therefore never release a link themselves, which could abort another transfer on either side. A
- * link closes when it is idle, even if its peer keeps sending datagrams.
+ * A protocol holds at most one reference to a link, and the side that dialed closes the link.
+ * Callers therefore never release a link themselves, because that could abort another transfer on
+ * either side. A link closes when it is idle, even if its peer keeps sending datagrams.
  * @module
  */
 import { later, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -15,7 +15,7 @@ const IDLE_MS = 3 * RESPONSE_MS;
 
 export class LinkLeases {
   private readonly up = new Set<PeerId>();
-  /** The links that this tenant holds, and when each becomes idle. */
+  /** The links that this tenant holds, each with the time at which it counts as idle. */
   private readonly leases = new Map<PeerId, Instant>();
 
   isUp(peer: PeerId): boolean {
@@ -42,7 +42,10 @@ export class LinkLeases {
     this.leases.delete(peer);
   }
 
-  /** A dial is not abandoned, because it ends by its own timeout. */
+  /**
+   * Releases the idle links. A link that is still being dialed is kept, because the dial has its
+   * own timeout.
+   */
   releaseIdle(now: Instant, isBusy: (peer: PeerId) => boolean, effects: Effects): void {
     for (const [peer, idleAt] of this.leases) {
       if (now < idleAt || !this.up.has(peer) || isBusy(peer)) continue;

@@ -2,13 +2,14 @@
  * Decides which messages a node has lost, and reports them. A message is _settled_ once it is
  * delivered, reported as lost, or irrelevant to the node.
  *
- *     a peer has settled a message that this node lacks, and the message is
- *       in the peer's log                        ──▶ fetch it
- *       evicted, and from before the horizon     ──▶ settle it: the tally of old messages shows a loss
- *       evicted, and from before this node began ──▶ settle it: history is no loss
- *       evicted                                  ──▶ report it, unless another peer sends it in time
+ * If a peer has settled a message that this node lacks, the action depends on the message:
  *
- * A timeout alone proves no loss, because the message may wait behind a partition.
+ *     still in the peer's log                 ──▶ fetch it
+ *     evicted, older than the horizon         ──▶ settle it; comparing tallies reveals any loss
+ *     evicted, older than this node's start   ──▶ settle it; it does not count as lost
+ *     evicted, any other age                  ──▶ report it, unless another peer sends it in time
+ *
+ * A timeout alone does not prove a loss, because a partition may be delaying the message.
  * @module
  */
 import { CONVERGENCE_MS, later, OUTAGE_MS } from "../../core/kernel/index.ts";
@@ -31,53 +32,76 @@ import type { PublisherRecord } from "./publisher-record.ts";
 import { MAX_NUMBER_RANGES, mergedRows } from "./wire.ts";
 import type { PublisherRow } from "./wire.ts";
 
-/** Messages will never be delivered on this node. */
+/** The event that reports messages which will never be delivered on this node. */
 export interface MessagesMissed extends NodeEvent {
   readonly type: "messagesMissed";
-  /** Empty if the publishers are unknown. */
+  /** The origin id of the publisher, or an empty string if the publishers are unknown. */
   readonly origin: string;
-  /** `undefined` for a possible loss, of any messages that were published until now. */
+  /**
+   * The number of lost messages. It is `undefined` if the loss is only suspected, in which case any
+   * message published so far may be missing.
+   */
   readonly count: number | undefined;
 }
 
-/** The time in which other peers can send a message that one peer has evicted: five rounds of repair. */
+/**
+ * How long a node waits for other peers to send a message that one peer has evicted. The value is
+ * five rounds of repair.
+ */
 const GRACE_MS = 2 * CONVERGENCE_MS;
-/** The further time while delayed messages keep arriving: the message may be in the backlog of a slow link. */
+/**
+ * How much longer a node waits while delayed messages keep arriving, because the missing message
+ * may be in the backlog of a slow link.
+ */
 const BACKLOG_MS = 2 * OUTAGE_MS;
-/** Publishers whose lost messages wait for their report. Further losses are found by a later comparison. */
+/**
+ * The number of publishers with lost messages that are waiting to be reported. Beyond the limit,
+ * further losses are found by a later comparison.
+ */
 const MAX_PENDING_LOSSES = 16_384;
 
 interface PendingLoss {
   readonly row: PublisherRow;
   readonly dueAt: Instant;
-  /** What peers have said since. It gets its own time, and its only source may have exited by then. */
+  /**
+   * Further evicted messages that peers have reported in the meantime. They get their own grace
+   * period, and are stored because the only peer that reported them may exit before it begins.
+   */
   next?: PublisherRow;
 }
 
 export class Losses {
-  /** Messages up to this stamp reached only a part of the cluster. Summaries spread the value. */
+  /**
+   * Some messages up to this stamp reached only a part of the cluster. Summaries spread this value
+   * to all nodes.
+   */
   lostUntil = 0;
-  /** The stamp of the oldest unconfirmed message that this node has last offered, if a peer may drop it. */
+  /**
+   * The stamp of the oldest unconfirmed message in this node's latest offer. It is set only if the
+   * message is old enough that a peer may drop it.
+   */
   offeredSince = 0;
-  /** When a message last arrived later than a broadcast should take. */
+  /** The last time at which a message arrived with more delay than a broadcast should have. */
   delayedArrivalAt: number = -Infinity;
   readonly #shared: RepairState;
   /** The last report of a possible loss covers the messages up to this stamp. */
   private reportedUntil = 0;
-  /** By publisher, the earliest first. */
+  /** The losses that wait to be reported, keyed by publisher and ordered by due time. */
   private readonly pending = new Map<string, PendingLoss>();
 
   constructor(shared: RepairState) {
     this.#shared = shared;
   }
 
-  /** Records which messages a peer has settled. Returns those that this node still lacks. */
+  /** Records which messages a peer has settled. Returns the numbers that this node still lacks. */
   learn(row: PublisherRow, { now }: RepairContext): Ranges {
     const { log, clock } = this.#shared;
     const known = log.find(row.origin, row.epoch);
-    // Stamps differ only if they are estimates, which logs can still hold after an upgrade from 0.5 to 0.6.
+    // Two nodes have different stamps for a message only if the stamps are estimates. Logs can
+    // still hold estimates after an upgrade from 0.5 to 0.6.
     if (known !== undefined && highestOf(known.settled) === highestOf(row.numbers)) {
-      // No estimate is in the future, and this node's next message would inherit such a stamp.
+      // Limit the stamp to the current time: a valid estimate is never in the future, and this
+      // node's next message would inherit a future stamp.
       known.raiseStamp(Math.min(row.stamp, clock.stampAt(now)));
     }
     if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
@@ -85,7 +109,7 @@ export class Losses {
     return this.lackingOf(row);
   }
 
-  /** The messages of a row that this node has not settled, and could still deliver. */
+  /** Returns the numbers in a row that this node has not settled and could still deliver. */
   lackingOf({ origin, epoch, numbers, stamp }: PublisherRow): Ranges {
     const { log } = this.#shared;
     const record = log.find(origin, epoch);
@@ -107,7 +131,9 @@ export class Losses {
     }
   }
 
-  /** Gives up the oldest gap of a publisher with too many gaps. */
+  /**
+   * Reports the oldest gaps in a publisher's sequence numbers as lost while it has too many gaps.
+   */
   limitGaps(record: PublisherRecord, context: RepairContext): void {
     while (record.settled.length > 2 * MAX_NUMBER_RANGES) {
       const [, last = 0, next = 0] = record.settled;
@@ -132,7 +158,7 @@ export class Losses {
   suspectEverywhere(stamp: number, origin: string, context: RepairContext): void {
     if (stamp <= this.lostUntil) return;
     this.lostUntil = stamp;
-    // A node has lost nothing if the cluster has dropped that node's own message.
+    // If the dropped message is this node's own, this node has lost nothing.
     if (stamp !== this.offeredSince) this.suspect(stamp, origin, context);
   }
 
@@ -169,7 +195,8 @@ export class Losses {
       Math.min(lastPerhapsBefore(marks, clock.startStamp), record.firstAfterStart - 1),
     );
     let history = clipped(without(evicted, old), 1, perhaps);
-    // A segment spans this node's start. Its last missing message stands for the unknown loss.
+    // A segment spans this node's start, so the number of lost messages is unknown. Leave the last
+    // missing message unsettled, so that at least one loss is reported.
     if (highestOf(history) > certain) history = clipped(history, 1, highestOf(history) - 1);
     if (history.length > 0) record.skip(history, marks, now);
   }

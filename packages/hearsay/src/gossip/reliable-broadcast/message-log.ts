@@ -1,12 +1,12 @@
 /**
- * The latest messages of a gossip node, and a record of each publisher that it remembers.
+ * Stores the latest messages of a gossip node, and a record of each publisher that it remembers.
  *
- *     ─────────── forgotten ───────────┬──────────────── remembered ────────────────▶ stamp
- *       one tally of all their messages  horizon     a record each, and the log of the latest messages
+ *     ────────── forgotten ──────────┬────────────── remembered ──────────────▶ stamp
+ *      one tally of all messages  horizon  a record per publisher, and the latest messages
  *
- * The node forgets the publishers with the oldest last message first, so all nodes forget the same
- * publishers. An unknown publisher's message from before the horizon may be a duplicate, and is never
- * delivered.
+ * The node first forgets the publishers whose last message is oldest, so all nodes forget the same
+ * publishers. If a message is older than the horizon and its publisher is unknown, it may be a
+ * duplicate, and is never delivered.
  * @module
  */
 import { Deadlines, OUTAGE_MS } from "../../core/kernel/index.ts";
@@ -21,22 +21,27 @@ import type { LogEntry, Progress, PublisherId } from "./publisher-record.ts";
 import { addHashes, minus, NO_TALLY, plus } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
-/** The fingerprints of all that a node has settled, split at a horizon. */
+/** The fingerprints of all messages that a node has settled, split at a horizon. */
 export interface LogSummary {
-  /** Counts the publishers after the horizon. */
+  /** The tally of the publishers whose last message is after the horizon. */
   readonly recent: Tally;
-  /** Counts the messages of all other publishers. It is unknown for a moment when an old publisher resumes. */
+  /**
+   * The tally of the messages of all other publishers. It is briefly `undefined` when one of these
+   * publishers starts to publish again.
+   */
   readonly old: Tally | undefined;
 }
 
 /**
- * Publishers beyond `repair.maxOrigins` that a gossip node remembers because they have published in
- * the last minute. Beyond the limit, the node forgets such publishers too, and may report a possible loss.
+ * The number of publishers beyond `repair.maxOrigins` that a gossip node remembers because they
+ * have published in the last minute. Beyond the limit, the node forgets such publishers too, and
+ * may report a possible loss.
  */
 const MAX_EXTRA_ORIGINS = 4096;
 /**
- * Earlier fingerprints of the forgotten messages, by which a gossip node recognizes a peer that is
- * only behind. If a peer is further behind, all nodes report a possible loss.
+ * The number of earlier fingerprints of its forgotten messages that a gossip node keeps, in order
+ * to recognize a peer that is merely lagging. If a peer lags further behind, all nodes report a
+ * possible loss.
  */
 const MAX_EARLIER_TALLIES = 4096;
 
@@ -45,13 +50,16 @@ export class MessageLog {
   horizon = 0;
   /** The record of this node, which is never forgotten. */
   readonly own: PublisherRecord;
-  /** This node's messages after this number are evicted only if they alone exceed the limits. */
+  /**
+   * The highest sequence number of this node's messages that a peer has confirmed. Later messages
+   * are evicted only if they alone exceed the limits.
+   */
   confirmed = 0;
-  /** The bytes that the retained unconfirmed messages count towards `maxBytes`. */
+  /** The number of bytes that the unconfirmed messages in the log count towards `maxBytes`. */
   unconfirmedBytes = 0;
   readonly #limits: RecentLogLimits;
   private readonly records = new Map<string, PublisherRecord>();
-  /** The records that keep messages, by the rank of their oldest entry. */
+  /** The records that have messages in the log, ordered by the rank of their oldest entry. */
   private readonly byRank = new Deadlines<PublisherRecord>();
   private count = 0;
   private bytes = 0;
@@ -81,7 +89,7 @@ export class MessageLog {
     let record = this.records.get(key);
     if (record !== undefined) return record;
     const { maxOrigins } = this.#limits;
-    // A sixteenth at once, because each call sorts the records.
+    // Forget many publishers at once, because each call sorts all records.
     if (this.size > maxOrigins + MAX_EXTRA_ORIGINS) {
       this.#forgetOldest(MAX_EXTRA_ORIGINS / 16, Infinity);
     }
@@ -93,7 +101,9 @@ export class MessageLog {
     return this.find(origin, epoch)?.get(number);
   }
 
-  /** Adds a message that is not settled, and evicts messages beyond the limits. */
+  /**
+   * Adds a message that is not yet settled, and evicts messages while the log exceeds its limits.
+   */
   add(record: PublisherRecord, entry: LogEntry, now: Instant): void {
     record.add(entry, now);
     this.count++;
@@ -108,7 +118,7 @@ export class MessageLog {
     }
   }
 
-  /** A peer has this node's messages up to this number. */
+  /** Records that a peer has this node's messages up to this sequence number. */
   confirm(number: number): void {
     for (const { payload } of this.own.entries([this.confirmed + 1, number])) {
       this.unconfirmedBytes -= storedSizeOf(payload);
@@ -117,19 +127,27 @@ export class MessageLog {
     this.#rank(this.own);
   }
 
-  /** Settles messages from before the record's horizon, which `forgotten` counts if the node had them. */
+  /**
+   * Settles messages from before the record's horizon. They are subtracted from `forgotten`, which
+   * already counts them if this node received them before it forgot the publisher.
+   */
   recall(record: PublisherRecord, numbers: Ranges, marks: EvictionMarks, now: Instant): void {
     record.skip(numbers, marks, now);
     this.#setForgotten(minus(this.forgotten, record.tallyOf(numbers)));
   }
 
-  /** Forgets the publishers beyond `maxOrigins`, once all peers have had time to get their messages. */
+  /**
+   * Forgets the publishers beyond `maxOrigins`, once all peers have had time to get their messages.
+   */
   trim(now: Instant): void {
     const excess = this.size - 1 - this.#limits.maxOrigins;
     if (excess > 0) this.#forgetOldest(excess, now - OUTAGE_MS);
   }
 
-  /** The publishers whose last message up to `cutoff` is after `horizon`, in the order of a comparison. */
+  /**
+   * Returns the progress of each publisher whose last message up to `cutoff` is after `horizon`,
+   * sorted by `position`.
+   */
   progress(horizon: number, cutoff: number): Progress[] {
     const all: Progress[] = [];
     for (const record of this.records.values()) {
@@ -139,7 +157,7 @@ export class MessageLog {
     return all.sort((a, b) => a.position - b.position);
   }
 
-  /** @param horizon this node's horizon, or a later one */
+  /** @param horizon This node's horizon, or a later stamp. */
   summary(horizon: number, cutoff: number): LogSummary {
     let [count, hash, old, isKnown] = [0, 0, this.forgotten, true];
     for (const record of this.records.values()) {
@@ -149,14 +167,17 @@ export class MessageLog {
         hash = addHashes(hash, progress.hash);
         continue;
       }
-      // Marks do not tell exactly which evicted messages precede the cutoff.
+      // The marks do not show exactly which evicted messages precede the cutoff.
       if (record.stamp > cutoff && record.marks.length > 0) isKnown = false;
       if (progress !== undefined) old = plus(old, record.tallyOf(progress.settled));
     }
     return { recent: { count, hash }, old: isKnown ? old : undefined };
   }
 
-  /** Gives up on the messages up to a peer's horizon, and counts those that only the peer has had. */
+  /**
+   * Advances to a peer's horizon and forgets the publishers before it. `missing` is the tally of
+   * the messages that only the peer has received, which is added to `forgotten`.
+   */
   adopt(horizon: number, missing: Tally): void {
     for (const record of this.#byStamp()) {
       if (record.stamp <= horizon) this.#forget(record);
@@ -167,15 +188,16 @@ export class MessageLog {
   }
 
   /**
-   * Whether this node's old messages ever had this tally, which means that it has received all of
-   * them.
+   * Whether this node's forgotten messages had this tally at some earlier time. If so, the node has
+   * received all messages in the tally.
    */
   hadOld({ count, hash }: Tally): boolean {
-    // `recall` subtracts messages that a node may never have had, so a count of 0 need not be empty.
+    // `recall` subtracts messages that a node may never have received, so a tally with a count of 0
+    // is not necessarily empty.
     return (count === 0 && hash === 0) || this.earlierHashes.includes(hash);
   }
 
-  /** Call this if the current tally may not include the earlier ones. */
+  /** Call this if the current tally may not include all messages of the earlier tallies. */
   dropEarlierTallies(): void {
     this.earlierHashes.length = 0;
   }

@@ -3,12 +3,14 @@
  * @module
  */
 
-/** First, last, first, last … with a gap between any two ranges. */
+/** A flat list of ranges, `[first, last, first, last, …]`, with a gap between any two ranges. */
 export type Ranges = readonly number[];
 
 export const NO_RANGES: Ranges = [];
 
-/** The numbers from `first` to `last`, which may be none. */
+/**
+ * Returns the numbers from `first` to `last`. The set is empty if `first` is greater than `last`.
+ */
 export function span(first: number, last: number): Ranges {
   return first <= last ? [first, last] : NO_RANGES;
 }
@@ -23,13 +25,13 @@ export function countOf(ranges: Ranges): number {
   return count;
 }
 
-/** The highest number, or 0. */
+/** Returns the highest number, or 0 if the set is empty. */
 export function highestOf(ranges: Ranges): number {
   return ranges[ranges.length - 1] ?? 0;
 }
 
 export function includes(ranges: Ranges, number: number): boolean {
-  // Most questions are about recent numbers.
+  // Search from the end, because most lookups are for recent numbers.
   for (let i = ranges.length - 2; i >= 0; i -= 2) {
     if (number >= (ranges[i] as number)) return number <= (ranges[i + 1] as number);
   }
@@ -77,7 +79,7 @@ export function intersection(a: Ranges, b: Ranges): Ranges {
   return without(a, without(a, b));
 }
 
-/** Whether a list from the network is in the canonical form, without the number 0. */
+/** Whether a list from the network is in the canonical form and does not contain the number 0. */
 export function areRanges(list: readonly number[]): boolean {
   const isInOrder = (number: number, i: number): boolean =>
     number >= (list[i - 1] ?? -1) + (i % 2 === 0 ? 2 : 0);

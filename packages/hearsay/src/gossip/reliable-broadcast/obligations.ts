@@ -3,8 +3,8 @@
  * can hand them over when it closes.
  *
  * Nodes that close together could confirm each other's messages and then all exit. A closing node
- * therefore confirms only to closing nodes with a lower origin. Messages move to ever higher
- * origins, and the highest node must find a peer that keeps running.
+ * therefore confirms only the offers of closing nodes with a lower origin id. Messages thus move
+ * only to higher origin ids, and the node with the highest id must find a peer that keeps running.
  * @module
  */
 import type { PeerId } from "../../core/kernel/index.ts";
@@ -18,17 +18,17 @@ import type { OfferMessage, PublisherRow } from "./wire.ts";
 
 export class Obligations {
   phase: "open" | "closing" | "closed" = "open";
-  /** Counts the confirmations that this node has given. */
+  /** The number of confirmations that this node has given. */
   version = 0;
-  /** The earliest stamp of the messages that this node has forgotten while it still owed them. */
+  /** The earliest stamp of the messages that this node forgot before it had handed them over. */
   forgottenSince: number = Infinity;
   readonly #shared: RepairState;
   readonly #losses: Losses;
-  /** By publisher. */
+  /** The messages that this node must hand over, keyed by publisher. */
   private readonly owed = new Map<string, PublisherRow>();
-  /** The offers that wait for their messages, with the ticket of the fetch. */
+  /** The offers whose missing messages are being fetched, each with the ticket of the fetch. */
   private readonly fetching = new Map<PeerId, { offer: OfferMessage; ticket: number }>();
-  /** Odd numbers, because the fetches of comparisons have even numbers. */
+  /** These tickets are odd numbers, because the fetches of comparisons use even numbers. */
   private tickets = 1;
 
   constructor(shared: RepairState, losses: Losses) {
@@ -59,7 +59,8 @@ export class Obligations {
     const isRefused = offer.closing !== "" && !this.#accepts(offer.closing);
     if (isRefused) return this.#answer(offer, peer, context);
     const { unconfirmedSince, rows } = offer;
-    // No peer can confirm these messages any more, and the publisher may exit now.
+    // These messages are older than the horizon, so no peer can confirm them any more, and the
+    // publisher may exit at any time.
     if (unconfirmedSince > 0 && unconfirmedSince <= this.#shared.log.horizon) {
       this.#losses.suspectEverywhere(unconfirmedSince, rows[0]?.origin ?? "", context);
     }
@@ -74,7 +75,7 @@ export class Obligations {
     context.effects.sendLinked(peer, { type: "fetch", ticket, isUrgent: true, isBusy, wanted });
   }
 
-  /** The last answer to a fetch has been delivered. */
+  /** Called after the last response to a fetch has been delivered. */
   onFetched(ticket: number, peer: PeerId, context: RepairContext): void {
     const waiting = this.fetching.get(peer);
     if (waiting?.ticket !== ticket) return;
@@ -87,7 +88,7 @@ export class Obligations {
   }
 
   /**
-   * Returns whether this node has the messages. If so, it becomes responsible for handing them
+   * Returns whether this node confirms the messages. If so, it becomes responsible for handing them
    * over.
    */
   #confirm(rows: readonly PublisherRow[], closing: string): boolean {
@@ -103,7 +104,7 @@ export class Obligations {
     this.owed.set(key, mergedRows(this.owed.get(key), row));
   }
 
-  /** A peer has confirmed these rows. */
+  /** Removes the obligations for rows that a peer has confirmed. */
   discharge(rows: readonly PublisherRow[]): void {
     for (const { origin, epoch, numbers } of rows) {
       const key = publisherKey(origin, epoch);
@@ -127,7 +128,10 @@ export class Obligations {
     }
   }
 
-  /** What the sender has evicted, this node reports, and so do the nodes to which it passes the rows. */
+  /**
+   * Whether this node has all messages that the sender can still send. Messages that the sender has
+   * evicted are reported as lost by this node, and by the nodes to which it hands over the rows.
+   */
   #hasAll(rows: readonly PublisherRow[]): boolean {
     return rows.every(
       (row) => without(this.#losses.lackingOf(row), numbersOf(row.marks)).length === 0,

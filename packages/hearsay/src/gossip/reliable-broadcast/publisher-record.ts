@@ -2,7 +2,7 @@
  * What a node knows about one publisher. Each restart of a process counts as a new publisher.
  *
  *     number     1  2  3  4  5  6  7  8
- *     settled    ■  ■  ■  ■  ■  □  ■  ■     delivered, reported as lost, or of no concern to this node
+ *     settled    ■  ■  ■  ■  ■  □  ■  ■     delivered, reported as lost, or irrelevant
  *     kept                ■  ■     ■  ■     still in the log
  *     marks      └─ evicted ─┘
  * @module
@@ -32,17 +32,17 @@ export interface LogEntry extends Kept {
 export interface Progress {
   readonly record: PublisherRecord;
   readonly settled: Ranges;
-  /** The stamp of the highest of these messages. */
+  /** The stamp of the settled message with the highest sequence number. */
   readonly stamp: number;
-  /** The place in the order of a comparison: by stamp, and then by a hash of the publisher. */
+  /** The sort key that comparisons use: first the stamp, and then a hash of the publisher. */
   readonly position: number;
   readonly hash: number;
 }
 
-/** Positions for each stamp. */
+/** The number of distinct `position` values for publishers with the same stamp. */
 export const POSITIONS_PER_STAMP = 4096;
 
-/** The epoch of all gossip nodes, whose origins are unique. */
+/** All gossip nodes use the same epoch, because their origin ids are already unique per process. */
 export const RUN_EPOCH = 1;
 
 export function publisherKey(origin: string, epoch: number): string {
@@ -54,17 +54,17 @@ export class PublisherRecord implements PublisherId {
   readonly epoch: number;
   /** Messages up to this stamp may have been forgotten before the record was created. */
   horizon: number;
-  /** The stamp of the highest settled message. */
+  /** The stamp of the settled message with the highest sequence number. */
   stamp = 0;
-  /** When `settled` last grew. */
+  /** The time at which `settled` last grew. */
   changedAt: Instant;
   marks: EvictionMarks = NO_MARKS;
-  /** The highest received number that was published before this node's start. */
+  /** The highest sequence number among the received messages published before this node started. */
   lastOfHistory = 0;
-  /** The lowest received number that was published after this node's start. */
+  /** The lowest sequence number among the received messages published after this node started. */
   firstAfterStart: number = Infinity;
   #settled: number[] = [];
-  /** By number. The slots before `#head` are free. */
+  /** The entries in the log, sorted by sequence number. The slots before `#head` are free. */
   #kept: (LogEntry | undefined)[] = [];
   #head = 0;
   readonly #hash: number;
@@ -122,7 +122,7 @@ export class PublisherRecord implements PublisherId {
       this.changedAt = now;
       this.raiseStamp(stamp);
     } else this.#settle([number, number], stamp, now);
-    // A literal has no spare capacity, and most runs publish only once.
+    // An array literal allocates no spare capacity, and most processes publish only once.
     if (this.#kept.length === 0) this.#kept = [entry];
     else if (number > highest) this.#kept.push(entry);
     else this.#kept.splice(this.#indexOf(number), 0, entry);
@@ -143,7 +143,7 @@ export class PublisherRecord implements PublisherId {
     return entry?.number === number ? entry : undefined;
   }
 
-  /** The kept entries with these numbers, by default all. */
+  /** Returns the kept entries with these sequence numbers, or all kept entries by default. */
   entries(numbers: Ranges = this.#settled): LogEntry[] {
     const entries: LogEntry[] = [];
     eachRange(numbers, (first, last) => {
@@ -153,7 +153,10 @@ export class PublisherRecord implements PublisherId {
     return entries;
   }
 
-  /** The settled messages among those published up to `cutoff`, if any. */
+  /**
+   * Returns the settled messages that were published up to `cutoff`, or `undefined` if there are
+   * none.
+   */
   progressAt(cutoff: number): Progress | undefined {
     if (this.stamp <= cutoff) {
       return (this.#progress ??= this.#progressOf(this.#settled, this.stamp));
@@ -177,7 +180,7 @@ export class PublisherRecord implements PublisherId {
   }
 
   #settle(numbers: Ranges, stamp: number, now: Instant): void {
-    // The copy has no spare capacity.
+    // `slice` makes a copy without spare capacity, which saves memory.
     this.#settled = union(this.#settled, numbers).slice();
     this.changedAt = now;
     this.raiseStamp(stamp);

@@ -1,15 +1,17 @@
 /**
- * The broadcast of a gossip node: Plumtree or rumors spread the messages, and this machine makes
- * that reliable in a cluster of any age.
+ * The broadcast of a gossip node. An inner protocol (Plumtree or rumor mongering) spreads the
+ * messages, and this state machine makes it reliable, however long the cluster has been running.
  *
- *     arrival      the log decides whether a message is new              message-log.ts
- *     each round   a summary goes to one peer; if the peer's differs,   summaries.ts
- *                  both compare ranges and fetch what they lack          comparison.ts, uploads.ts
- *     evicted      what no peer can send any more is reported            losses.ts
- *     published    a peer confirms it, and passes it on when it closes   hand-over.ts, obligations.ts
+ *     on arrival    the log decides whether a message is new             message-log.ts
+ *     each round    one peer gets a summary; if its own summary          summaries.ts
+ *                   differs, both nodes compare ranges and fetch         comparison.ts
+ *                   the messages that they lack                          uploads.ts
+ *     on eviction   messages that no peer can send are reported as lost  losses.ts
+ *     on publish    a peer confirms the message, and hands it over       hand-over.ts
+ *                   when that peer closes                                obligations.ts
  *
- * Guarantee: no node delivers a message twice, and every connected node delivers each message that a
- * surviving node has, or reports its loss.
+ * Guarantee: no node delivers a message twice, and every connected node delivers each message that
+ * a surviving node has, or reports its loss.
  * @see docs/protocols/reliable-broadcast.md
  * @module
  */
@@ -74,7 +76,7 @@ export interface ReliableBroadcastOptions extends HandOverOptions {
   /** The origin id of this process, which is unique. */
   readonly origin: string;
   readonly peers: Peers;
-  /** The name of an overlay of links. Without one, summaries are datagrams. */
+  /** The name of an overlay of links. Without an overlay, summaries are sent as datagrams. */
   readonly overlay: string | undefined;
   readonly repair: RepairConfig;
   /** The composition's `maxFrameBytes`. */
@@ -85,11 +87,20 @@ export interface ReliableBroadcastOptions extends HandOverOptions {
 
 export type ReliableCommand =
   | PublishCommand
-  /** `publicationsConfirmed` or `noPeerLeft` follows. A flush precedes the end of a topic or of the node. */
+  /**
+   * Requests a confirmation, which results in the event `publicationsConfirmed` or `noPeerLeft`.
+   * `isFlush` is set when a topic or the node is about to close.
+   */
   | { readonly type: "confirm"; readonly isFlush: boolean }
-  /** No `publish` follows. The event `handedOver` says that the node can exit. */
+  /**
+   * Starts the shutdown, after which nothing is published. The event `handedOver` signals that the
+   * node can exit.
+   */
   | { readonly type: "close" }
-  /** A seed has answered with the time of its cluster clock. A seed that is not ready may have only its host's time. */
+  /**
+   * A seed has answered with the time of its cluster clock. A seed that is not ready may know only
+   * the time of its own host.
+   */
   | {
       readonly type: "seedAnswered";
       readonly time: number;
@@ -101,15 +112,18 @@ type Inner = Broadcaster & { delegate(sequencer: Sequencer): void };
 type Arrival = FetchedPublication & Stamped;
 
 /**
- * Summaries in datagrams that a gossip node answers in one round of repair. More are not
- * answered (`tooManyDigests`). On average, one arrives.
+ * The number of summary datagrams that a gossip node answers in one round of repair. Further
+ * summaries are not answered (`tooManyDigests`). On average, one summary arrives per round.
  */
 const MAX_SUMMARIES = 16;
-/** Rounds without a summary from an established peer, after which a node also asks a seed. */
+/**
+ * After this many rounds without a summary from an established peer, a node also sends its summary
+ * to a seed.
+ */
 const ROUNDS_UNTIL_SEED = 4;
-/** Larger messages of repair would delay others on their link. */
+/** Larger repair messages would delay the other messages on their link. */
 const PAGE_BYTES: number = 64 << 10;
-/** The longest pause between two checks for losses, idle links and publishers to forget. */
+/** The longest interval between two checks for losses, idle links and publishers to forget. */
 const SWEEP_MS = 2000;
 
 export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
@@ -128,17 +142,23 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly #summaries: SummaryExchange;
   readonly #uploads: Uploads;
   readonly #obligations: Obligations;
-  /** Set for the current input. */
+  /** The context of the input that is being handled. */
   #context!: RepairContext;
-  /** The message that the inner protocol is being given to spread. */
+  /** The message that is currently being passed to the inner protocol for spreading. */
   #spreading: LogEntry | undefined;
   private roundAt: Instant = NEVER;
   private sweepAt: Instant = NEVER;
   private answers = 0;
   private roundsWithoutSummary = 0;
-  /** Only on links. Datagrams can be lost, and their rounds also heal partitions. */
+  /**
+   * The backoff for idle rounds, which is used only with links. Datagrams can be lost, and rounds
+   * over datagrams also heal partitions.
+   */
   private readonly quiet: QuietRounds | undefined;
-  /** Until the node meets its cluster, its messages stay here, and their stamps can be corrected. */
+  /**
+   * Whether the node has not yet contacted its cluster. Until it does, its messages are not sent,
+   * so their stamps can still be corrected.
+   */
   private isIsolated = true;
 
   constructor(inner: Inner, options: ReliableBroadcastOptions) {
@@ -218,7 +238,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.#inner.handle(input, now, rng, this.#innerEffects);
     switch (input.type) {
       case "start":
-        // At a random time, so that nodes which start together do not compare together.
+        // Start at a random time, so that nodes which start together do not compare at the same
+        // time.
         this.roundAt = later(now, 1 + rng.below(this.#options.repair.intervalMs));
         this.sweepAt = earlier(this.roundAt, later(now, SWEEP_MS));
         return;
@@ -299,7 +320,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       case "differences":
         return this.#comparisons.onDifferences(message, peer, context);
       case "fetch":
-        // A message keeps its stamp once it has left this node.
+        // End the isolation first, because a stamp must not change once its message has been sent.
         this.#meet(0, context);
         return this.#uploads.onFetch(message, peer, context);
       case "fetched":
@@ -330,18 +351,24 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     else if (now >= this.#handOver.deadline) this.#handOver.search(context);
   }
 
-  /** A view without links keeps closed nodes for a while, and a round with them repairs nothing. */
+  /**
+   * Picks the peer for this round, and avoids peers that are known to be gone. A view without links
+   * keeps closed nodes for a while, and a round with a closed node repairs nothing.
+   */
   #peerOfRound(rng: Rng): PeerId[] {
     const { view, peers, known } = this.#options;
     const mayRun = (peer: PeerId): boolean => !known.isGone(entryOf(peer, peers));
     const chosen = view.sample(1, NO_PEER, rng);
     if (chosen.every(mayRun)) return chosen;
     const other = view.sample(view.size, NO_PEER, rng).find(mayRun);
-    // A node with an explicit name may have returned.
+    // If all peers seem gone, try one anyway: a node with an explicit name may have restarted.
     return other === undefined ? chosen : [other];
   }
 
-  /** Short jobs can fill a view without links, so that its random peers have nearly all exited. */
+  /**
+   * Sends a summary to a seed. Short-lived jobs can fill a view without links, so that nearly all
+   * peers in the view have exited.
+   */
   #compareWithSeed(context: RepairContext): void {
     const { overlay, peers, known } = this.#options;
     if (overlay !== undefined) return;
@@ -377,14 +404,15 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.#shared.links.releaseIdle(now, isBusy, effects);
   }
 
-  // Messages: published here, spread by the inner protocol, or fetched.
+  // Messages come from three sources: a local publish, the inner protocol, and a fetch.
 
   #publish({ topic, payload }: PublishCommand, context: RepairContext): void {
     const { own } = this.log;
     const { origin, epoch } = own;
     const stamp = Math.max(own.stamp, this.clock.stampAt(context.now));
     const number = highestOf(own.settled) + 1;
-    // A seed's answer brings the cluster's time, which the message of another peer may lack.
+    // Wait for a seed's answer, because it contains the cluster's time. A message from another peer
+    // may not.
     const { known } = this.#options;
     if (known.hasHadPeer && known.isReady) this.#meet(0, context);
     const entry = this.#deliver(
@@ -394,7 +422,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (!this.isIsolated) this.#spread(entry, context);
   }
 
-  /** The node is in touch with its cluster, whose clock may be ahead of this host's. */
+  /**
+   * Called on contact with the cluster, whose clock may be ahead of this host's clock. The first
+   * contact ends the isolation and spreads the recent messages that were held back.
+   */
   #meet(time: number, context: RepairContext): void {
     this.#observe(time, context, context.now);
     if (!this.isIsolated) return;
@@ -409,7 +440,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (this.isIsolated) this.log.own.postpone(jump);
   }
 
-  /** Replaces the inner protocol's own numbering and detection of duplicates by the log. */
+  /** Makes the inner protocol use the log instead of its own numbering and duplicate detection. */
   #sequencer(): Sequencer {
     return {
       next: () => this.#spreading as LogEntry,
@@ -417,7 +448,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
         if (this.#spreading !== undefined) return "new";
         const sighting = this.#classify(arrival);
-        // An answer to a request may be a message that this node has had and forgotten.
+        // A response to a request (which has an age) does not suggest a loss, because this node may
+        // have received and forgotten the message.
         if (sighting === "tooManyOrigins" && arrival.ageMs === undefined) {
           this.#losses.suspect(this.#stampOf(arrival), arrival.origin, this.#context);
         }
@@ -431,7 +463,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const record = log.find(arrival.origin, arrival.epoch);
     if (record === log.own || arrival.number === 0 || record?.has(arrival.number))
       return "repeated";
-    // Without a stamp, the age is doubled, because each hop understates it.
+    // A missing stamp is estimated from twice the age, because each hop understates the age.
     const stamp = arrival.stamp ?? clock.stampAt(this.#context.now - 2 * (arrival.ageMs ?? 0));
     return stamp > (record ?? log).horizon ? "new" : "tooManyOrigins";
   }
@@ -467,7 +499,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     }
     const record = log.open(message, context.now);
     const entry = this.#deliver(record, delivered(message, Math.min(hops, MAX_HOPS - 1)));
-    // The rumor of an older message has ended, so repair brings it to the other nodes too.
+    // Rumor mongering has finished with an older message, so repair delivers it to the other nodes
+    // too, and it is not spread again.
     const isSpreadable = this.#options.overlay !== undefined || message.ageMs < IN_FLIGHT_MS;
     if (isSpreadable && !this.#isHistory(origin, entry.stamp)) this.#spread(entry, context);
   }
@@ -478,14 +511,15 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { number, topic, payload, hops, ageMs = 0 } = message;
     const { origin, epoch } = record;
     const stamp = this.#stampOf(message);
-    // A job with a fast clock may exit without a summary, and no comparison covers future stamps.
+    // Advance the clock to a future stamp. A short-lived job with a fast clock may exit before it
+    // sends a summary, and no comparison covers future stamps.
     if (!this.isIsolated && stamp > this.clock.stampAt(now + IN_FLIGHT_MS))
       this.#meet(stamp, context);
     const isHistory = this.#isHistory(origin, stamp);
     if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
     else record.firstAfterStart = Math.min(record.firstAfterStart, number);
     if (stamp < this.clock.stampAt(now - IN_FLIGHT_MS)) this.#losses.delayedArrivalAt = now;
-    // The history that a newcomer fetches must not evict what it has received since its start.
+    // The history that a new node fetches must not evict messages published since its start.
     const rank = isHistory ? stamp : this.clock.stampAt(now);
     const since = later(now, -ageMs);
     const entry = { origin, epoch, number, topic, payload, hops, since, at: now, stamp, rank };
@@ -511,7 +545,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   }
 }
 
-/** Gives the links of the inner protocol to `LinkLeases`. */
+/** Routes the link requests of the inner protocol to `LinkLeases`. */
 class LeasingEffects extends InterceptedEffects<Message> {
   readonly #open: (peer: PeerId) => void;
 
@@ -525,6 +559,6 @@ class LeasingEffects extends InterceptedEffects<Message> {
   }
 
   override unlink(): void {
-    // The lease ends when the link is idle.
+    // Nothing to do: `LinkLeases` releases the link when it is idle.
   }
 }

@@ -1,8 +1,10 @@
 /**
- * The summaries that begin each round of repair. Two nodes that lack nothing exchange nothing else.
+ * Exchanges the summaries that begin each round of repair. If the summaries of two nodes are equal,
+ * the nodes exchange nothing else.
  *
- *     summary ──▶                     recent publishers differ:  both nodes compare ranges
- *             ◀── summary             only old messages differ:  they are lost, and reported as a possible loss
+ *     summary ──▶                recent publishers differ:   both nodes compare ranges
+ *             ◀── summary        only old messages differ:   they cannot be repaired, and a
+ *                                                            possible loss is reported
  *
  * @module
  */
@@ -18,8 +20,9 @@ import type { Tally } from "./tally.ts";
 import type { SummaryMessage } from "./wire.ts";
 
 /**
- * The time in which running peers replace a kept summary: five rounds of repair. A tally can count
- * the earlier messages of a resumed publisher, which this node has in a record, until a comparison.
+ * How long a stored summary (`legacy`) waits before its tally is adopted: five rounds of repair.
+ * Until the next comparison, the tally can include earlier messages of a resumed publisher that
+ * this node counts in a record. The wait lets running peers send a corrected summary.
  */
 const LEGACY_WAIT_MS = 2 * CONVERGENCE_MS;
 
@@ -28,11 +31,17 @@ export class SummaryExchange {
   readonly #losses: Losses;
   readonly #comparisons: Comparisons;
   readonly #obligations: Obligations;
-  /** Whether the peers are neighbours on links. Otherwise summaries are datagrams. */
+  /** Whether the peers are neighbours on links. Otherwise, summaries are sent as datagrams. */
   readonly #isLinked: boolean;
-  /** The earliest start of the peers whose messages this node has had, because it may outlive them. */
+  /**
+   * The earliest start stamp among the peers whose messages this node has received in full. It is
+   * kept because this node may outlive those peers.
+   */
   private inheritedStart: number = Infinity;
-  /** The summary with the latest horizon before this node's start. Its sender may have exited. */
+  /**
+   * The received summary with the latest horizon before this node's start. It is stored because its
+   * sender may exit.
+   */
   private legacy: SummaryMessage | undefined;
   private legacyAt: number = -Infinity;
 
@@ -56,13 +65,19 @@ export class SummaryExchange {
     this.#send(peer, this.#summaryOf(period, context), context);
   }
 
-  /** Completes the tally of a closing node. Returns whether the node has one to pass on. */
+  /**
+   * Completes a closing node's tally of forgotten messages. Returns whether the node has a tally to
+   * hand over.
+   */
   settleTally(): boolean {
     this.#adoptLegacy();
     return this.#shared.log.horizon > 0;
   }
 
-  /** A closing node passes on its tally, without which a cut-off node may never learn of a loss. */
+  /**
+   * Sends a closing node's tally to a peer. Without the tally, a partitioned node might never learn
+   * that it has lost messages.
+   */
   bequeath(peer: PeerId, context: RepairContext): void {
     const { clock, links } = this.#shared;
     const summary = this.#summaryOf(this.#periodUntil(clock.stampAt(context.now)), context);
@@ -80,13 +95,14 @@ export class SummaryExchange {
       this.legacy = theirs;
       this.legacyAt = context.now;
     }
-    // Only the node that remembers more can compare.
+    // Only the node with the earlier horizon remembers enough to compare, so let the peer do it.
     if (horizon < log.horizon)
       return this.#send(peer, this.#summaryOf(this.#periodUntil(cutoff), context), context);
     const { recent, old } = log.summary(horizon, cutoff);
     if (compareTallies(recent, theirs.recent) !== 0) {
       if (!theirs.isFinal) {
-        // The peer must not take the old tally, because this node has not checked the peer's.
+        // Omit the old tally. The peer must not adopt it, because this node has not checked the
+        // peer's old tally.
         const answer = { ...this.#summaryOf(theirs, context), isFinal: true, old: undefined };
         this.#send(peer, answer, context);
       }
@@ -101,7 +117,10 @@ export class SummaryExchange {
     if (old !== undefined) this.#compareOld(old, theirs, peer, context);
   }
 
-  /** Returns whether the tally has grown. It is taken late, because a horizon hides history. */
+  /**
+   * Adopts the tally of the stored summary, and returns whether this node's tally has grown. This
+   * happens as late as possible, because messages from before the horizon can no longer be fetched.
+   */
   #adoptLegacy(): boolean {
     const { log } = this.#shared;
     const { legacy } = this;
@@ -115,8 +134,9 @@ export class SummaryExchange {
   }
 
   /**
-   * The node with fewer old messages reports a possible loss, and takes the other node's tally. Before
-   * that, the other node checks whether it has had all of those fewer messages.
+   * Compares the tallies of forgotten messages. The node with the smaller tally reports a possible
+   * loss and adopts the larger tally. Before that, the node with the larger tally checks whether it
+   * has received all messages in the smaller tally.
    */
   #compareOld(old: Tally, theirs: SummaryMessage, peer: PeerId, context: RepairContext): void {
     const { log } = this.#shared;
@@ -124,7 +144,8 @@ export class SummaryExchange {
     if (theirs.old === undefined) return;
     const order = compareTallies(old, theirs.old);
     if (order > 0) {
-      // A newcomer that has forgotten more than this node may have outlived the source of its history.
+      // A recently started peer is normally exempt from the check. But if it has forgotten more
+      // than this node, it may have outlived the nodes from which it got its history.
       const mayKnowMore =
         (startStamp <= horizon || horizon > log.horizon) && !log.hadOld(theirs.old);
       if (mayKnowMore) this.#losses.suspectEverywhere(horizon, "", context);
@@ -140,7 +161,10 @@ export class SummaryExchange {
     if (theirs.recent.count > 0) this.inheritedStart = Math.min(this.inheritedStart, startStamp);
   }
 
-  /** The beginning of the period that this node's tallies cover. A newcomer's old tally is incomplete. */
+  /**
+   * Returns the beginning of the period that this node's tallies cover. The old tally of a recently
+   * started node is incomplete.
+   */
   #startStamp(): number {
     const { startStamp } = this.#shared.clock;
     return Math.min(startStamp, this.inheritedStart, this.#obligations.forgottenSince);

@@ -1,5 +1,6 @@
 /**
- * Fingerprints of sets, which can be added and subtracted: a count, and a sum of 48-bit hashes.
+ * Tallies, which are fingerprints of sets that can be added and subtracted. A tally consists of a
+ * count and a sum of 48-bit hashes.
  * @module
  */
 import { HASHER } from "../../core/kernel/index.ts";
@@ -39,12 +40,17 @@ export function minus(a: Tally, b: Tally): Tally {
   return { count: wrapped(a.count - b.count), hash: subtractHashes(a.hash, b.hash) };
 }
 
-/** A total order in which a set is less than its supersets. 0 means equal. */
+/**
+ * Compares by a total order in which a set is less than its supersets. Returns 0 for equal tallies.
+ */
 export function compareTallies(a: Tally, b: Tally): number {
   return a.count - b.count || a.hash - b.hash;
 }
 
-/** A node can take any tally from a peer, so counts wrap around in the range that the wire allows. */
+/**
+ * A node can adopt an arbitrary tally from a peer, so counts wrap around to stay in the range that
+ * the wire format allows.
+ */
 function wrapped(count: number): number {
   if (count > HASHES) return count - 2 * HASHES;
   return count < -HASHES ? count + 2 * HASHES : count;

@@ -10,16 +10,19 @@ import { FETCHED_MESSAGE, Page } from "./wire.ts";
 import type { Fetch, FetchedMessage, Selection } from "./wire.ts";
 
 interface Upload extends Omit<Fetch, "wanted"> {
-  /** What is still to be sent, the next last. */
+  /** The selections that remain to be sent, in reverse order. */
   readonly wanted: Selection[];
 }
 
-/** Back-pressure: pages that go to a link before it must drain. New messages keep their room on the link. */
+/**
+ * The number of pages written to a link before waiting for it to drain. This back-pressure leaves
+ * capacity on the link for new messages.
+ */
 const WINDOW_PAGES = 4;
 
 export class Uploads {
   readonly #shared: RepairState;
-  /** At most two for each linked peer, the urgent one first. */
+  /** The uploads for each linked peer: at most two, with the urgent upload first. */
   private readonly queues = new Map<PeerId, Upload[]>();
 
   constructor(shared: RepairState) {
@@ -59,7 +62,10 @@ export class Uploads {
     this.queues.delete(peer);
   }
 
-  /** Messages are looked up only now, so that a slow peer keeps no evicted payload in memory. */
+  /**
+   * Messages are looked up just before they are sent, so that a slow peer does not keep evicted
+   * payloads in memory.
+   */
   #nextPage({ wanted, isBusy }: Upload, { now }: RepairContext): FetchedMessage[] {
     const { log, pageBytes } = this.#shared;
     const page = new Page(FETCHED_MESSAGE, pageBytes);

@@ -1,16 +1,19 @@
 /**
- * Repair and hand-over on the wire, on the channel of the protocol that spreads the messages.
+ * The wire format of repair and hand-over. These messages share the channel of the protocol that
+ * spreads the broadcasts.
  *
- *     08 id e4 [time, cutoff, horizon, recent, old, start, lost until, final]    summary
- *     08 id e5 [ticket, horizon, cutoff, [[from, to, count, hash], …]]           compare
- *     08 id e6 [ticket, [[from, to, count, hash], …], [row, …]]                  differences
- *     08 id e7 [ticket, urgent, busy, [[origin, epoch, ranges], …]]              fetch
- *     08 id e8 [ticket, last, [[origin, epoch, number, topic, hops, payload, age, stamp], …]]    fetched
- *     08 id e9 [ticket, fetches, closing origin, unconfirmed since, [row, …]]    offer
- *     08 id ea [ticket, confirmed, has all]                                      receipt
+ *     summary       08 id e4 [time, cutoff, horizon, recent, old, start, lost until, final]
+ *     compare       08 id e5 [ticket, horizon, cutoff, [[from, to, count, hash], …]]
+ *     differences   08 id e6 [ticket, [[from, to, count, hash], …], [row, …]]
+ *     fetch         08 id e7 [ticket, urgent, busy, [[origin, epoch, ranges], …]]
+ *     fetched       08 id e8 [ticket, last, [message, …]]
+ *     offer         08 id e9 [ticket, fetches, closing origin, unconfirmed since, [row, …]]
+ *     receipt       08 id ea [ticket, confirmed, has all]
  *
- * A row is `[origin, epoch, ranges, stamp, [[first, last, first stamp, last stamp], …]]`. Only a summary can
- * be a datagram.
+ *     row           [origin, epoch, ranges, stamp, [[first, last, first stamp, last stamp], …]]
+ *     message       [origin, epoch, number, topic, hops, payload, age, stamp]
+ *
+ * Only a summary can be sent as a datagram.
  * @module
  */
 import {
@@ -42,29 +45,37 @@ import { HASHES } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
 /**
- * Peers take a gossip node without this capability for a node of 0.5. All capability letters are
- * taken, so it reuses a letter that those nodes never advertise.
+ * Peers assume that a gossip node without this capability runs version 0.5. All capability letters
+ * are in use, so this capability reuses a letter that version 0.5 never advertises.
  */
 export const READS_SUMMARIES: Channel = /* @__PURE__ */ registeredChannel("addressed");
 
 /**
- * Ranges of one publisher's sequence numbers that a gossip node tracks. With more gaps, the node
- * reports the oldest gap as lost.
+ * The number of ranges of one publisher's sequence numbers that a gossip node tracks. If there are
+ * more gaps, the node reports the oldest gap as lost.
  */
 export const MAX_NUMBER_RANGES = 1024;
-/** Items in a list of a gossip node's repair. A message with more is invalid (`tooMany`). */
+/**
+ * The number of items in one list of a gossip node's repair message. A message with more items is
+ * invalid (`tooMany`).
+ */
 export const MAX_REPAIR_ITEMS = 4096;
 
 export interface SummaryMessage extends LogSummary {
   readonly type: "summary";
   /** The sender's cluster clock. */
   readonly time: number;
-  /** Later messages are left out, because they may be in flight. */
+  /** The summary omits messages after this stamp, because they may still be in flight. */
   readonly cutoff: number;
   readonly horizon: number;
-  /** The stamp of the sender's start, or an earlier one if it has taken over earlier messages from peers. */
+  /**
+   * The stamp at which the sender started, or an earlier stamp if the sender has taken over earlier
+   * messages from peers.
+   */
   readonly startStamp: number;
-  /** Messages up to this stamp reached only a part of the cluster before they were forgotten. */
+  /**
+   * Some messages up to this stamp reached only a part of the cluster before they were forgotten.
+   */
   readonly lostUntil: number;
   /** Whether the sender has compared the receiver's summary with its own, and needs no answer. */
   readonly isFinal: boolean;
@@ -76,14 +87,14 @@ export interface RangeTally extends Tally {
   readonly to: number;
 }
 
-/** Some messages of one publisher. */
+/** A subset of the messages of one publisher. */
 export interface Selection extends PublisherId {
   readonly numbers: Ranges;
 }
 
-/** Messages that the sender has settled. */
+/** The messages of one publisher that the sender has settled. */
 export interface PublisherRow extends Selection {
-  /** The stamp of the highest of these messages. */
+  /** The stamp of the message with the highest of these sequence numbers. */
   readonly stamp: number;
   readonly marks: EvictionMarks;
 }
@@ -107,9 +118,12 @@ export interface Differences {
 export interface Fetch {
   readonly type: "fetch";
   readonly ticket: number;
-  /** Whether it answers an offer, and overtakes an earlier request. */
+  /** Whether this fetch answers an offer. An urgent fetch is served before an earlier request. */
   readonly isUrgent: boolean;
-  /** Whether a large message is arriving at the sender. It may be a wanted one, so none is sent. */
+  /**
+   * Whether the requester is currently receiving a large message. That may be one of the wanted
+   * messages, so the response omits all large messages.
+   */
   readonly isBusy: boolean;
   readonly wanted: readonly Selection[];
 }
@@ -146,7 +160,7 @@ export interface Receipt {
   readonly ticket: number;
   /** Whether the sender has the messages, and will pass them on when it closes. */
   readonly isConfirmed: boolean;
-  /** A closing node can have the messages without confirming them. */
+  /** Whether the sender has the messages. A closing node can have them without confirming them. */
   readonly hasAll: boolean;
 }
 
@@ -239,7 +253,10 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
   ];
 }
 
-/** The row for some messages of a publisher. If a page is small, the row omits the last of many ranges. */
+/**
+ * Builds the row for some messages of a publisher. If there are too many ranges for the page size,
+ * the row omits the last ranges.
+ */
 export function rowOf(
   { origin, epoch, marks }: Pick<PublisherRow, "origin" | "epoch" | "marks">,
   numbers: Ranges,
@@ -250,10 +267,10 @@ export function rowOf(
   return { origin, epoch, numbers: numbers.slice(0, 2 * count), stamp: newest, marks };
 }
 
-/** The messages of two rows of one publisher. */
+/** Merges two rows of the same publisher. */
 export function mergedRows(earlier: PublisherRow | undefined, row: PublisherRow): PublisherRow {
   const marks = withMarksOf(earlier?.marks ?? NO_MARKS, row.marks, row.numbers);
-  // Old ranges have left the logs long before there are so many.
+  // Dropping the oldest ranges is safe: their messages are evicted long before this limit is hit.
   const numbers = union(earlier?.numbers ?? NO_RANGES, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
   return { ...row, numbers, marks, stamp: Math.max(earlier?.stamp ?? 0, row.stamp) };
 }

@@ -1,5 +1,5 @@
 /**
- * Options of the repair, with their defaults and limits.
+ * The options of repair, with their defaults and limits.
  * @module
  */
 import { DAY_MS, option, optionTable } from "../../core/kernel/index.ts";
@@ -15,18 +15,18 @@ export interface RepairOptions {
    * @default none
    */
   readonly overlay?: string;
-  /** Milliseconds between the comparisons that a node starts. @default 2000 */
+  /** The interval between the comparisons that a node starts, in milliseconds. @default 2000 */
   readonly intervalMs?: number;
   /**
    * The maximum number of messages in the log. In a node's `topics.repair`, the default is 16,384.
    * @default 4096
    */
   readonly maxCount?: number;
-  /** Bytes of messages that the log may hold. @default 16 MiB */
+  /** The maximum total size of the messages in the log, in bytes. @default 16 MiB */
   readonly maxBytes?: number;
   /** The number of publishers that the node remembers. @default 4096 */
   readonly maxOrigins?: number;
-  /** Bytes of the largest packet. @default 1200 */
+  /** The maximum size of a packet, in bytes. @default 1200 */
   readonly packetBytes?: number;
 }
 
@@ -34,7 +34,7 @@ export interface RepairOptions {
 export type RepairConfig = Required<Omit<RepairOptions, "sampler" | "overlay">>;
 
 export const REPAIR_OPTIONS: OptionTable<RepairConfig> = optionTable<RepairConfig>({
-  // A shorter interval repairs sooner, and costs more digests at rest.
+  // A shorter interval repairs sooner, but sends more digests in an idle cluster.
   intervalMs: option.integer(1, DAY_MS, 2000),
   maxCount: option.integer(1, 1 << 20, 4096),
   maxBytes: option.integer(1024, 1 << 30, 16 << 20),

@@ -1,9 +1,10 @@
 /**
- * Sends publications from the recent log to a node whose digest lacks them.
+ * Sends publications from the recent log to a node whose digest shows that it lacks them.
  *
- *     to a new neighbour    at once, on its link: what was published within the last seconds
- *     to any other node     what arrived at least two seconds ago, since newer ones may be in flight: in packets, or
- *                           if these are too few or too small, on a link, as fast as the link takes them
+ * - A new neighbour immediately gets the publications of the last few seconds on its link.
+ * - Any other node gets the publications that arrived at least two seconds ago, because newer
+ *   publications may still be in flight. They are sent as datagrams if they fit into a few packets,
+ *   and otherwise on a link, as fast as the link accepts them.
  * @module
  */
 import { later, LazyMap } from "../../core/kernel/index.ts";
@@ -21,7 +22,7 @@ interface Packed {
   readonly deltas: readonly (readonly RepairedPublication[])[];
   /** How many of the publications were packed or skipped. */
   readonly count: number;
-  /** Whether one of them fits no packet. */
+  /** Whether one of the publications is too large for a packet. */
   readonly hasLarge: boolean;
 }
 
@@ -31,41 +32,42 @@ interface Packed {
  */
 export const IN_FLIGHT_MS = 2000;
 /**
- * Packets that answer one digest. Further data is sent on a link. Small repairs thus need no
- * connection, and a digest causes little UDP traffic.
+ * The number of packets that answer one digest. Further data is sent on a link. Small repairs thus
+ * need no connection, and a digest causes little UDP traffic.
  */
 const MAX_PACKETS = 4;
 /**
- * Peers that concurrently get missed publications on a link. Further peers get the publications
- * that fit into a packet, and the rest after a later comparison (`tooManyRepairs`).
+ * The number of peers that concurrently receive missed publications on a link. Further peers get
+ * the publications that fit into a packet, and the rest after a later comparison
+ * (`tooManyRepairs`).
  */
 const MAX_REPAIR_QUEUES = 8;
 /**
- * Back-pressure: bytes that go to a link before it must drain. New publications keep their room on
- * it.
+ * The number of bytes written to a link before waiting for it to drain. This back-pressure leaves
+ * capacity on the link for new publications.
  */
 const WINDOW_BYTES: number = 256 << 10;
 /**
- * A new neighbour gets at once the publications up to this age. It covers the time to replace a
- * lost link.
+ * A new neighbour immediately gets the publications up to this age. The value covers the time that
+ * it takes to replace a lost link.
  */
 const RECENT_MS = 10_000;
 /**
- * Recent publications that a new neighbour gets immediately, as many as Plumtree keeps by default.
- * The others follow at the next comparison.
+ * The number of recent publications that a new neighbour gets immediately, which equals the number
+ * that Plumtree keeps by default. The remaining publications follow at the next comparison.
  */
 const MAX_RECENT = 1024;
 /**
- * Bytes of the recent publications that a new neighbour gets immediately, as many as the largest
- * message has. The other publications follow at the next comparison.
+ * The total size of the recent publications that a new neighbour gets immediately, which equals the
+ * size of the largest message. The remaining publications follow at the next comparison.
  */
 const MAX_RECENT_BYTES: number = 1 << 20;
-/** Bytes of a delta or digest without its contents. Rounded up from the wire format. */
+/** The size of an empty delta or digest in the wire format, rounded up. */
 export const OVERHEAD_BYTES = 16;
 
 export class DeltaSender {
   readonly #log: RecentLog;
-  /** Bytes of the publications in one packet. */
+  /** The number of bytes available for publications in one packet. */
   readonly #room: number;
   private readonly queued = new LazyMap<PeerId, readonly PublicationId[]>();
 
@@ -75,8 +77,9 @@ export class DeltaSender {
   }
 
   /**
-   * Sends a new neighbour the recent publications, also those in flight. If not all fit, it prefers
-   * those next to the neighbour's own numbers, because an ordered topic would wait at a gap.
+   * Sends the recent publications to a new neighbour, including those in flight. If they exceed the
+   * limits, the publications that directly follow the neighbour's sequence numbers have priority,
+   * because an ordered topic would block at a gap.
    */
   sendRecent(
     digest: RepairDigest,
@@ -99,7 +102,10 @@ export class DeltaSender {
     }
   }
 
-  /** Sends what a digest lacks: in datagrams if a few are enough, or else on a link. */
+  /**
+   * Sends the publications that a digest lacks: in datagrams if a few are enough, and otherwise on
+   * a link.
+   */
   sendMissing(digest: RepairDigest, to: PeerId, now: Instant, effects: Effects): void {
     const queued = this.queued.get(to);
     if (queued !== undefined) return void this.queued.set(to, stillWanted(queued, digest));
@@ -140,7 +146,7 @@ export class DeltaSender {
     this.#sendPackets(queued, peer, now, effects);
   }
 
-  /** Sends the first publications that fit a packet, and says whether there are more of them. */
+  /** Sends the first publications that fit into packets, and sets `more` if others remain. */
   #sendPackets(ids: readonly PublicationId[], to: PeerId, now: Instant, effects: Effects): void {
     const small = ids.filter((id) => {
       const kept = this.#log.get(id);
@@ -153,7 +159,10 @@ export class DeltaSender {
     }
   }
 
-  /** Packs the first publications that the log still holds. Each delta fits a packet, or has a single publication. */
+  /**
+   * Packs the first publications that the log still holds into deltas. Each delta either fits into
+   * a packet or contains a single publication.
+   */
   #pack(ids: readonly PublicationId[], now: Instant, maxDeltas = Infinity): Packed {
     const deltas: RepairedPublication[][] = [];
     let [count, bytes, room, hasLarge] = [0, 0, 0, false];
@@ -176,7 +185,10 @@ export class DeltaSender {
   }
 }
 
-/** Those publications that a later digest does not show to have arrived, perhaps from another node. */
+/**
+ * Filters out the queued publications that the peer has received according to a later digest,
+ * perhaps from another node.
+ */
 function stillWanted(queued: readonly PublicationId[], digest: RepairDigest): PublicationId[] {
   const theirs = new Map(digest.origins.map((one) => [one.origin, one]));
   return queued.filter((id) => {
@@ -185,13 +197,13 @@ function stillWanted(queued: readonly PublicationId[], digest: RepairDigest): Pu
   });
 }
 
-/** Whether a node with this digest has had an earlier publication of the same run. */
+/** Whether the node with this digest has received an earlier publication from the same process. */
 function follows({ epoch, number }: Kept, theirs: OriginDigest | undefined): boolean {
   if (theirs?.epoch !== epoch) return false;
   return theirs.floor > 0 || (theirs.ranges[0] ?? Infinity) < number;
 }
 
-/** How many of these a new neighbour gets at once. */
+/** Returns how many of these publications a new neighbour gets immediately. */
 function countWithinLimits(all: readonly Kept[], now: Instant): number {
   let bytes = 0;
   const beyond = all.findIndex((kept, i) => {

@@ -1,11 +1,13 @@
 /**
- * The latest delivered publications, for nodes that missed some.
+ * A log of the latest delivered publications, from which other nodes get the publications that they
+ * missed.
  *
- *     digest    per origin: from where on it is complete, and which numbers are kept      small
- *     delta     what a node with that digest lacks                                        as much as is asked for
+ *     digest    a short list that has, for each origin, its floor and the numbers in the log
+ *     delta     the publications that a node with that digest lacks, as many as are requested
  *
- * Bounded by count, bytes and origins. An evicted publication is not requested again, because the
- * floor of its origin rises above it.
+ * The log is bounded by count, bytes and origins. The _floor_ of an origin is the sequence number
+ * up to which nothing is needed. An evicted publication is not requested again, because eviction
+ * raises the floor to its number.
  * @module
  */
 import { utf8Size } from "../../core/codec/index.ts";
@@ -20,31 +22,34 @@ import type { Publication, PublicationId } from "../broadcast/publication.ts";
  * another replica lacks.
  */
 export interface Reconcilable<D, P> {
-  /** A digest of at most `maxBytes`. */
+  /** Returns a digest of at most `maxBytes`. */
   digest(maxBytes: number): D;
   /**
-   * Passes `take` the publications up to the time `until` that a node with this digest lacks.
-   * Returns false if `take` refuses one. Newer publications may still be in flight.
+   * Calls `take` with each publication that arrived up to the time `until` and that a node with
+   * this digest lacks. Newer publications may still be in flight. Returns false if `take` refuses a
+   * publication.
    */
   delta(theirs: D, until: Instant, take: (part: P) => boolean): boolean;
-  /** Whether a node with this digest has something that this one lacks. */
+  /** Whether a node with this digest has data that this replica lacks. */
   isBehind(theirs: D): boolean;
 }
 
 /** Limits of a `RecentLog`. */
 export interface RecentLogLimits {
-  /** Publications in the log. */
+  /** The maximum number of publications in the log. */
   readonly maxCount: number;
-  /** Bytes of their payloads. */
+  /** The maximum total size of the payloads in the log, in bytes. */
   readonly maxBytes: number;
-  /** Publishers that are remembered. */
+  /** The maximum number of publishers that the log remembers. */
   readonly maxOrigins: number;
 }
 
 export interface Kept extends Publication {
   /** The number of hops that the publication had crossed when it arrived. */
   readonly hops: number;
-  /** The approximate time of its publication, and the time of its arrival here. */
+  /**
+   * `since` is the approximate time of publication, and `at` is the time of arrival at this node.
+   */
   readonly since: Instant;
   readonly at: Instant;
 }
@@ -52,33 +57,39 @@ export interface Kept extends Publication {
 export interface OriginDigest {
   readonly origin: string;
   readonly epoch: number;
-  /** No number up to this one is needed. */
+  /** The sender of the digest needs no sequence numbers up to and including this number. */
   readonly floor: number;
-  /** Ranges beyond it: first, last, first, last … */
+  /**
+   * The sequence numbers above the floor that the log holds, as `[first, last, first, last, …]`.
+   */
   readonly ranges: readonly number[];
 }
 
 /** A compact description of the publications that a log holds. */
 export interface LogDigest {
-  /** Whether it lists all known origins. */
+  /** Whether the digest lists all known origins. */
   readonly complete: boolean;
   readonly origins: readonly OriginDigest[];
 }
 
 /**
- * Ranges of sequence numbers of one publisher in a digest. Lower ranges are not requested. A digest
- * with more is invalid (`tooMany`). One publisher fills at most a third of a packet.
+ * The number of ranges of one publisher's sequence numbers in a digest. Messages below these ranges
+ * are not requested. A digest with more ranges is invalid (`tooMany`). The limit ensures that one
+ * publisher fills at most a third of a packet.
  */
 export const MAX_RUNS = 32;
 /**
- * Bytes that an origin without runs takes in a digest, beside its name, and each run, at most. From
- * the wire format.
+ * Upper bounds from the wire format for the size of a digest: the bytes of an origin without its
+ * name and ranges, and the bytes of each range.
  */
 const ORIGIN_BYTES = 16;
 const RUN_BYTES = 10;
-/** Numbers above the floor that `lowest` tries before it scans all. Most gaps are shorter. */
+/**
+ * How many numbers above the floor `lowest` tries before it scans all entries. Most gaps are
+ * shorter than this.
+ */
 const LINEAR_STEPS = 64;
-/** Below this size, `order` is not compacted. It would save little memory. */
+/** Below this size, `order` is not compacted, because that would save little memory. */
 const MIN_ORDER = 1024;
 
 class OriginLog {
@@ -99,7 +110,7 @@ class OriginLog {
   }
 
   lowest(): Kept | undefined {
-    // With few gaps, it is just above the floor.
+    // If there are few gaps, the lowest number is just above the floor.
     for (let number = this.floor + 1; number <= this.floor + LINEAR_STEPS; number++) {
       const kept = this.kept.get(number);
       if (kept !== undefined) return kept;
@@ -123,32 +134,32 @@ class OriginLog {
 
 export class RecentLog implements Reconcilable<LogDigest, Kept> {
   readonly #limits: RecentLogLimits;
-  /** The origin that has been silent longest first. */
+  /** The log of each origin, ordered from the least recently to the most recently active origin. */
   private readonly origins = new LazyMap<string, OriginLog>();
   /**
-   * The previous run of each origin. An origin may restart while peers still lack its last
-   * publications.
+   * The log of each origin's previous process. An origin may restart while peers still lack its
+   * last publications.
    */
   private readonly former = new LazyMap<string, OriginLog>();
-  /** In the order of arrival. Some entries are evicted already. */
+  /** The publications in order of arrival. Some of the entries may already be evicted. */
   private readonly order = new Fifo<Kept>();
   private count = 0;
   private byteCount = 0;
   /** The last entry of `origins`, if it is known. */
   private latest: OriginLog | undefined;
-  /** Where the next digest begins, if they cannot hold all origins. */
+  /** The index of the origin with which the next digest begins, if not all origins fit into one. */
   private next = 0;
 
   constructor(limits: RecentLogLimits) {
     this.#limits = limits;
   }
 
-  /** Publications that the log holds. */
+  /** The number of publications in the log. */
   get size(): number {
     return this.count;
   }
 
-  /** Bytes of their payloads. */
+  /** The total size of the payloads in the log, in bytes. */
   get bytes(): number {
     return this.byteCount;
   }
@@ -161,7 +172,8 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   /** Whether this publication was certainly never added. */
   lacks(id: PublicationId): boolean {
     const { maxOrigins, maxCount } = this.#limits;
-    // With fewer origins than publications, it can have forgotten an origin whose publications other logs still hold.
+    // If `maxOrigins` is less than `maxCount`, this log may have forgotten an origin whose
+    // publications other logs still hold.
     if (this.origins.size >= maxOrigins && maxOrigins < maxCount) return false;
     return this.#logOf(id)?.wants(id.number) ?? false;
   }
@@ -170,7 +182,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return this.#logOf(id)?.kept.get(id.number);
   }
 
-  /** Adds a publication, and drops the oldest ones beyond the limits. */
+  /** Adds a publication, and evicts the oldest publications while the log exceeds its limits. */
   add(publication: Publication, hops: number, now: Instant, since: Instant = now): void {
     const { topic, origin, epoch, number, payload } = publication;
     const log = this.#open(origin, epoch);
@@ -186,8 +198,8 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
       if (oldest === undefined) return;
       const its = this.#logOf(oldest);
       if (its?.kept.get(oldest.number) !== oldest) this.order.shift();
-      // The lowest number of its origin is removed, whenever it came: the floor must not rise above
-      // remaining ones.
+      // Evict the origin's lowest number regardless of when it arrived, because the floor must not
+      // rise above numbers that remain in the log.
       else this.#drop(its, its.lowest() ?? oldest);
     }
     if (this.order.size > 2 * (this.count + MIN_ORDER)) {
@@ -230,8 +242,8 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   }
 
   /**
-   * A digest of only those origins in which another log is ahead. It includes origins that this log
-   * has never seen, which an incomplete digest could not otherwise request.
+   * Returns a digest of only the origins in which another log is ahead. It includes origins that
+   * this log has never seen, which an incomplete digest could not otherwise request.
    */
   request({ origins }: LogDigest, maxBytes: number): LogDigest {
     const rows: OriginDigest[] = [];
@@ -245,7 +257,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return { complete: false, origins: rows };
   }
 
-  /** The state, for a recording. */
+  /** Returns the state of the log for a recording. */
   save(): Saved {
     return saveState(this);
   }
@@ -275,7 +287,10 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return former?.epoch === epoch ? former : undefined;
   }
 
-  /** Whether any number of a range is wanted: a digest may claim more than can be counted. */
+  /**
+   * Whether this log lacks any number in a range. A digest may claim a range that is too large to
+   * iterate over, so the size is checked first.
+   */
   #lacksAny(log: OriginLog, first: number, last: number): boolean {
     const from = Math.max(first, log.floor + 1);
     if (last - from >= this.#limits.maxCount) return true;
@@ -285,7 +300,10 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return false;
   }
 
-  /** The log of a run, created if needed; `undefined` for runs before the last two. */
+  /**
+   * Returns the log of one process of an origin, and creates it if needed. Returns `undefined` for
+   * a process older than the origin's last two.
+   */
   #open(origin: string, epoch: number): OriginLog | undefined {
     const known = this.origins.get(origin);
     if (known !== undefined && known.epoch > epoch) return this.#openFormer(origin, epoch);
@@ -316,7 +334,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     return log;
   }
 
-  /** A new run of an origin: the present one is the one before. */
+  /** Starts the log of an origin's new process, and moves the current log to `former`. */
   #begin(origin: string, log: OriginLog): void {
     const known = this.origins.get(origin);
     if (known !== undefined) this.#replaceFormer(origin, known);

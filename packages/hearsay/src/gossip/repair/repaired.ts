@@ -1,21 +1,23 @@
 /**
  * Anti-entropy for broadcasts: nodes compare their logs of recent publications, and send each other
- * the missing ones.
+ * the missing publications.
  *
- *     every intervalMs:   digest ──▶ one peer        what I have received recently
- *                         ◀── delta                  what you lack
- *                         ◀── digest                 if you have what I lack
+ *     every intervalMs:   digest ──▶ one peer        what the initiator has received recently
+ *                         ◀── delta                  what the initiator lacks
+ *                         ◀── digest                 only if the peer lacks publications too
  *                         delta ──▶
- *     at a new link:      digest ──▶  ◀── digest     both at once, and both are answered on the link
+ *     on a new link:      digest ──▶  ◀── digest     sent concurrently, answered on the link
  *
  * Guarantee: every connected node eventually gets each publication that is in the log of a peer
- * which its sampler can choose. The log has the last `maxCount` or `maxBytes`, and nodes that join
- * later receive these too. The order is not guaranteed; `Ordered` adds it.
+ * which its sampler can choose. The log holds the latest publications up to `maxCount` and
+ * `maxBytes`, and nodes that join later receive these too. The order is not guaranteed; use
+ * `Ordered` for that.
  *
- * It wraps any broadcast protocol, and uses its channel: `new Repaired(new RumorMongering(…), …)`.
- * The inner protocol delivers missing publications and spreads them in its own way. Publications
- * that fit a few packets use datagrams, and larger ones use a temporary link. Publications of the
- * last two seconds are omitted, because they are still in flight and would arrive twice.
+ * `Repaired` wraps any broadcast protocol and shares its channel:
+ * `new Repaired(new RumorMongering(…), …)`. The inner protocol delivers the missing publications
+ * and spreads them in its own way. Publications that fit into a few packets use datagrams, and
+ * larger amounts use a temporary link. Publications of the last two seconds are omitted, because
+ * they are still in flight and would arrive twice.
  * @see Demers et al. 1987, sections 1.3 and 1.5: anti-entropy as a backup, with a list of recent
  * updates
  * @module
@@ -57,13 +59,16 @@ import { MAX_DIGESTED, repairWire } from "./wire.ts";
 import type { RepairDelta, RepairDigest, RepairMessage } from "./wire.ts";
 
 /**
- * Digests that a node answers between two of its own digests. More are not answered
- * (`tooManyDigests`). On average, one digest arrives.
+ * The number of digests that a node answers between two of its own digests. Further digests are not
+ * answered (`tooManyDigests`). On average, one digest arrives in that time.
  */
 const MAX_DIGESTS = 16;
-/** Bytes of a digest on a link. About as much as `MAX_DIGESTED` origins take. */
+/** The maximum size of a digest on a link, which is about the size of `MAX_DIGESTED` origins. */
 const LINKED_DIGEST_BYTES: number = 16 << 10;
-/** How long a node waits for the digest of its first neighbour, which sends none without the option `overlay`. */
+/**
+ * How long a node waits for the digest of its first neighbour. A neighbour without the option
+ * `overlay` does not send this digest.
+ */
 const HANDSHAKE_TIMEOUT_MS = 100;
 
 export class Repaired<M extends Message> implements Broadcaster<M | RepairMessage> {
@@ -74,15 +79,15 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   readonly #overlay: string | undefined;
   readonly #intervalMs: number;
   readonly #packetBytes: number;
-  /** The latest delivered publications. */
+  /** The log of the latest delivered publications. */
   readonly log: RecentLog;
   readonly #intercepted: InterceptedEffects<M>;
-  /** Set for the current input. */
+  /** The effects and the time of the input that is being handled. */
   #effects: TenantEffects<M | RepairMessage> | undefined;
   #now: Instant = NEVER;
   private at: Instant = NEVER;
   private answers = 0;
-  /** When the wait for the first neighbour's digest ends. */
+  /** The time at which the node stops waiting for the digest of its first neighbour. */
   private handshakeEndsAt: Instant = NEVER;
   private hasHandshake = false;
   private readonly deltas: DeltaSender;
@@ -113,8 +118,8 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   }
 
   /**
-   * Whether the node knows which sequence numbers it used before a restart. It publishes only after
-   * that.
+   * Whether the node has learned which sequence numbers it used before a restart. It does not
+   * publish until then.
    */
   get isGreeted(): boolean {
     return this.hasHandshake;
@@ -166,7 +171,10 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     }
   }
 
-  /** An overlay signals its first neighbour, but other samplers fill without any input here. */
+  /**
+   * With an overlay, a signal announces the first neighbour, so the timer can wait for it. Other
+   * samplers gain peers without any input to this protocol.
+   */
   get #needsTimer(): boolean {
     return this.#overlay === undefined || this.#sampler.size > 0;
   }
@@ -262,13 +270,15 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       if (this.log.has(rest)) continue;
       const publication: FetchedPublication = { ...rest, ageMs };
       const hops = Math.min(hopsToSender + 1, MAX_HOPS);
-      // Delivered once, and removed since: peers need not send it again.
+      // Also log a publication that was delivered earlier and has been evicted since, so that peers
+      // stop sending it.
       if (this.takeUp(publication, hops, now, effects)) {
         this.log.add(publication, hops, now, later(now, -ageMs));
       }
       gained ||= this.log.has(publication);
     }
-    // A node that gets nothing new stops asking: the rest waits for the next comparison.
+    // Ask for more only if the delta contained something new. Otherwise, the remaining publications
+    // wait for the next comparison.
     if (more && gained) this.#compare(from, false, effects);
   }
 }

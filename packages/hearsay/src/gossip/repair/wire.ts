@@ -25,8 +25,9 @@ import { MAX_RUNS } from "./recent-log.ts";
 import type { LogDigest, OriginDigest } from "./recent-log.ts";
 
 /**
- * Origins in one digest, and publications in one delta. Others go in another message. A message
- * with more is invalid (`tooMany`). The limit bounds the work for one message.
+ * The number of origins in one digest, and of publications in one delta. Further items go into
+ * another message. A message with more items is invalid (`tooMany`). The limit bounds the work for
+ * one message.
  */
 export const MAX_DIGESTED = 256;
 
@@ -34,7 +35,8 @@ export interface RepairDigest extends Message, LogDigest {
   readonly type: "digest";
   readonly asks: boolean;
   /**
-   * Whether its sender has just become a neighbour: new publications are sent at once, on the link.
+   * Whether the sender has just become a neighbour. If so, the receiver immediately sends its
+   * recent publications on the link.
    */
   readonly isNew: boolean;
 }
@@ -43,13 +45,13 @@ export interface RepairDigest extends Message, LogDigest {
 export interface RepairedPublication extends Publication {
   /** The number of links that the publication had crossed when it reached the sender. */
   readonly hops: number;
-  /** Its approximate age. */
+  /** The approximate age of the publication. */
   readonly ageMs: number | undefined;
 }
 
 export interface RepairDelta extends Message {
   readonly type: "delta";
-  /** Whether further publications are missing. */
+  /** Whether the receiver lacks further publications that did not fit. */
   readonly more: boolean;
   readonly publications: readonly RepairedPublication[];
 }
@@ -85,7 +87,7 @@ export function repairWire(channel: Channel): RepairWire {
   };
 }
 
-/** Bytes of a publication in a delta. */
+/** Returns the size of a publication in a delta, in bytes. */
 export function repairedSize(repaired: RepairedPublication): number {
   return REPAIRED.sizeOf(repaired);
 }

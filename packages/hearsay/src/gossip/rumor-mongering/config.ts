@@ -7,8 +7,8 @@ import { checkInteger, option, optionError, optionTable } from "../../core/kerne
 import { countOrInfinity } from "../broadcast/publication.ts";
 
 /**
- * When a node stops spreading a rumor regardless of feedback: never, or after a given time, number
- * of pushes or number of cycles.
+ * A limit after which a node stops spreading a rumor regardless of feedback: none, or a given time,
+ * number of pushes or number of cycles.
  */
 export type RumorExpiry =
   | "none"
@@ -39,16 +39,16 @@ export interface RumorConfig {
    */
   readonly response: "blind" | "feedback";
   /**
-   * When a node stops spreading a rumor: after `k` counted contacts with `counter`, or with
-   * probability 1/k at each counted contact with `coin`.
+   * How a node decides to stop spreading a rumor. With `counter`, it stops after `k` counted
+   * contacts. With `coin`, it stops with probability 1/k at each counted contact.
    * @default "counter"
    */
   readonly interest: "coin" | "counter";
   /** The parameter of `interest`. With `Infinity`, only `expiry` stops a rumor. @default 4 */
   readonly k: number;
   /**
-   * Whether a contact that did not know the rumor resets the counter to 0. It applies only to
-   * `counter` with `feedback`.
+   * Whether contacting a peer that did not know the rumor resets the counter to 0. This option
+   * applies only to `counter` with `feedback`.
    * @default true
    */
   readonly resetOnNeed: boolean;
@@ -60,8 +60,9 @@ export interface RumorConfig {
    */
   readonly minimization: boolean;
   /**
-   * With `cycleStart`, a contact is judged once per cycle, by what the receiver knew when the cycle
-   * began. With `atOnce`, it is judged by what the receiver knew at the moment of contact.
+   * How a node decides whether a contact was unnecessary. With `cycleStart`, it decides once per
+   * cycle, based on what the receiver knew when the cycle began. With `atOnce`, it decides based on
+   * what the receiver knew at the moment of contact.
    * @default "cycleStart"
    */
   readonly judged: "cycleStart" | "atOnce";
@@ -72,9 +73,12 @@ export interface RumorConfig {
    * @default 0
    */
   readonly huntLimit: number;
-  /** When a node stops spreading a rumor regardless of `interest`. @default "none" */
+  /**
+   * A limit after which a node stops spreading a rumor regardless of `interest`.
+   * @default "none"
+   */
   readonly expiry: RumorExpiry;
-  /** Bytes of the largest packet, which also limits the size of a rumor. @default 1200 */
+  /** The maximum size of a packet in bytes, which also limits the size of a rumor. @default 1200 */
   readonly packetBytes: number;
   /**
    * The maximum number of rumors that a node spreads at the same time. Beyond it, the oldest rumor
@@ -84,8 +88,8 @@ export interface RumorConfig {
   readonly maxHot: number;
   /**
    * The maximum number of tracked publishers. At the limit, a publisher that has been silent for a
-   * minute is replaced; otherwise, new publishers are ignored (`tooManyOrigins`). A gossip node uses
-   * `repair.maxOrigins` instead.
+   * minute is replaced; otherwise, new publishers are ignored (`tooManyOrigins`). A gossip node
+   * uses `repair.maxOrigins` instead.
    * @default 4096
    */
   readonly maxOrigins: number;
@@ -97,8 +101,8 @@ export const RUMOR_OPTIONS: OptionTable<RumorConfig> = optionTable<RumorConfig>(
   {
     // The interval at which memberlist gossips in a LAN.
     intervalMs: option.integer(1, 600_000, 200),
-    // The variant of Demers et al. 1987, section 1.4, table 1. There, k = 4 misses 0.36 % of 1,000
-    // nodes, with 5.6 messages for each.
+    // The defaults select the variant of Demers et al. 1987, section 1.4, table 1. In that table, k
+    // = 4 misses 0.36 % of 1,000 nodes and sends 5.6 messages per node.
     direction: option.oneOf(["push", "pull", "pushpull"], "push"),
     fanout: option.integer(1, 64, 1),
     response: option.oneOf(["blind", "feedback"], "feedback"),
@@ -133,7 +137,10 @@ export function resolveRumorConfig(partial?: Partial<RumorConfig>): RumorConfig 
   return RUMOR_OPTIONS.resolve(partial);
 }
 
-/** The options of `createGossip`. Repair delivers the rumors that expire too early. @internal */
+/**
+ * The rumor options that `createGossip` uses. Repair delivers the rumors that expire too early.
+ * @internal
+ */
 export const GOSSIP_RUMOR: Partial<RumorConfig> = {
   fanout: 2,
   maxHot: 4096,

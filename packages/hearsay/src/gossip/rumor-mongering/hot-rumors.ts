@@ -1,8 +1,9 @@
 /**
- * The hot rumors, which a node still spreads: their expiry, and which of them go into the next packet.
+ * Stores the hot rumors, which are the rumors that a node still spreads. It expires them and
+ * chooses which of them go into the next packet.
  *
- * `rumor-mongering.ts` decides when the node loses interest in a rumor. The id of a removed rumor is
- * still remembered, so the rumor does not become hot again.
+ * `rumor-mongering.ts` decides when the node loses interest in a rumor. The id of a removed rumor
+ * is still remembered, so the rumor does not become hot again.
  * @module
  */
 import type { Traced } from "../../core/codec/index.ts";
@@ -22,12 +23,15 @@ export interface HotRumor {
   /** The size of the rumor in a packet. */
   readonly bytes: number;
   readonly learntAt: Instant;
-  /** The number of needless contacts: at most one in each cycle, unless `judged` is `atOnce`. */
+  /**
+   * The number of unnecessary contacts. It grows by at most one per cycle, unless `judged` is
+   * `atOnce`.
+   */
   counter: number;
   /** The number of cycles in which the rumor was hot. */
   rounds: number;
   pushes: number;
-  /** Whether any contact in this cycle needed the rumor, and whether any did not. */
+  /** Whether any peer contacted in this cycle needed the rumor, and whether any peer did not. */
   needed: boolean;
   needless: boolean;
 }
@@ -92,8 +96,8 @@ export class HotRumors {
       needed: false,
       needless: false,
     };
-    // A new array of the exact length: `push` would reserve 16 more slots in each of a million
-    // nodes.
+    // Allocate an array of the exact length. `push` would reserve 16 more slots, which adds up in a
+    // simulation of a million nodes.
     if (this.rumors.length === 0) this.rumors = [hot];
     else this.rumors.unshift(hot);
     this.only = undefined;
@@ -108,8 +112,8 @@ export class HotRumors {
   }
 
   /**
-   * Builds the next packet, without the rumors that were `received` from its receiver. Returns
-   * `undefined` if there is nothing to send.
+   * Builds the next packet for a peer, and omits the rumors that were `received` from that peer.
+   * Returns `undefined` if there is nothing to send.
    */
   packet(asks: boolean, received: readonly PublicationId[], now: Instant): Rumors | undefined {
     const [first] = this.rumors;
@@ -147,8 +151,9 @@ export class HotRumors {
   }
 
   /**
-   * Takes the rumors that are due in a contact, but were not `exchanged` in its packets. A short
-   * backlog is left to the next cycles, which is cheaper than opening links.
+   * Returns the rumors that are due in a contact but were not `exchanged` in its packets, and
+   * counts them as pushed. A short backlog is left for the next cycles, which is cheaper than
+   * opening links.
    */
   backlog(exchanged: readonly PublicationId[], now: Instant): HotRumor[] {
     const due = this.rumors.filter((hot) => this.maySend(hot, exchanged, now));

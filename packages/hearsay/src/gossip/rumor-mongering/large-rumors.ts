@@ -5,16 +5,17 @@
  *     08 72 06 [[[origin, epoch, number], …]]                                want   in a datagram
  *     08 72 07 [origin, epoch, number, topic, hops, payload, stamp?, age?]   body   on a link
  *
- * A node spreads a large rumor only when it has the payload, and normally receives the payload once.
+ * A node spreads a large rumor only when it has the payload, and normally receives the payload
+ * once.
  *
- * If many more rumors are hot than fit into a packet, a contact also announces the ids of the rest.
- * The two answers are the paper's feedback.
+ * If many more rumors are hot than fit into a packet, the sender also announces the ids of the
+ * remaining rumors. The two responses serve as the feedback of the paper.
  *
- *     08 72 08 [[block, …]]     announce   in a datagram, like its answers
+ *     08 72 08 [[block, …]]     announce   in a datagram, like its responses
  *     08 72 09 [[block, …]]     needless   the receiver has these rumors
  *     08 72 0a [[block, …]]     needed     the receiver lacks these rumors; their bodies follow
  *
- * The guarantee is that of `RumorMongering`.
+ * The guarantee is the same as for `RumorMongering`.
  * @module
  */
 import {
@@ -79,11 +80,17 @@ type LargeRumorMessage = RumorMessage | TransferMessage;
 type Input = TenantInput<LargeRumorMessage, PublishCommand>;
 type Effects = TenantEffects<LargeRumorMessage>;
 
-/** An empty payload in a rumor means that the real payload, even an empty one, is requested. */
+/**
+ * An empty payload in a rumor tells the receiver to request the real payload, which may itself be
+ * empty.
+ */
 const OMITTED = new Uint8Array(0);
-/** Room in a packet for an origin, a topic and some numbers. */
+/** The space reserved in a packet for an origin, a topic and a few numbers. */
 const PACKET_MARGIN_BYTES = 320;
-/** Datagrams of ids in one contact. Further rumors are announced in a later cycle. */
+/**
+ * The number of datagrams with rumor ids in one contact. Further rumors are announced in a later
+ * cycle.
+ */
 const MAX_ID_PACKETS = 8;
 
 /** Rumor mongering that sends large payloads and backlogs on links. Use it on every node. */
@@ -92,11 +99,9 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   readonly wire: TenantWire<LargeRumorMessage>;
   private readonly inner: RumorMongering;
   private readonly transfers: Transfers;
-  /**
-   * The time after which each requested payload may be requested again; the earliest comes first.
-   */
+  /** The time after which each requested payload may be requested again, ordered by that time. */
   private readonly requested = new LazyMap<string, Instant>();
-  /** The latest peers that got an announcement. Only their feedback counts. */
+  /** The peers that most recently got an announcement. Only their feedback counts. */
   private readonly recipients: PeerId[] = [];
   readonly #config: RumorConfig;
   readonly #maxPayloadBytes: number;
@@ -143,7 +148,8 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
     const { payload = OMITTED } = publication;
     this.requested.delete(keyOf(publication));
-    // A rumor without a stamp has no age, so a repaired publication would look new if it were spread again.
+    // Do not spread a repaired publication that has no stamp. Its rumor would carry no age, so the
+    // publication would look new.
     if (publication.ageMs !== undefined && (publication as Stamped).stamp === undefined)
       return this.inner.deliverOnly(publication, hops, now, effects);
     const rumor = { ...publication, payload: this.#inRumor(payload) };
@@ -228,7 +234,9 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     return { ...message, rumors: message.rumors.filter((one) => !omitted.includes(one)) };
   }
 
-  /** Returns the ids that no other peer is being asked for, and records them as requested. */
+  /**
+   * Returns the ids that are not already requested from another peer, and marks them as requested.
+   */
   #request(
     unseen: readonly PublicationId[],
     now: Instant,
@@ -250,12 +258,15 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     return ids;
   }
 
-  /** A cycle sends one packet to a peer, so a payload may take only a part of that packet. */
+  /**
+   * Returns the payload to embed in a rumor, or `OMITTED`. A cycle sends only one packet to a peer,
+   * so one payload must not fill the whole packet.
+   */
   #inRumor(payload: Uint8Array): Uint8Array {
     return 2 * payload.length <= this.#config.packetBytes - PACKET_MARGIN_BYTES ? payload : OMITTED;
   }
 
-  /** Effects that put the real payload into the inner machine's events. */
+  /** Returns effects that put the real payload into the events of the inner protocol. */
   #delivering(payload: Uint8Array, now: Instant, effects: Effects): TenantEffects<RumorMessage> {
     return new InterceptedEffects<RumorMessage>((event: NodeEvent) => {
       if (event.type !== "delivered") return effects.notify({ ...event, bytes: payload.length });
@@ -283,7 +294,7 @@ interface Want {
 interface Body extends Publication, Stamped {
   readonly type: "body";
   readonly hops: number;
-  /** As in a rumor. */
+  /** The time since publication, with the same meaning as `Rumor.ageMs`. */
   readonly ageMs?: number | undefined;
 }
 
@@ -308,11 +319,17 @@ function transferMessages(): readonly MessageType<TransferMessage>[] {
   ];
 }
 
-/** Peers that concurrently get large rumors. Further requests are dropped (`tooManyTransfers`). */
+/**
+ * The number of peers to which a node sends large rumors concurrently. Further requests are dropped
+ * (`tooManyTransfers`).
+ */
 const MAX_TRANSFERS = 16;
-/** Bytes of large rumors that are kept for requests. Beyond the limit, the oldest is removed. */
+/**
+ * The total size of the large rumors that a node keeps in order to answer requests. Beyond the
+ * limit, the oldest rumor is removed.
+ */
 const MAX_LARGE_RUMOR_BYTES: number = 16 << 20;
-/** Back-pressure: bytes that go to a link before it must drain. */
+/** The number of bytes written to a link before waiting for it to drain (back-pressure). */
 const WINDOW_BYTES: number = 256 << 10;
 
 /** Stores the payloads of large rumors, and sends them to the peers that request them. */
@@ -333,7 +350,10 @@ class Transfers {
     this.kept.add(body, later(now, -ageMs));
   }
 
-  /** Keeps a requested rumor that has its payload, because it may cool before the link opens. */
+  /**
+   * Stores a requested rumor that embeds its payload, because the rumor may stop being hot before
+   * the link opens.
+   */
   keepSmall(rumor: Rumor, now: Instant): void {
     if (isOmitted(rumor) || this.kept.get(rumor) !== undefined) return;
     const { origin, epoch, number, topic, hops, payload, stamp, ageMs = 0 } = rumor;
@@ -370,7 +390,7 @@ class Transfers {
     effects.unlink(peer);
   }
 
-  /** The peer asks again when it next receives the rumor. */
+  /** Discards the peer's queue. The peer repeats its request when it next receives the rumor. */
   linkDown(peer: PeerId): void {
     this.queued.delete(peer);
   }

@@ -3,7 +3,8 @@
  * them already know it.
  *
  *     susceptible ── receives the rumor ──▶ infective ── loses interest ──▶ removed
- *                                           the rumor is "hot"              knows the rumor, but no longer sends it
+ *                                           the rumor is "hot"              knows the rumor, but
+ *                                                                           no longer sends it
  *
  * The class follows the order of the paper:
  *
@@ -14,18 +15,20 @@
  *        pull       ask ──▶           ◀── rumors              feedback ──▶
  *        pushpull   rumors, ask ──▶   ◀── rumors, feedback    feedback ──▶
  *
- * 3. Loss of interest (`#receive`, `#onFeedback`, `#losesInterest`). A contact is needless if the peer
- *    already knew the rumor; with `blind`, every contact counts as needless. A node stops after k
- *    needless contacts (`counter`), or with probability 1/k at each (`coin`).
- * 4. Connection limit and hunting (`#accepts`, `#onRefuse`). A node may accept only a few contacts in
- *    a cycle, and a refused node then tries other peers.
+ * 3. Loss of interest (`#receive`, `#onFeedback`, `#losesInterest`). A contact is unnecessary if
+ *    the peer already knew the rumor; with `blind`, every contact counts as unnecessary. A node
+ *    stops after k unnecessary contacts (`counter`), or with probability 1/k at each of them
+ *    (`coin`).
+ * 4. Connection limit and hunting (`#accepts`, `#onRefuse`). A node may accept only a few contacts
+ *    in a cycle, and a refused node then tries other peers.
  *
- * Guarantee: best effort. A rumor reaches nearly all nodes; a larger k misses fewer nodes, and costs
- * more messages. The order is not guaranteed, and nodes that join later receive nothing. `Repaired`
- * delivers the missed publications.
+ * Guarantee: best effort. A rumor reaches nearly all nodes; a larger k misses fewer nodes, and
+ * costs more messages. The order is not guaranteed, and nodes that join later receive nothing.
+ * `Repaired` delivers the missed publications.
  *
  * Nodes can run in synchronous rounds or on their own clocks. The paper's state "at the start of
- * the cycle" is what a node knew before the current instant, so a synchronous round is one instant.
+ * the cycle" is implemented as what a node knew before the current instant, so all events of a
+ * synchronous round happen at the same instant.
  *
  *     hot-rumors.ts     the list of hot rumors, their expiry, and which of them fill a packet
  *     large-rumors.ts   a wrapper for payloads and backlogs that do not fit into a datagram
@@ -92,19 +95,20 @@ export interface RumorOptions {
 
 type Effects = TenantEffects<RumorMessage>;
 
-/** Tells a peer of the rumors that did not fit into the packet of a contact. */
+/** Announces to a peer the rumors that did not fit into the packet of a contact. */
 type Announce = (peer: PeerId, ids: readonly PublicationId[], effects: Effects) => void;
 
 const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR_MESSAGES };
 /**
- * Peers whose feedback on a rumor counts: the latest peers to which the rumor was sent. Other
- * feedback is ignored (`notAsked`). With the default fanout of 1, the limit covers many cycles.
+ * The number of peers whose feedback on a rumor counts, namely the peers to which the rumor was
+ * most recently sent. Other feedback is ignored (`notAsked`). With the default fanout of 1, the
+ * limit covers many cycles.
  */
 export const MAX_RECIPIENTS = 16;
 
 /**
- * A copy of a hot rumor up to this age is a duplicate without a look-up, because the rumor's origin
- * cannot have been forgotten yet.
+ * A copy of a hot rumor up to this age is treated as a duplicate without a lookup, because the
+ * rumor's origin cannot have been forgotten yet.
  */
 const RECENTLY_MS = ORIGIN_SILENT_MS / 4;
 
@@ -122,7 +126,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   readonly #sampler: PeerSampler;
   #announce: Announce | undefined;
   private readonly publisher: Publisher;
-  /** Allocated on first use, so that a node without rumors needs almost no memory. */
+  /**
+   * These fields are allocated on first use, so that a node without rumors needs almost no memory.
+   */
   private rumors: HotRumors | undefined;
   private recipients: PeerId[] | undefined;
   private connections: ConnectionLimit | undefined;
@@ -145,7 +151,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     return this.rumors?.size ?? 0;
   }
 
-  /** Whether one of this node's own rumors waits for its first contact. @internal */
+  /** Whether one of this node's own rumors has not yet been sent to any peer. @internal */
   get hasUnsent(): boolean {
     const { origin } = this.publisher.next;
     const isUnsent = ({ rumor, pushes }: HotRumor): boolean =>
@@ -171,7 +177,11 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     this.publisher.delegate(sequencer);
   }
 
-  /** Extends each contact to all hot rumors, however many there are. @internal */
+  /**
+   * Sets the function that announces the hot rumors which do not fit into a packet, so that each
+   * contact covers all hot rumors.
+   * @internal
+   */
   announceWith(announce: Announce): void {
     this.#announce = announce;
   }
@@ -182,7 +192,10 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     for (const hot of this.rumors?.all ?? []) if (isNamed(hot.rumor)) this.#count(hot, needed, rng);
   }
 
-  /** Some of the hot rumors, as they would be sent now. @internal */
+  /**
+   * Returns the hot rumors that match `isNamed`, in the form in which they would be sent.
+   * @internal
+   */
   select(isNamed: (id: PublicationId) => boolean, now: Instant): Rumor[] {
     const { rumors } = this;
     return (
@@ -202,7 +215,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   ): void {
     switch (input.type) {
       case "message":
-        // A cycle ends at its time, with the timeout or the next message.
+        // End a cycle that is due before handling the message, even if the timeout has not fired
+        // yet.
         if (now >= this.deadline) this.#endCycle(now, rng);
         return this.#onMessage(input.message, input.peer, now, rng, effects);
       case "timeout":
@@ -212,8 +226,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
       case "signal":
         return this.publisher.onSignal(input.signal);
       case "start":
-        // A node that pulls starts at a random moment of a cycle, so that nodes started together do
-        // not ask together.
+        // A node that pulls starts at a random moment of a cycle, so that nodes which start
+        // together do not pull at the same time.
         if (this.#config.direction !== "push") {
           this.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
         }
@@ -321,8 +335,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   }
 
   /**
-   * With a connection limit, asks for permission first, so that a refusal wastes no rumors. A pull
-   * needs no permission.
+   * Contacts a peer. With a connection limit, the node first asks for permission, so that it sends
+   * no rumors to a peer that refuses. A pull needs no permission.
    */
   #contact(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     if (!this.#isLimited) return this.#sendRumors(peer, now, rng, effects);
@@ -337,7 +351,10 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     if (!this.#share(peer, asks, NOTHING, now, rng, effects) && asks) effects.send(peer, ASK);
   }
 
-  /** Sends a packet of hot rumors, and announces the rest. Returns false if there is none to send. */
+  /**
+   * Sends a packet of hot rumors, and announces the rest. Returns false if there is nothing to
+   * send.
+   */
   #share(
     peer: PeerId,
     asks: boolean,
@@ -361,7 +378,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     return true;
   }
 
-  /** Builds the packet for a peer. With `blind`, sending a rumor counts as a needless contact. */
+  /**
+   * Builds the packet for a peer. With `blind`, sending a rumor counts as an unnecessary contact.
+   */
   #packet(
     peer: PeerId,
     asks: boolean,
@@ -402,7 +421,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     // The rumors of an unknown peer are accepted, but the peer cannot be answered.
     if (from === NO_PEER) return effects.drop("stranger");
     if (asks) {
-      // With `pull`, no call came first, so the limit applies here.
+      // With `pull`, no `call` message precedes the request, so the connection limit is checked
+      // here.
       if (direction === "pull" && !this.#accepts(now)) return effects.send(from, REFUSE);
       this.#share(from, false, rumors, now, rng, effects);
     }
@@ -417,7 +437,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   #receive(rumor: Rumor, now: Instant, rng: Rng, effects: Effects): number {
     const hot = this.rumors;
     const known = hot?.find(rumor);
-    // Rumors being spread were seen, so they need no other look-up.
+    // A hot rumor has already been received, so it needs no further duplicate check.
     if (known !== undefined && now - known.learntAt < RECENTLY_MS) effects.drop("repeated");
     else if (this.#see(rumor, now, effects)) return VERDICT.needed;
     if (hot === undefined || known === undefined) return VERDICT.needless;
@@ -441,7 +461,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     }
   }
 
-  /** Records a contact. It is judged at the end of the cycle, or immediately with `atOnce`. */
+  /** Records a contact. It is evaluated at the end of the cycle, or immediately with `atOnce`. */
   #count(hot: HotRumor, needed: boolean, rng: Rng): void {
     if (needed) hot.needed = true;
     else hot.needless = true;
@@ -454,7 +474,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     this.rumors?.endCycle(now, (hot) => this.#losesInterest(hot, rng));
   }
 
-  /** Judges the recorded contacts of a rumor. Returns whether the node stops spreading the rumor. */
+  /**
+   * Evaluates the recorded contacts of a rumor. Returns whether the node stops spreading the rumor.
+   */
   #losesInterest(hot: HotRumor, rng: Rng): boolean {
     const { needed, needless } = hot;
     if (!needed && !needless) return false;
@@ -500,7 +522,7 @@ class ConnectionLimit {
   private readonly config: RumorConfig;
   private since = -Infinity as Instant;
   private accepted = 0;
-  /** Calls without an answer so far. */
+  /** The peers that have not yet answered a `call` message. */
   private called: PeerId[] = [];
   private hunts = 0;
 
@@ -530,7 +552,7 @@ class ConnectionLimit {
     this.called.push(peer);
   }
 
-  /** Ends the call to `peer`. Returns false if there was none. */
+  /** Ends the pending call to `peer`. Returns false if no call was pending. */
   answers(peer: PeerId): boolean {
     const index = this.called.indexOf(peer);
     if (index < 0) return false;

@@ -1,11 +1,14 @@
 /**
  * The messages of rumor mongering, which are sent in datagrams.
  *
- *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter, trace?, stamp?, age?], …]]     rumors
- *     08 72 02 [[[origin, epoch, number, verdict], …]]     feedback: needed 0 · needless 1 · excused 2
- *     08 72 03 []     call      asks for permission to send rumors, if there is a connection limit
- *     08 72 04 []     accept
- *     08 72 05 []     refuse
+ *     rumors     08 72 01 [asks, [rumor, …]]
+ *     feedback   08 72 02 [[[origin, epoch, number, verdict], …]]
+ *     call       08 72 03 []     asks for permission to send rumors, under a connection limit
+ *     accept     08 72 04 []
+ *     refuse     08 72 05 []
+ *
+ *     rumor      [origin, epoch, number, topic, hops, payload, counter, trace?, stamp?, age?]
+ *     verdict    0 needed · 1 needless · 2 excused
  *
  * With `asks`, the receiver replies with its own rumors. A push has only rumors, a pull has only
  * `asks`, and push-pull has both.
@@ -35,17 +38,21 @@ import type { Publication, PublicationId, Stamped } from "../broadcast/publicati
 export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
 
 /**
- * Rumors in one packet, and answers to them. Further rumors are sent in a later cycle. A packet
- * with more is invalid (`tooMany`). A packet of the default size holds fewer rumors.
+ * The number of rumors in one packet, and of verdicts in the feedback on them. Further rumors are
+ * sent in a later cycle. A packet with more items is invalid (`tooMany`). A packet of the default
+ * size is full before it reaches this limit.
  */
 export const MAX_RUMORS = 128;
 
 export interface Rumor extends Publication, Traced, Stamped {
   /** The number of hops that the rumor has travelled when it arrives. */
   readonly hops: number;
-  /** The sender's count of needless contacts for this rumor. */
+  /** The sender's count of unnecessary contacts for this rumor. */
   readonly counter: number;
-  /** The time since its publication, without the time in transit. Only a stamped rumor has it. */
+  /**
+   * The time since the rumor was published, excluding time in transit. It is set only if the rumor
+   * has a stamp.
+   */
   readonly ageMs?: number | undefined;
 }
 
@@ -60,7 +67,8 @@ export const VERDICT = { needed: 0, needless: 1, excused: 2 } as const;
 
 export interface Verdict extends PublicationId {
   /**
-   * One of `VERDICT`. With `excused`, the contact was needless, but only the receiver counts it.
+   * A value of `VERDICT`. With `excused`, the contact was unnecessary, but only the receiver of the
+   * rumor counts it.
    */
   readonly verdict: number;
 }
@@ -111,11 +119,11 @@ export const RUMOR_MESSAGES: readonly MessageType<RumorMessage>[] = [
   channelMessage<Call>(RUMOR_CHANNEL, 5, "refuse", {}),
 ];
 
-/** The size of a `rumors` message without rumors, with room for the length of the list. */
+/** The size of a `rumors` message without rumors, plus space for the length of the list. */
 export const PACKET_OVERHEAD: number =
   RUMORS.sizeOf({ type: "rumors", asks: false, rumors: [] }) + 4;
 
-/** Bytes that a rumor takes in a packet, with the largest hops, counter and age. */
+/** Returns the size of a rumor in a packet, assuming the largest hop count, counter and age. */
 export function rumorSize(rumor: Rumor): number {
   const ageMs = rumor.stamp === undefined ? undefined : 0xffff_ffff;
   return RUMOR.sizeOf({ ...rumor, hops: MAX_HOPS, counter: MAX_COUNTED, ageMs });

@@ -1,11 +1,12 @@
 /**
- * One spanning tree over the links of an overlay. The node with the lowest id is the root, and each
- * other node's parent is the neighbour with the cheapest route to the root. Nodes announce their
- * routes only when these change, so a stable tree sends nothing.
+ * Maintains one spanning tree over the links of an overlay. The node with the lowest id is the
+ * root, and each other node's parent is the neighbour with the cheapest route to the root. Nodes
+ * announce their routes only when these change, so a stable tree sends nothing.
  *
- * The links are reliable and report their end, so routes need no expiry. The routes to a lost root
- * count up to `MAX_TREE_HOPS`, and the next id then wins. While a node is in doubt, all its links
- * count as part of the tree, which costs only duplicates.
+ * The links are reliable and report when they close, so routes need no expiry. If the root is lost,
+ * the hop counts of the routes to it grow until they reach `MAX_TREE_HOPS`, and then the next
+ * lowest id becomes the root. While a node is unsure of the tree, it treats all its links as part
+ * of the tree, which costs only duplicate messages.
  * @see Perlman 1985, An Algorithm for Distributed Computation of a Spanning Tree in an Extended LAN
  * @see docs/protocols/map-relay.md#the-tree
  * @module
@@ -24,7 +25,9 @@ export interface Route {
 }
 
 export type TreeInput =
-  /** Repeated if the neighbour has forgotten this node. */
+  /**
+   * A link to a neighbour is up. This input is repeated if the neighbour has forgotten this node.
+   */
   | { readonly type: "up"; readonly peer: PeerId; readonly isRemote: boolean }
   | { readonly type: "down"; readonly peer: PeerId }
   | { readonly type: "route"; readonly peer: PeerId; readonly route: Route }
@@ -32,26 +35,35 @@ export type TreeInput =
 
 export interface TreeEffects {
   announce(peer: PeerId, route: Route): void;
-  /** The link to the old parent may have lost what the new parent has. */
+  /**
+   * Called when this node has a new parent. The link to the old parent may have lost messages that
+   * the new parent has.
+   */
   parentChanged(peer: PeerId): void;
 }
 
 interface Link {
   readonly isRemote: boolean;
-  /** `undefined` until the neighbour announces a route, which a node of 0.6 never does. */
+  /**
+   * The neighbour's route, or `undefined` until it announces one. Version 0.6 never announces a
+   * route.
+   */
   route: Route | undefined;
 }
 
 type Path = Omit<Route, "isParent"> & { readonly parent: PeerId };
 
 /**
- * Hops from a node to the root of the tree of map writes. A node that is further away starts a tree
- * of its own, and the links between two trees carry every write.
+ * The number of hops from a node to the root of the tree that distributes map writes. A node that
+ * is further away starts its own tree, and the links between two trees carry every write.
  */
 const MAX_TREE_HOPS = 32;
-/** The changes of this time share one announcement. */
+/** Changes within this time are batched into one announcement. */
 const REVIEW_MS = 10;
-/** After a change, all links count as part of the tree until the neighbours have answered it. */
+/**
+ * For this time after a change, all links count as part of the tree, so that the neighbours can
+ * respond to the change.
+ */
 const SETTLE_MS = 2 * ROUND_TRIP_MS;
 
 export class SpanningTree {
@@ -62,12 +74,12 @@ export class SpanningTree {
   private settledAt = 0 as Instant;
 
   constructor(name: string) {
-    // Without the hash, short jobs whose names sort first would each become the root.
+    // Hash the name. Otherwise, each short-lived job whose name sorts first would become the root.
     const root = HASHER.begin(0).text(name).low;
     this.path = this.#asRoot = { root, hops: 0, crossings: 0, parent: NO_PEER };
   }
 
-  /** Whether the link to this neighbour is part of the tree, or may be. */
+  /** Whether the link to this neighbour is, or may be, part of the tree. */
   includes(peer: PeerId, now: Instant): boolean {
     const route = this.links.get(peer)?.route;
     const isInDoubt = now < this.settledAt || route?.root !== this.path.root;
@@ -114,7 +126,10 @@ export class SpanningTree {
   }
 }
 
-/** The better path first. Any number of hops within a zone is cheaper than one between zones. */
+/**
+ * Sorts the better path first. Any number of hops within a zone is cheaper than one hop between
+ * zones.
+ */
 function compare(a: Path, b: Path): number {
   return a.root - b.root || a.crossings - b.crossings || a.hops - b.hops;
 }

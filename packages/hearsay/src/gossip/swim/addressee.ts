@@ -1,11 +1,12 @@
 /**
- * The addressee message: it names the intended receiver of a packet with gossip.
+ * The addressee message, which names the intended receiver of a packet that carries gossip.
  *
- *     datagram   08 6e 01 [to]        the first message of the packet, or the second
+ *     datagram   08 6e 01 [to]        the first or second message of the packet
  *
- * When a member has crashed, a node of another cluster may take its address before the others
- * notice. That node sees that the packet is not for it, and ignores the gossip, which would merge
- * the two clusters. Only nodes with the capability `ADDRESSED` get this message.
+ * When a member has crashed, a node of another cluster may take over its address before the other
+ * members notice. That node sees that the packet is not addressed to it, and ignores the gossip,
+ * which would otherwise merge the two clusters. Only nodes with the capability `ADDRESSED` get this
+ * message.
  * @module
  */
 import { channelMessage, uint32 } from "../../core/codec/index.ts";
@@ -18,7 +19,7 @@ export const ADDRESSED: Channel = registeredChannel("addressed");
 
 export interface Addressee {
   readonly type: "addressee";
-  /** See `nameHash`. */
+  /** The `nameHash` of the receiver's name. */
   readonly to: number;
 }
 
@@ -29,7 +30,7 @@ export const ADDRESSEE: WireMessage<Addressee> = channelMessage<Addressee>(
   { to: uint32() },
 );
 
-/** 32 bits of a name: FNV-1a over its UTF-16 units. */
+/** Returns a 32-bit hash of a name, computed with FNV-1a over its UTF-16 code units. */
 export function nameHash(name: string): number {
   let hash = 0x811c_9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x0100_0193);

@@ -1,13 +1,12 @@
 /**
- * Options of membership, and presets for common situations.
+ * The membership options, and presets for common situations.
  *
- * `ClusterOptions` must be the same on every node, because a node with shorter timeouts accuses the
- * others. `MembershipNodeOptions` are limits that each node sets for itself.
+ * `ClusterOptions` must be the same on every node, because a node with shorter timeouts falsely
+ * suspects the other nodes. `MembershipNodeOptions` are limits that each node sets for itself.
  *
- * The presets are memberlist's own for a local network, the internet and one machine, so that a
- * node behaves like Go peers; the exception is that `local` retransmits updates as often as the
- * other presets (docs/protocols/swim.md). `tiny` lowers every limit, so that tests reach rare
- * cases.
+ * The presets `lan`, `wan` and `local` are those of memberlist, so that a node behaves like its Go
+ * peers. The exception is that `local` retransmits updates as often as the other presets
+ * (docs/protocols/swim.md). `tiny` lowers every limit, so that tests reach rare cases.
  * @module
  */
 import {
@@ -25,14 +24,15 @@ import { MAX_PUSH_PULL_NODES, MAX_USER_STATE_BYTES } from "./wire.ts";
 /** Membership options that must be the same on every node. */
 export interface ClusterOptions {
   /**
-   * Milliseconds between probes, and the unit of the suspicion timeout. It must exceed
-   * `probeTimeoutMs`. Typical values are 200 to 10,000.
+   * The interval between probes in milliseconds, which is also the unit of the suspicion timeout.
+   * It must exceed `probeTimeoutMs`. Typical values are 200 to 10,000.
    * @default 1000
    */
   readonly probeIntervalMs: number;
   /**
-   * Milliseconds to wait for a direct ack before other members are asked to ping. Set it somewhat
-   * above the network's 99th percentile round-trip time. Typical values are 50 to 5,000.
+   * How long to wait for a direct ack before other members are asked to ping, in milliseconds. Set
+   * it somewhat above the network's 99th percentile round-trip time. Typical values are 50 to
+   * 5,000.
    * @default 500
    */
   readonly probeTimeoutMs: number;
@@ -60,24 +60,27 @@ export interface ClusterOptions {
    * @default 3
    */
   readonly gossipNodes: number;
-  /** Milliseconds between gossip rounds. Typical values are 50 to 1,000. @default 200 */
+  /**
+   * The interval between gossip rounds, in milliseconds. Typical values are 50 to 1,000.
+   * @default 200
+   */
   readonly gossipIntervalMs: number;
   /**
-   * Milliseconds for which a dead member still receives gossip, so that it can refute its death if
-   * it is alive. After that time, the member is forgotten. The value should exceed the suspicion
+   * How long a dead member still receives gossip, in milliseconds, so that it can refute its death
+   * if it is alive. After that time, the member is forgotten. The value should exceed the suspicion
    * timeout.
    * @default 30000
    */
   readonly gossipToTheDeadMs: number;
   /**
-   * Milliseconds between full state exchanges in a cluster of up to 32 members. The interval is
-   * longer in larger clusters.
+   * The interval between full state exchanges in a cluster of up to 32 members, in milliseconds.
+   * The interval is longer in larger clusters.
    * @default 30000
    */
   readonly pushPullIntervalMs: number;
   /**
-   * Milliseconds after which a node with a different address may take the name of a dead member; 0
-   * means never.
+   * The time in milliseconds after which a node with a different address may take the name of a
+   * dead member; 0 means never.
    * @default 0
    */
   readonly deadNodeReclaimMs: number;
@@ -92,7 +95,8 @@ export interface MembershipNodeOptions {
    */
   readonly maxMembers: number;
   /**
-   * Bytes of the longest member name, in UTF-8. Members with longer names are rejected (`badName`).
+   * The maximum size of a member name, in bytes of UTF-8. Members with longer names are rejected
+   * (`badName`).
    * @default 128
    */
   readonly maxNameBytes: number;
@@ -109,8 +113,8 @@ export interface MembershipNodeOptions {
    */
   readonly maxInboundExchanges: number;
   /**
-   * Bytes that all incoming state exchanges may buffer together, at least `maxStateBytes`. An
-   * exchange that exceeds the limit is closed (`tooManyInboundBytes`).
+   * The maximum number of bytes that all incoming state exchanges buffer together. It must be at
+   * least `maxStateBytes`. An exchange that exceeds the limit is closed (`tooManyInboundBytes`).
    * @default 83886080
    */
   readonly maxInboundBytes: number;
@@ -128,14 +132,14 @@ export interface MembershipNodeOptions {
    */
   readonly maxStateRows: number;
   /**
-   * Bytes of user state that a received state may contain, as in memberlist. A larger state is
-   * rejected (`tooLarge`).
+   * The maximum size of the user state in a received state, in bytes, as in memberlist. A larger
+   * state is rejected (`tooLarge`).
    * @default 20971520
    */
   readonly maxUserStateBytes: number;
   /**
-   * Bytes of the largest received state after decompression, as in memberlist. A larger state is
-   * rejected (`tooLarge`).
+   * The maximum size of a received state after decompression, in bytes, as in memberlist. A larger
+   * state is rejected (`tooLarge`).
    * @default 41943040
    */
   readonly maxStateBytes: number;
@@ -146,9 +150,15 @@ export interface MembershipNodeOptions {
   readonly stateRowsPerWrite: number;
   /** The timeout of a whole membership stream, in milliseconds. @default 10000 */
   readonly streamTimeoutMs: number;
-  /** Milliseconds to wait until a leave has been gossiped often enough. @default 5000 */
+  /**
+   * How long to wait until a leave has been gossiped often enough, in milliseconds.
+   * @default 5000
+   */
   readonly leaveTimeoutMs: number;
-  /** Milliseconds to wait until a change of tags has been gossiped often enough. @default 5000 */
+  /**
+   * How long to wait until a change of tags has been gossiped often enough, in milliseconds.
+   * @default 5000
+   */
   readonly updateTimeoutMs: number;
   /**
    * Whether the node emits `probed` for each direct answer to a probe, with its round-trip time and
@@ -158,9 +168,10 @@ export interface MembershipNodeOptions {
 }
 
 /**
- * Switches for the parts of Lifeguard and SWIM, so that you can compare them. Without the Lifeguard
- * parts, the protocol is plain SWIM in memberlist's wire format. Nodes with different switches work
- * together, but the node with the shortest timeouts decides when a member is dead.
+ * Switches that turn the individual parts of Lifeguard and SWIM on or off, so that you can compare
+ * their effects. Without the Lifeguard parts, the protocol is plain SWIM in memberlist's wire
+ * format. Nodes with different switches work together, but the node with the shortest timeouts
+ * decides when a member is dead.
  * @see docs/protocols/lifeguard.md, switches
  */
 export interface LifeguardOptions {
@@ -199,10 +210,11 @@ export interface LifeguardOptions {
    */
   readonly buddy: boolean;
   /**
-   * Whether a suspicion is resent to the suspected member several times during its last
-   * `probeIntervalMs`, and nodes answer outdated suspicions immediately. A death that a recently
-   * unreachable member reports then also counts only as a suspicion, and with `nacks` a node pings
-   * all members after a mass loss. This extension is specific to hearsay.
+   * Whether a suspicion is resent to the suspected member several times during the last
+   * `probeIntervalMs` before it expires, and whether nodes answer outdated suspicions immediately.
+   * With this option, a death that a recently unreachable member reports counts only as a
+   * suspicion. If `nacks` is also enabled, a node pings all members after many members have failed
+   * at once. This extension is specific to hearsay.
    * @default true
    */
   readonly lastCall: boolean;
@@ -214,7 +226,7 @@ export interface LifeguardOptions {
    */
   readonly selfDistrust: boolean;
   /**
-   * Milliseconds by which a timer may be late before the node considers itself delayed. Choose a
+   * How late a timer may fire before the node considers itself delayed, in milliseconds. Choose a
    * value above the normal event-loop delay and below the probe timeout. A typical value is half of
    * `probeTimeoutMs`, up to 500.
    * @default 250
@@ -249,13 +261,13 @@ export interface HealingOptions {
    */
   readonly maxForgotten: number;
   /**
-   * Milliseconds for which the tombstone of a forgotten member is kept. It should exceed the
+   * How long the tombstone of a forgotten member is kept, in milliseconds. It should exceed the
    * longest pause of any process.
    * @default 86400000
    */
   readonly forgottenMs: number;
   /**
-   * Milliseconds for which `members({ gone: true })` lists members that have died or left.
+   * How long `members({ gone: true })` lists members that have died or left, in milliseconds.
    * @default 86400000
    */
   readonly goneMs: number;
@@ -272,14 +284,15 @@ export interface HealingOptions {
    */
   readonly maxLost: number;
   /**
-   * Milliseconds for which the node tries to reach a dead member. The node never gives up on the
+   * How long the node tries to reach a dead member, in milliseconds. The node never gives up on the
    * last few dead members.
    * @default 86400000
    */
   readonly reconnectTimeoutMs: number;
   /**
-   * Milliseconds between reconnection rounds when half of the members are unreachable. The interval
-   * is longer when fewer members are unreachable. Typical values are 5,000 to 60,000.
+   * The interval between reconnection rounds when half of the members are unreachable, in
+   * milliseconds. The interval is longer when fewer members are unreachable. Typical values are
+   * 5,000 to 60,000.
    * @default 10000
    */
   readonly reconnectIntervalMs: number;
@@ -326,7 +339,7 @@ export interface MembershipConfig
 /** A named set of membership timings for a kind of network. */
 export type MembershipPreset = "lan" | "wan" | "local" | "tiny";
 
-/** Options as an application gives them. The preset supplies the rest. */
+/** The membership options that an application passes. The preset supplies the omitted options. */
 export interface MembershipOptions extends Partial<MembershipConfig> {
   /**
    * The preset that the other options override.
@@ -354,7 +367,8 @@ export const MEMBERSHIP_OPTIONS: OptionTable<MembershipConfig> = optionTable<Mem
     suspicion: option.boolean(true),
     piggyback: option.boolean(true),
 
-    // `goneMs` is Serf's `TombstoneTimeout`, and `reconnectTimeoutMs` its `ReconnectTimeout`.
+    // The default of `goneMs` is Serf's `TombstoneTimeout`, and the default of `reconnectTimeoutMs`
+    // is Serf's `ReconnectTimeout`.
     maxForgotten: option.integer(0, 1_048_576, 16_384),
     forgottenMs: option.integer(0, YEAR_MS, DAY_MS),
     goneMs: option.integer(0, YEAR_MS, DAY_MS),
@@ -369,7 +383,7 @@ export const MEMBERSHIP_OPTIONS: OptionTable<MembershipConfig> = optionTable<Mem
     joinRetryMs: option.integer(1, HOUR_MS, 250),
     conflictIntervalMs: option.integer(0, DAY_MS, 60_000),
 
-    // memberlist's `DefaultLANConfig`.
+    // These defaults come from memberlist's `DefaultLANConfig`.
     probeIntervalMs: option.integer(1, HOUR_MS, 1000),
     probeTimeoutMs: option.integer(1, HOUR_MS, 500),
     indirectChecks: option.integer(0, 64, 3),
@@ -381,9 +395,10 @@ export const MEMBERSHIP_OPTIONS: OptionTable<MembershipConfig> = optionTable<Mem
     pushPullIntervalMs: option.integer(1, DAY_MS, 30_000),
     deadNodeReclaimMs: option.integer(0, YEAR_MS, 0),
 
-    // `streamTimeoutMs` is memberlist's `TCPTimeout`, `maxStateBytes` its `maxDecompressedBytes`,
-    // and `maxInboundExchanges` what its `maxPushPullRequests` (128) admits. `maxInboundBytes` holds
-    // two of the largest states. `leaveTimeoutMs` and `updateTimeoutMs` are Serf's `BroadcastTimeout`.
+    // The default of `streamTimeoutMs` is memberlist's `TCPTimeout`, and that of `maxStateBytes` is
+    // its `maxDecompressedBytes`. `maxInboundExchanges` is the number of exchanges that
+    // memberlist's `maxPushPullRequests` (128) admits. `maxInboundBytes` holds two states of the
+    // largest size. `leaveTimeoutMs` and `updateTimeoutMs` are Serf's `BroadcastTimeout`.
     maxMembers: option.integer(1, 1_048_576, 65_536),
     maxNameBytes: option.integer(1, MAX_NAME_BYTES, MAX_NAME_BYTES),
     maxRelays: option.integer(0, 1_048_576, 1024),
@@ -436,8 +451,9 @@ const WAN: MembershipConfig = {
   streamTimeoutMs: 30_000,
 };
 
-// memberlist's `DefaultLocalConfig`, without its `RetransmitMult` of 2 (docs/protocols/swim.md#timers).
-// `lateWakeUpMs` is half the probe timeout, and `reconnectIntervalMs` half that of `lan`.
+// memberlist's `DefaultLocalConfig`, without its `RetransmitMult` of 2
+// (docs/protocols/swim.md#timers). `lateWakeUpMs` is half the probe timeout, and
+// `reconnectIntervalMs` half that of `lan`.
 const LOCAL: MembershipConfig = {
   ...LAN,
   probeTimeoutMs: 200,
@@ -451,7 +467,7 @@ const LOCAL: MembershipConfig = {
   streamTimeoutMs: 1000,
 };
 
-// So small that tests reach every limit.
+// The limits of this preset are so small that tests reach all of them.
 const TINY: MembershipConfig = {
   ...LOCAL,
   probeIntervalMs: 100,
@@ -491,7 +507,7 @@ const TINY: MembershipConfig = {
   updateTimeoutMs: 200,
 };
 
-/** All values of each preset. */
+/** The complete configuration of each preset. */
 export const MEMBERSHIP_PRESETS: Readonly<Record<MembershipPreset, MembershipConfig>> = {
   lan: LAN,
   wan: WAN,
@@ -500,11 +516,13 @@ export const MEMBERSHIP_PRESETS: Readonly<Record<MembershipPreset, MembershipCon
 };
 
 /**
- * Fills missing options from the preset and checks every rule, also those between options.
+ * Fills in missing options from the preset and validates them, including the constraints between
+ * options.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveMembershipConfig(options: MembershipOptions = {}): MembershipConfig {
-  // A resolved configuration has no preset, and is returned as it is: simulated nodes share it.
+  // A resolved configuration has no preset and is returned without copying, so that simulated nodes
+  // can share it.
   if (!Object.hasOwn(options, "preset")) return Object.freeze(MEMBERSHIP_OPTIONS.resolve(options));
   const { preset = "lan", ...given } = options;
   if (!Object.hasOwn(MEMBERSHIP_PRESETS, preset)) {

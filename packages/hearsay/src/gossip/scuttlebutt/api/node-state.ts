@@ -1,8 +1,8 @@
 /**
  * `node.state`: each member writes its own keys, and reads the keys of all other members.
  *
- *     set ── encoding ──▶ here, at once ──▶ all others, eventually
- *     of(member) ◀── encoding ── what this node knows of the member
+ *     set ── encode ──▶ this node, immediately ──▶ all other members, eventually
+ *     of(member) ◀── decode ── this node's copy of the member's state
  *                                   └──▶ watchers
  *
  * A member's state is removed when the member is gone: see docs/guides/members.md#member-state.
@@ -48,7 +48,7 @@ export type StateChange<T> =
 
 /** Options of `node.state.set`. */
 export interface StateSetOptions {
-  /** Milliseconds after which the key expires on all nodes. @default no expiry */
+  /** The time after which the key expires on all nodes, in milliseconds. @default no expiry */
   readonly ttlMs?: number;
 }
 
@@ -60,25 +60,25 @@ export interface StateWatchOptions {
   readonly key?: string;
 }
 
-/** A member that has state. */
+/** A summary of the state of one member. */
 export interface StateView {
   readonly member: string;
   readonly keys: number;
   readonly bytes: number;
   /**
-   * Identifies the member's current process. It is the start time in seconds since 1970, or
-   * slightly more.
+   * Identifies the member's current process. The value is the start time of the process in seconds
+   * since 1970, or slightly more.
    */
   readonly generation: number;
   /** The number of the member's writes in this generation. */
   readonly version: number;
 }
 
-/** The dependencies that the state requires of its node. */
+/** The dependencies that `NodeState` gets from its node. */
 export interface NodeStateDependencies {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;
-  /** The protocol that stores it. @throws HearsayError `ERR_STATE` */
+  /** Returns the protocol that stores the state. @throws HearsayError `ERR_STATE` */
   machine(): ThreeWayExchange;
   now(): Instant;
   command(command: StateCommand): void;
@@ -89,8 +89,8 @@ export interface NodeStateDependencies {
   readonly buffer: EventBuffer;
 }
 
-// 2^40, about 35 years, so that sums with times stay exact.
-/** Time to live of a key in `node.state`, in ms. A longer time is refused. */
+// The limit is 2^40 ms, about 35 years, so that adding it to a timestamp stays exact.
+/** The time to live of a key in `node.state`, in milliseconds. A longer time is rejected. */
 const MAX_TTL_MS = 0x100_0000_0000;
 
 export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = callOptionTable<{
@@ -106,7 +106,7 @@ export class NodeState implements Subsystem {
   readonly #encoding: TopicEncoding<unknown>;
   readonly #dependencies: NodeStateDependencies;
   readonly #emitter: Emitter<StateChange<unknown>>;
-  /** Encoded size of the change that is being reported. */
+  /** The encoded size of the change that is being reported. */
   #bytes = 0;
   #watchers = 0;
 
@@ -214,7 +214,7 @@ export class NodeState implements Subsystem {
     }
   }
 
-  /** @internal The keys of a member, without reading their values. @deprecated Internal. */
+  /** @internal Returns the keys of a member without decoding their values. @deprecated Internal. */
   keysOf(member: string): string[] {
     return this.#dependencies
       .machine()
@@ -315,7 +315,7 @@ export class NodeState implements Subsystem {
   }
 }
 
-/** The changes that match. */
+/** An iterator over the changes that match the watch options. */
 class WatchedChanges<T> implements AsyncIterableIterator<StateChange<T> | MissedEvents> {
   readonly #all: AsyncIterableIterator<StateChange<unknown> | MissedEvents>;
   readonly #options: StateWatchOptions;

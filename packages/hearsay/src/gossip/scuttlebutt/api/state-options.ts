@@ -16,7 +16,9 @@ export interface StateOptions extends Partial<StateConfig> {
   readonly encoding?: TopicEncoding<unknown>;
 }
 
-/** The machine's configuration, as plain data. */
+/**
+ * Returns the options without `encoding`, which leaves the protocol's configuration as plain data.
+ */
 export function configOf(options: StateOptions): Partial<StateConfig> {
   const config: { encoding?: unknown } & Partial<StateConfig> = { ...options };
   delete config.encoding;

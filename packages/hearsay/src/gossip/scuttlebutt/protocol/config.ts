@@ -23,12 +23,14 @@ export type DeltaOrder = "fair" | "breadth" | "depth";
 /** Timing, limits and ordering of the exchanges that replicate per-member state. */
 export interface StateConfig {
   /**
-   * Milliseconds between the exchanges that a node starts while nothing is changing.
+   * The interval between the exchanges that a node starts while nothing is changing, in
+   * milliseconds.
    * @default 1000
    */
   readonly intervalMs: number;
   /**
-   * Milliseconds between exchanges while changes are spreading. It must not exceed `intervalMs`.
+   * The interval between exchanges while changes are spreading, in milliseconds. It must not exceed
+   * `intervalMs`.
    * @default 200
    */
   readonly eagerMs: number;
@@ -40,10 +42,11 @@ export interface StateConfig {
   readonly digest: "summary" | "full";
   /** Which changes are sent first when they do not all fit into the budget. */
   readonly order: DeltaOrder;
-  /** Bytes of the largest packet. @default 1200 */
+  /** The maximum size of a packet, in bytes. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Bytes of changes that one step of an exchange may carry. It must be at least `packetBytes`.
+   * The maximum size of the changes that one step of an exchange carries, in bytes. It must be at
+   * least `packetBytes`.
    * @default 8192
    */
   readonly budgetBytes: number;
@@ -54,8 +57,8 @@ export interface StateConfig {
    */
   readonly budgetKeys: number;
   /**
-   * A node uses a stream if it is missing more than this many bytes, or a value that does not fit
-   * into a packet.
+   * A node uses a stream if it is missing more than this many bytes, or if it is missing a value
+   * that does not fit into a packet.
    * @default 32768
    */
   readonly streamBytes: number;
@@ -66,7 +69,7 @@ export interface StateConfig {
    */
   readonly toDeadAndSeeds: boolean;
   /**
-   * Milliseconds for which the tombstone of a deleted key is kept. It should exceed a member's
+   * How long the tombstone of a deleted key is kept, in milliseconds. It should exceed a member's
    * usual downtime, because a member that returns later must receive the owner's whole state.
    * @default 1 hour
    */
@@ -78,50 +81,54 @@ export interface StateConfig {
    */
   readonly versionsBelow: number;
   /**
-   * Bytes of the longest key, in UTF-8. A longer key is rejected with `ERR_OPTION`. Received keys
-   * may have up to 1,024 bytes (`tooLarge`).
+   * The maximum size of a key, in bytes of UTF-8. A longer key is rejected with `ERR_OPTION`.
+   * Received keys may have up to 1,024 bytes (`tooLarge`).
    * @default 256
    */
   readonly maxKeyBytes: number;
   /**
-   * Bytes of the largest value. A larger value is rejected with `ERR_MESSAGE_TOO_LARGE`. Received
-   * values may have up to 1 MiB (`tooLarge`).
+   * The maximum size of a value, in bytes. A larger value is rejected with `ERR_MESSAGE_TOO_LARGE`.
+   * Received values may have up to 1 MiB (`tooLarge`).
    * @default 65,536
    */
   readonly maxValueBytes: number;
   /**
-   * The maximum number of keys of one member. Tombstones are dropped early to make room. Further
-   * local keys are rejected with `ERR_QUEUE_FULL`, and received keys are ignored (`ownerTooLarge`).
+   * The maximum number of keys of one member. Tombstones are dropped early to free capacity.
+   * Further local keys are rejected with `ERR_QUEUE_FULL`, and received keys are ignored
+   * (`ownerTooLarge`).
    * @default 1024
    */
   readonly maxKeys: number;
   /**
-   * Bytes that one member's state may use, counting 32 extra bytes for each key. Further local
-   * writes are rejected with `ERR_QUEUE_FULL`, and received writes are ignored (`ownerTooLarge`).
+   * The maximum size of one member's state in bytes, counting 32 extra bytes for each key. Further
+   * local writes are rejected with `ERR_QUEUE_FULL`, and received writes are ignored
+   * (`ownerTooLarge`).
    * @default 1 MiB
    */
   readonly maxOwnerBytes: number;
   /**
-   * Bytes that the state of all members may use together. Further state is not stored
+   * The maximum total size of the state of all members, in bytes. Further state is not stored
    * (`stateFull`).
    * @default 256 MiB
    */
   readonly maxBytes: number;
 }
 
-/** A packet must fit the digest of an owner with a long name, plus a range and the headers. */
+/**
+ * A packet must have space for the digest of an owner with a long name, a range and the headers.
+ */
 export const LEAST_PACKET_BYTES = 192;
 
 export const STATE_OPTIONS: OptionTable<StateConfig> = optionTable<StateConfig>(
   {
-    // Cassandra's interval.
+    // Cassandra gossips at the same interval.
     intervalMs: option.integer(1, HOUR_MS, 1000),
     // The interval at which memberlist gossips in a LAN.
     eagerMs: option.integer(1, HOUR_MS, 200),
     digest: option.oneOf(["summary", "full"], "summary"),
     order: option.oneOf(["fair", "breadth", "depth"], "fair"),
-    // A packet below memberlist's 1400 bytes, about seven of them in a step, and a stream for more
-    // than four steps.
+    // A packet is smaller than memberlist's 1400 bytes. One step of an exchange has about seven
+    // packets, and a stream is used for data that would take more than four steps.
     packetBytes: option.integer(LEAST_PACKET_BYTES, 65_000, 1200),
     budgetBytes: option.integer(LEAST_PACKET_BYTES, 1 << 20, 8192),
     budgetKeys: option.parsed(
@@ -134,11 +141,13 @@ export const STATE_OPTIONS: OptionTable<StateConfig> = optionTable<StateConfig>(
     ),
     streamBytes: option.integer(1024, 1 << 30, 32_768),
     toDeadAndSeeds: option.boolean(true),
-    // A longer time keeps more tombstones, and a shorter one sends more whole states.
+    // A longer time keeps more tombstones, and a shorter time causes more transfers of whole
+    // states.
     graceMs: option.integer(1, 31 * DAY_MS, HOUR_MS),
-    // Two runs rarely draw the same start, and versions stay short on the wire.
+    // With this range, two processes rarely pick the same first version, and versions stay short on
+    // the wire.
     versionsBelow: option.integer(0, 1 << 24, 65_536),
-    // Each node stores the state of all members.
+    // These limits are small because each node stores the state of all members.
     maxKeyBytes: option.integer(1, 1024, 256),
     maxValueBytes: option.integer(1, 1 << 20, 65_536),
     maxKeys: option.integer(1, 65_536, 1024),

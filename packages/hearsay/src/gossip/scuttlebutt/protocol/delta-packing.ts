@@ -2,13 +2,13 @@
  * Selects the keys that a peer lacks within a budget, so that no owner starves another, and packs
  * them into packets.
  *
- *     pending   a ▮▮▮▮▮▮▮▮▮▮▮▮  b ▮  c ▮▮▮        budget: ▯▯▯▯▯▯
- *     fair      a ▮▮ b ▮ c ▮▮▮                    turns of some bytes: b and c are done, whatever a has
- *     breadth   a ▮▮ b ▮ c ▮▮▮                    turns of one key
- *     depth     a ▮▮▮▮▮▮                          the owner with most missing keys first
+ *     pending   a ▮▮▮▮▮▮▮▮▮▮▮▮  b ▮  c ▮▮▮    budget: ▯▯▯▯▯▯
+ *     fair      a ▮▮ b ▮ c ▮▮▮                round-robin by bytes, so a cannot delay b and c
+ *     breadth   a ▮▮ b ▮ c ▮▮▮                round-robin, one key at a time
+ *     depth     a ▮▮▮▮▮▮                      the owner with the most missing keys goes first
  *
- * The oldest keys of each owner go first, without gaps. A peer that may have missed forgotten
- * deletions needs the owner's whole state, in one piece.
+ * The oldest keys of each owner go first, without gaps. A peer that may have missed deletions whose
+ * tombstones were garbage-collected needs the owner's whole state, in one piece.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -31,26 +31,29 @@ export interface PackedDeltas {
 }
 
 /**
- * Bytes of an owner in one turn of the order `fair`. A few small keys, and 32 turns in the default
- * budget.
+ * The bytes that an owner gets in each round of the `fair` order. The value fits a few small keys,
+ * and allows 32 such shares in the default budget.
  */
 const QUANTUM_BYTES = 256;
 
-/** An owner's pending keys, on their way into packets. */
+/** The pending keys of one owner while they are being selected and packed. */
 interface OwnerQueue {
   readonly delta: OwnerDelta;
   readonly entries: readonly DeltaEntry[];
   readonly sizes: readonly number[];
   readonly headBytes: number;
-  /** How many have been granted. */
+  /** The number of entries that have been selected for sending. */
   granted: number;
-  /** The next key fits no packet. */
+  /** Whether the next key is too large for any packet. */
   isStuck: boolean;
-  /** The next key does not fit the rest of the budget. */
+  /** Whether the next key exceeds the remaining budget. */
   isOver: boolean;
 }
 
-/** Fills packets of `packetBytes` up to the budget. The first packet has `firstRoom` bytes left. */
+/**
+ * Fills packets of `packetBytes` up to the budget. The first packet has only `firstRoom` bytes
+ * free.
+ */
 export function packDeltas(
   lags: readonly PeerLag[],
   config: StateConfig,
@@ -75,7 +78,8 @@ export function packDeltas(
 }
 
 /**
- * All missing keys of an owner in pieces of about `pieceBytes`, or its whole state in one piece.
+ * Returns all missing keys of an owner in pieces of about `pieceBytes`, or the owner's whole state
+ * in one piece.
  */
 export function wholeDeltas(lag: PeerLag, pieceBytes: number, now: Instant): OwnerDelta[][] {
   const queue = queueOf(lag, now);
@@ -84,7 +88,7 @@ export function wholeDeltas(lag: PeerLag, pieceBytes: number, now: Instant): Own
   return cut([queue], pieceBytes, pieceBytes);
 }
 
-/** Bytes of a message around its deltas: prefix, lists, flags. Rounded up from the wire format. */
+/** The size of a message without its deltas (prefix, list headers and flags), rounded up. */
 const MESSAGE_BYTES = 24;
 
 function queueOf({ state, from }: PeerLag, now: Instant): OwnerQueue {
@@ -102,7 +106,9 @@ function toDeltaEntry({ key, version, value, expiresAt }: StateEntry, now: Insta
   return { key, version, ttlMs, value };
 }
 
-/** Whether the next key, or all of them for a whole state, fits a packet of its own. */
+/**
+ * Whether the next key fits into an empty packet. For a whole state, all keys must fit together.
+ */
 function fitsAtAll({ delta, sizes, headBytes, granted }: OwnerQueue, maxBytes: number): boolean {
   let bytes = headBytes + (sizes[granted] ?? 0);
   if (delta.whole) for (let i = 1; i < sizes.length; i++) bytes += sizes[i] as number;
@@ -112,17 +118,17 @@ function fitsAtAll({ delta, sizes, headBytes, granted }: OwnerQueue, maxBytes: n
 function inOrder(queues: OwnerQueue[], { order }: StateConfig): OwnerQueue[] {
   if (order === "depth") return queues.toSorted((a, b) => b.sizes.length - a.sizes.length);
   if (order === "breadth") return queues;
-  // An owner that is complete after one turn need not wait for the others.
+  // Owners with few keys go first, because they finish in one round and need not wait for others.
   return queues.toSorted((a, b) => a.sizes.length - b.sizes.length);
 }
 
-/** What may still be granted. */
+/** The bytes and keys that remain available in this step. */
 interface Budget {
   bytes: number;
   keys: number;
 }
 
-/** Decides how many keys of each owner go. */
+/** Decides how many keys of each owner are sent. */
 function grant(
   queues: readonly OwnerQueue[],
   config: StateConfig,
@@ -166,7 +172,9 @@ function spend(queue: OwnerQueue, budget: Budget, bytes: number, keys: number): 
   budget.keys -= keys;
 }
 
-/** Puts the selected keys into packets, in order; an owner may continue in the next one. */
+/**
+ * Puts the selected keys into packets, in order. An owner's keys may continue in the next packet.
+ */
 function cut(queues: readonly OwnerQueue[], firstRoom: number, maxBytes: number): OwnerDelta[][] {
   const packets: OwnerDelta[][] = [];
   let packet: OwnerDelta[] = [];

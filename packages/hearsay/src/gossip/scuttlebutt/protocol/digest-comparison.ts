@@ -1,10 +1,10 @@
 /**
  * Compares a peer's digests with the local table, to find which side is newer for each owner.
  *
- *     theirs   a@7  b@3  ·         ours   a@5  b@9  c@2
- *              │    │    └ missing in a range that is complete: all of c must be sent
- *              │    └ b must be sent from 3 on
- *              └ they are newer
+ *     peer     a@7  b@3  ·         local   a@5  b@9  c@2
+ *              │    │    └ c is missing from a complete range, so all of c must be sent
+ *              │    └ the versions of b after 3 must be sent
+ *              └ the peer has a newer version of a
  * @module
  */
 import type { PeerLag } from "./delta-packing.ts";
@@ -23,7 +23,8 @@ export interface DigestComparison {
 export const ALL_OWNERS: readonly number[] = [0, 0xffff_ffff];
 
 /**
- * Compares their digests with ours. The peer lacks each owner in `ranges` that it has not listed.
+ * Compares a peer's digests with the local table. The peer lacks each owner in `ranges` that it has
+ * not listed.
  */
 export function compareWithTable(
   table: StateTable,
@@ -63,7 +64,10 @@ export function lagsOf(table: StateTable, wants: readonly StateDigest[]): PeerLa
   return compareWithTable(table, wants, []).lags;
 }
 
-/** What to request of an owner: from this node's version, or from 0 if the generation differs. */
+/**
+ * Returns the request for an owner's state. It starts at this node's version, or at 0 if the
+ * generation differs.
+ */
 export function wantOf(table: StateTable, { owner, generation }: StateDigest): StateDigest {
   const state = table.get(owner);
   return { owner, generation, version: state?.generation === generation ? state.version : 0 };

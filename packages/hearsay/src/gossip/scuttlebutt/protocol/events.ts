@@ -30,10 +30,10 @@ export type StateLoss =
 /** A key was changed or removed. */
 export interface StateChanged {
   readonly type: "stateChanged";
-  /** Name of the member that owns the key. */
+  /** The name of the member that owns the key. */
   readonly owner: string;
   readonly key: string;
-  /** `undefined` if the key was removed. */
+  /** The new value, or `undefined` if the key was removed. */
   readonly value: Uint8Array | undefined;
   readonly generation: number;
   readonly version: number;

@@ -8,14 +8,14 @@ import type { WireMessage } from "../../../core/codec/index.ts";
 import { DecodeError, stateClass } from "../../../core/kernel/index.ts";
 import type { Message } from "../../../core/kernel/index.ts";
 
-/** The length of a frame has 32 bits. */
+/** The length of a frame is a 32-bit number. */
 const LENGTH_BYTES = 4;
 
-/** The bytes of one message. */
+/** Encodes one message as a frame. */
 export function framed<M extends Message>(type: WireMessage<M>, message: M): Uint8Array {
   const { length: prefixBytes } = type.prefix;
   const size = type.sizeOf(message) - prefixBytes;
-  // The length takes the place of the prefix: a stream carries messages of one type alone.
+  // The length replaces the type prefix, because a stream carries messages of only one type.
   const bytes = new Uint8Array(LENGTH_BYTES + size);
   const whole = new Uint8Array(prefixBytes + size);
   type.encodeInto(message, whole, 0);
@@ -34,7 +34,7 @@ export class FrameInbox {
   private size = 0;
 
   /**
-   * The messages that this chunk completes.
+   * Adds a chunk, and returns the messages that it completes.
    * @throws DecodeError
    */
   push<M extends Message>(chunk: Uint8Array, type: WireMessage<M>, maxBytes: number): M[] {
@@ -55,7 +55,9 @@ export class FrameInbox {
     }
   }
 
-  /** The length of the message that begins here. */
+  /**
+   * Returns the length of the first buffered message, or `undefined` if the length is incomplete.
+   */
   private head(): number | undefined {
     if (this.size < LENGTH_BYTES) return undefined;
     const first = this.chunks[0] as Uint8Array;

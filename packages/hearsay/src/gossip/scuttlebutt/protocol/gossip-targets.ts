@@ -1,10 +1,10 @@
 /**
- * Selects the targets of a gossip round in the same way as Cassandra.
+ * Selects the targets of a gossip round in the same way as Cassandra. Each round has up to three:
  *
- *     live          one, uniformly
- *     dead          one, with probability dead / (live + 1)
- *     seed          one, with probability seeds / (live + dead); always if no member is live; not if the first was
- *                   a seed, or if there are more live members than seeds
+ * 1. A live member, chosen uniformly at random.
+ * 2. A dead member, with probability dead / (live + 1).
+ * 3. A seed, with probability seeds / (live + dead), or always if no member is live. This target is
+ *    skipped if the first target was a seed and there are at least as many live members as seeds.
  *
  * A member that is wrongly considered dead thus still receives gossip, and the two sides of a
  * partition reconnect through a common seed.
@@ -25,18 +25,21 @@ import type {
 /** @internal */
 export interface TargetPorts {
   readonly peers: Peers;
-  /** Live members that run this protocol. */
+  /** Samples the live members that run this protocol. */
   readonly sampler: PeerSampler;
   /** Whether a dead member or a seed supports this protocol. */
   understands(peer: PeerId): boolean;
 }
 
-/** Dead members that still receive gossip about state. Further dead members receive none. */
+/**
+ * The number of dead members that still receive gossip about state. Further dead members receive no
+ * such gossip.
+ */
 const MAX_DEAD = 4096;
 
 export class GossipTargets {
   readonly #ports: TargetPorts;
-  /** Each is retained. */
+  /** The dead members. This list holds a reference to each of them in `Peers`. */
   private dead: PeerId[] = [];
   private seedAddresses: readonly Address[] = [];
 
@@ -57,7 +60,8 @@ export class GossipTargets {
   }
 
   /**
-   * Removes a member from the dead members, at any address, because it is alive again or forgotten.
+   * Removes a member from the dead members, whatever its address, because it is alive again or has
+   * been forgotten.
    */
   gone(member: string): void {
     const { peers } = this.#ports;
@@ -67,12 +71,12 @@ export class GossipTargets {
     for (const peer of gone) peers.release(peer);
   }
 
-  /** One live member. */
+  /** Picks a random live member. */
   live(rng: Rng): PeerId | undefined {
     return this.#ports.sampler.sample(1, NO_PEER, rng)[0];
   }
 
-  /** Further targets of the round: sometimes a dead member, and sometimes a seed. */
+  /** Picks the further targets of the round: sometimes a dead member, and sometimes a seed. */
   others(first: PeerId | undefined, rng: Rng): PeerId[] {
     const chosen: PeerId[] = [];
     const live = this.#ports.sampler.size;
@@ -86,7 +90,7 @@ export class GossipTargets {
     return chosen;
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved {
     return saveState(this);
   }

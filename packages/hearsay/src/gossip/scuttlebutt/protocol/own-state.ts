@@ -1,9 +1,9 @@
 /**
- * The keys that this node owns, and its generation.
+ * Manages the keys that this node owns, and its generation.
  *
- *     set · delete ──▶ write ──▶ table ──▶ event for the application
- *     a key's TTL expires  ──▶ write, as deleted
- *     another node has versions that this one never wrote ──▶ a new generation, with the same keys
+ *     set · delete         ──▶ write ──▶ table ──▶ event for the application
+ *     a key's TTL expires  ──▶ write a tombstone
+ *     a peer has versions that this process never wrote ──▶ a new generation, with the same keys
  * @module
  */
 import { assertNever, later, NEVER } from "../../../core/kernel/index.ts";
@@ -22,7 +22,7 @@ type Write = Exclude<StateCommand, { readonly type: "seeds" }>;
 export interface OwnStateOptions {
   /** The name of this node. */
   readonly name: string;
-  /** Seconds since 1970 at boot: our first generation. */
+  /** The start time of the process in seconds since 1970, which is the node's first generation. */
   readonly epoch: number;
   readonly table: StateTable;
   readonly reporter: StateReporter;
@@ -30,12 +30,15 @@ export interface OwnStateOptions {
 }
 
 /**
- * The largest generation of a member's state, in seconds since 1970, which is in the year 2098. The
- * limit does not depend on this node's clock, so that members with a wrong clock can have state,
- * too. A larger generation is refused (`incredibleState`).
+ * The largest generation of a member's state. Generations are seconds since 1970, so the limit
+ * corresponds to the year 2098. It does not depend on this node's clock, so that members with a
+ * wrong clock can have state, too. A larger generation is rejected (`incredibleState`).
  */
 export const MAX_GENERATION = 4_060_000_000;
-/** Generations that stay free if the clock is beyond that year. More than a node ever restarts. */
+/**
+ * The number of generations that stay available if the clock is past `MAX_GENERATION`. No node
+ * restarts this often.
+ */
 const MANY_RUNS = 1_000_000;
 /**
  * No owner can reach a greater version by writing: 2⁴⁸ takes nine years at a million writes a
@@ -50,7 +53,7 @@ export class OwnState {
   readonly #config: StateConfig;
   private generation: number;
   private defendedAt: Instant = -Infinity as Instant;
-  /** The versions of this run begin after this one. */
+  /** The versions of this process begin after this number. */
   private firstVersion = 0;
 
   constructor({ name, epoch, table, reporter, config }: OwnStateOptions) {
@@ -67,13 +70,14 @@ export class OwnState {
   }
 
   /**
-   * The limit that this write would exceed, if any. Tombstones, and keys that have expired by
-   * `now`, do not count.
+   * Returns the limit that this write would exceed, if any. Tombstones, and keys that have expired
+   * by `now`, do not count.
    */
   refusal(key: string, value: Uint8Array, now: number = -Infinity): Refusal | undefined {
     const own = this.#table.get(this.#name);
     let { keys = 0, bytes = 0 } = own?.deleted ?? {};
-    // The timer that deletes them is late on a busy machine.
+    // Discount expired keys here, because the timer that deletes them can be late on a busy
+    // machine.
     if (own !== undefined && now >= this.#reporter.expiryAt) {
       for (const entry of own.entries.values()) {
         if (now < entry.expiresAt || entry.key === key) continue;
@@ -84,7 +88,10 @@ export class OwnState {
     return this.#overflow(key, value, keys, bytes);
   }
 
-  /** Which limit this key would exceed if so many deletions were forgotten. */
+  /**
+   * Returns the limit that this write would exceed if tombstones with the given number of keys and
+   * bytes were removed first.
+   */
   #overflow(
     key: string,
     value: Uint8Array,
@@ -94,7 +101,7 @@ export class OwnState {
     const own = this.#table.get(this.#name);
     const { maxKeys, maxOwnerBytes } = this.#config;
     const known = own?.entries.get(key);
-    // A deleted one is among the forgotten.
+    // If the key is a tombstone, it is among the removed tombstones, so it counts as a new key.
     const before = known?.value === undefined && forgottenKeys > 0 ? undefined : known;
     const size = (own?.entries.size ?? 0) - forgottenKeys;
     if (before === undefined && size >= maxKeys) return "tooManyKeys";
@@ -103,7 +110,7 @@ export class OwnState {
     return bytes - old + entryBytes({ key, value }) > maxOwnerBytes ? "stateTooLarge" : undefined;
   }
 
-  /** Forgets deletions early, as far as this key needs their room. */
+  /** Removes tombstones early until this write fits within the limits. */
   #makeRoom(key: string, value: Uint8Array): void {
     while (this.#overflow(key, value, 0, 0) !== undefined) {
       const state = this.#table.get(this.#name);
@@ -160,7 +167,7 @@ export class OwnState {
   defend({ generation: theirs }: StateDigest, now: Instant, effects: Effects): void {
     if (now < later(this.defendedAt, this.#config.intervalMs)) return;
     this.defendedAt = now;
-    // With the same generation, peers would mix the keys of both runs.
+    // With the same generation, peers would mix the keys of both processes.
     if (theirs >= this.generation) this.generation = theirs + 1;
     const generation = this.generation;
     this.#table.change(this.#name, generation, (state) => state.moveTo(generation, now));

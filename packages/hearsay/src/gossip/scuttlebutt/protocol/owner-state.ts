@@ -1,16 +1,18 @@
 /**
- * The keys of one owner, in the order of their versions: what Scuttlebutt reconciles.
+ * The keys of one owner, in the order of their versions. This is the data that Scuttlebutt
+ * reconciles.
  *
  *     version   1     2     3     4     5     6     7        version = 7, the newest
  *               ·    zone   ·     ·   ✝ip    ·    load       · overwritten; ✝ tombstone
  *                                 floor                      tombstones up to here were collected
  *
- * Each write takes the next version, and each key has the version of its last write. So a node that
- * has the state up to version v lacks exactly the keys with greater versions, and a delta that ends
- * early leaves out only the newest. That is the invariant of Scuttlebutt.
+ * Each write takes the next version, and each key has the version of its last write. A node that
+ * has the state up to version v therefore lacks exactly the keys with greater versions, and a
+ * truncated delta omits only the newest keys. That is the invariant of Scuttlebutt.
  *
- * A deletion is a tombstone. The floor is the version of the last tombstone that was collected. A
- * node below the floor may still have deleted keys, so it gets the whole state.
+ * A deletion is stored as a tombstone. The floor is the version of the last tombstone that was
+ * garbage-collected. A node whose version is below the floor may still hold keys that were deleted,
+ * so it gets the whole state.
  * @see van Renesse, Dumitriu, Gough, Thomas 2008, Efficient reconciliation and flow control for
  * anti-entropy protocols
  * @module
@@ -25,11 +27,11 @@ import type { DeltaEntry, OwnerDelta } from "./wire.ts";
 export interface StateEntry {
   readonly key: string;
   readonly version: number;
-  /** `undefined` for a tombstone. */
+  /** The value, or `undefined` for a tombstone. */
   readonly value: Uint8Array | undefined;
-  /** When the key expires, by this node's clock. */
+  /** The time at which the key expires, on this node's clock. */
   readonly expiresAt: Instant;
-  /** When the entry was last updated, by this node's clock. */
+  /** The time at which the entry was last updated, on this node's clock. */
   readonly since: Instant;
 }
 
@@ -43,8 +45,8 @@ export interface KeyChange {
 export type DeltaRefusal = "staleDelta" | "gapInDelta" | "disorderedDelta" | "ownerTooLarge";
 
 /**
- * What a key takes beside its own bytes and those of its value. A round figure for its version and
- * times.
+ * The overhead of an entry in addition to its key and value. It is a round figure for the version
+ * and the timestamps.
  */
 const ENTRY_BYTES = 32;
 
@@ -79,7 +81,7 @@ export class OwnerState {
     return newer;
   }
 
-  /** Whether a node at `version` may have keys whose deletion is forgotten. */
+  /** Whether a node at `version` may still hold deleted keys whose tombstones were removed. */
   needsWholeState(version: number): boolean {
     return version > 0 && version < this.floor;
   }
@@ -93,7 +95,7 @@ export class OwnerState {
     this.floor = version;
   }
 
-  /** A write by the owner; `undefined` deletes. */
+  /** Applies a write by the owner. A value of `undefined` deletes the key. */
   write(key: string, value: Uint8Array | undefined, expiresAt: Instant, now: Instant): KeyChange {
     const before = this.entries.get(key);
     const after = { key, version: ++this.version, value, expiresAt, since: now };
@@ -109,7 +111,8 @@ export class OwnerState {
   }
 
   /**
-   * Removes the older half of the owner's tombstones to make room. Returns false if there are none.
+   * Removes the older half of the owner's tombstones to free capacity. Returns false if there are
+   * no tombstones.
    */
   forgetHalf(): boolean {
     let left = Math.ceil(this.deleted.keys / 2);
@@ -126,7 +129,7 @@ export class OwnerState {
     }
     if (floor === 0) return false;
     this.floor = floor;
-    // A version of its own, so that others notice the change.
+    // Increment the version, so that other nodes notice the new floor.
     this.version++;
     return true;
   }
@@ -141,19 +144,20 @@ export class OwnerState {
     for (const { key, value, expiresAt } of all) {
       if (value !== undefined) this.write(key, value, expiresAt, now);
     }
-    // So that others notice it, even without a key.
+    // Increment the version, so that other nodes notice the new generation even if it has no keys.
     this.version++;
   }
 
-  /** Merges a received delta; returns the changes, or why there are none. */
+  /** Merges a received delta. Returns the changed keys, or the reason why the delta was refused. */
   apply(delta: OwnerDelta, limits: StateConfig, now: Instant): KeyChange[] | DeltaRefusal {
     const isNewRun = delta.generation > this.generation;
     const known = isNewRun ? 0 : this.version;
     if (delta.generation < this.generation || delta.upTo <= known) return "staleDelta";
     if (delta.from > known) return "gapInDelta";
     if (!isOrdered(delta)) return "disorderedDelta";
-    // A delta for a node without any state lists all present keys: keys that came meanwhile from
-    // others may have been deleted, and the deletion forgotten.
+    // A delta for a node without any state lists all current keys, so it replaces the local keys.
+    // Keys that arrived from other nodes in the meantime may have been deleted, and their
+    // tombstones removed.
     const isOutrun = delta.from === 0 && known < delta.floor;
     const replaces = isNewRun || delta.whole || isOutrun;
     const received = replaces
@@ -183,7 +187,7 @@ export class OwnerState {
     return changes;
   }
 
-  /** All previous keys, for a caller that replaces them with the present ones. */
+  /** Removes all entries and returns them, so that the caller can replace them. */
   private clear(): Map<string, StateEntry> {
     const old = new Map(this.entries);
     this.entries.clear();
@@ -192,7 +196,10 @@ export class OwnerState {
     return old;
   }
 
-  /** A node that has everything up to the floor needs no memory of deletions up to there. */
+  /**
+   * Raises the floor and drops the tombstones up to it. A node that has all versions up to the
+   * floor does not need these tombstones.
+   */
   private raiseFloor(floor: number): void {
     if (floor <= this.floor || floor > this.version) return;
     this.floor = floor;
@@ -211,7 +218,7 @@ export class OwnerState {
     let bytes = replaces ? 0 : this.bytes;
     let count = replaces ? 0 : this.entries.size;
     for (const entry of replaces ? [] : this.entries.values()) {
-      // These deletions are forgotten with the delta.
+      // These tombstones do not count, because applying the delta removes them.
       if (entry.version > floor) break;
       if (entry.value !== undefined) continue;
       count--;
@@ -255,7 +262,10 @@ export function entryBytes({ key, value }: Pick<StateEntry, "key" | "value">): n
   return ENTRY_BYTES + utf8Size(key) + (value?.length ?? 0);
 }
 
-/** Whether versions rise, no key comes twice, and all is within the delta's range. */
+/**
+ * Whether the versions increase, no key occurs twice, and all versions are within the delta's
+ * range.
+ */
 function isOrdered({ from, upTo, entries, whole }: OwnerDelta): boolean {
   let last = whole ? 0 : from;
   const keys = new Set<string>();
@@ -267,7 +277,10 @@ function isOrdered({ from, upTo, entries, whole }: OwnerDelta): boolean {
   return true;
 }
 
-/** FNV-1a over the UTF-16 units, then mixed: owners are spread over 32 bits. */
+/**
+ * Hashes a name with FNV-1a over its UTF-16 code units, and mixes the result so that owners are
+ * spread over all 32 bits.
+ */
 export function hashOf(name: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);

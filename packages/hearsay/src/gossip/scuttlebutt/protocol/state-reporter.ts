@@ -1,5 +1,5 @@
 /**
- * Reports changes of keys to the application, and knows when the next of them expires.
+ * Reports changed keys to the application, and tracks when the next key expires.
  * @module
  */
 import { earlier, NEVER } from "../../../core/kernel/index.ts";
@@ -14,7 +14,7 @@ type Effects = TenantEffects<StateMessage>;
 export class StateReporter {
   readonly #self: string;
   readonly #table: StateTable;
-  /** When the next key expires. It can be too early, if that key was overwritten. */
+  /** The time at which the next key expires. It can be too early if that key was overwritten. */
   expiryAt: Instant = NEVER;
 
   constructor(self: string, table: StateTable) {
@@ -37,7 +37,7 @@ export class StateReporter {
       if (after !== undefined && value !== undefined) {
         this.expiryAt = earlier(this.expiryAt, after.expiresAt);
       }
-      // Keys that had expired before were reported then.
+      // A key that had already expired was reported as removed when it expired.
       const had = before?.value !== undefined && (before.expiresAt > at || why === "expired");
       if (value === undefined && !had) continue;
       const hasExpired = why === "deleted" && after !== undefined && after.expiresAt !== NEVER;
@@ -77,12 +77,12 @@ export class StateReporter {
   }
 }
 
-/** Reports all keys of a member that has returned, as if they had just been set. */
+/** Returns changes that report all keys of a returning member as if they had just been set. */
 export function reread({ entries }: OwnerState): KeyChange[] {
   return [...entries.values()].map((after) => ({ before: undefined, after }));
 }
 
-/** Reports all keys of a member that is gone as removed. */
+/** Returns changes that report all keys of a departed member as removed. */
 export function lostKeys({ entries }: OwnerState): KeyChange[] {
   return [...entries.values()].map((before) => ({ before, after: undefined }));
 }

@@ -3,7 +3,7 @@
  * join.
  *
  *     dialer  ── pull: all digests ──▶  acceptor
- *             ◀── ack2: what it lacks, in pieces, with back-pressure
+ *             ◀── ack2: the state that the dialer lacks, in pieces, with back-pressure
  *
  * A node has at most one outgoing stream at a time, and serves a few incoming streams.
  * @module
@@ -20,19 +20,24 @@ import { STATE_ACK2, PULL } from "./wire.ts";
 import type { StateAck2, StateDigest, OwnerDelta, StateMessage } from "./wire.ts";
 
 /**
- * Streams of state answered at the same time. More are refused (`tooManyStateStreams`), and
- * requested again. Many joins at once must not overload one node.
+ * The number of state streams that a node serves at the same time, so that many concurrent joins do
+ * not overload it. Further streams are refused (`tooManyStateStreams`), and their requesters try
+ * again.
  */
 const MAX_ANSWERED = 4;
-/** Ms from the end of a stream to the next that we dial. One default interval. */
+/**
+ * The pause between the end of an outgoing stream and the next dial. It equals the default gossip
+ * interval.
+ */
 const PAUSE_MS = 1000;
 /**
- * Bytes of one piece of an answer, about: an owner's whole state goes in one. One read of a socket.
+ * The approximate size of one piece of a response, which equals one read from a socket. An owner's
+ * whole state is never split, so a piece can be larger.
  */
 const PIECE_BYTES = 65_536;
 /**
- * Bytes of a request on a stream: the digests of 65,536 owners. With more, the stream ends
- * (`malformedStateStream`).
+ * The size of a request on a state stream, which is enough for the digests of 65,536 owners. A
+ * larger request aborts the stream (`malformedStateStream`).
  */
 const MAX_REQUEST_BYTES = 4 << 20;
 
@@ -42,9 +47,11 @@ type DeltaHandler = (deltas: readonly OwnerDelta[], now: Instant, effects: Effec
 
 interface Answering {
   readonly inbox: FrameInbox;
-  /** The versions of the peer with what is still to be sent; `undefined` before its request. */
+  /**
+   * The peer's versions of the owners that remain to be sent, or `undefined` before its request.
+   */
   lags: StateDigest[] | undefined;
-  /** The rest of the owner that is being sent. */
+  /** The remaining pieces of the owner whose state is being sent. */
   pieces: OwnerDelta[][];
 }
 
@@ -165,7 +172,10 @@ function newAnswering(): Answering {
   return { inbox: new FrameInbox(), lags: undefined, pieces: [] };
 }
 
-/** The peer's digest. A stream keeps this and not the state, which may be deleted meanwhile. */
+/**
+ * Returns the peer's digest of an owner. A stream stores the digest and not the state, because the
+ * state may be deleted in the meantime.
+ */
 function peerDigestOf({ state: { owner, generation }, from }: PeerLag): StateDigest {
   return { owner, generation, version: from };
 }

@@ -1,15 +1,18 @@
 /**
  * The known state of all owners, and its digests.
  *
- *     ring      owners in the order of their hashes, live members only
+ *     ring      the live owners, sorted by the hash of their names
  *
  *               0 ├──a─f──┼─c─────┼──────e┼─b──d──┤ 2³²
- *     sums          part 0   part 1  part 2  part 3      all (owner, generation, version) of a part, mixed into 32 bits
+ *     sums          part 0   part 1  part 2  part 3
  *
+ * The sum of a part is a 32-bit checksum over the owner, generation and version of all its owners.
  * Two nodes with equal sums have the same state; where the sums differ, the nodes compare the
- * digests of that part. The state of a failed member is neither sent nor accepted, so that it
- * cannot return from a node that learns of the failure late. It is kept, in case the member proves
- * to be alive.
+ * digests of that part.
+ *
+ * The state of a failed member is neither sent nor accepted, so that a node that learns of the
+ * failure late cannot reintroduce it. The state is still kept, in case the member proves to be
+ * alive.
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
@@ -23,25 +26,30 @@ export interface DigestPart {
   readonly digests: readonly StateDigest[];
 }
 
-/** The aim for the owners in one part. Their digests take a small share of a packet. */
+/**
+ * The target number of owners in one part, so that their digests take a small share of a packet.
+ */
 const OWNERS_A_PART = 8;
 const LARGEST_HASH = 0xffff_ffff;
 const TWO_32 = 0x1_0000_0000;
 
 export class StateTable {
   readonly owners: Map<string, OwnerState> = new LazyMap();
-  /** Members whose state is sent and accepted. */
+  /** The members whose state is sent and accepted. */
   private readonly live = new Set<string>();
-  /** Owners that are live, by hash. */
+  /** The live owners, sorted by hash. */
   private readonly ring: OwnerState[] = [];
   private readonly partSums = new Uint32Array(MAX_PARTS);
-  /** Owners that have changed lately, the latest last, and in how many exchanges they are still to be named. */
+  /**
+   * The recently changed ("hot") owners, with the latest change last. Each maps to the number of
+   * exchanges that must still include its digest.
+   */
   private readonly hot = new LazyMap<OwnerState, number>();
-  /** Where the rotating part goes on. */
+  /** The hash at which the next `rotatingPart` begins. */
   private cursor = 0;
   bytes = 0;
 
-  /** Owners whose state is sent. */
+  /** The number of owners whose state is sent. */
   get size(): number {
     return this.ring.length;
   }
@@ -54,7 +62,7 @@ export class StateTable {
     return this.live.has(member);
   }
 
-  /** The state of a live member, if it has any that is known. */
+  /** Returns the state of a live member, or `undefined` if this node knows no state for it. */
   get(owner: string): OwnerState | undefined {
     return this.live.has(owner) ? this.owners.get(owner) : undefined;
   }
@@ -74,7 +82,7 @@ export class StateTable {
   dismiss(member: string, keep: boolean): OwnerState | undefined {
     const state = this.owners.get(member);
     const wasLive = this.live.has(member);
-    // Before it stops being live. Otherwise its hash would stay in the sums.
+    // Do this while the member is still live. Otherwise, its hash would stay in the sums.
     if (wasLive && state !== undefined) this.#leave(state);
     this.live.delete(member);
     if (state === undefined) return undefined;
@@ -114,8 +122,8 @@ export class StateTable {
   }
 
   /**
-   * The digests of recently changed ("hot") owners that fit into `room`, latest first. Each is sent
-   * a limited number of times.
+   * Returns the digests of recently changed ("hot") owners that fit into `room` bytes, starting
+   * with the latest change. Each digest is sent a limited number of times.
    */
   hotDigests(room: number): StateDigest[] {
     const digests: StateDigest[] = [];
@@ -131,21 +139,22 @@ export class StateTable {
   }
 
   /**
-   * Decrements the remaining sends of all hot owners, because all were sent or there is no peer.
+   * Decrements the remaining sends of all hot owners. This is used when all of them were sent, or
+   * when there is no peer to send them to.
    */
   cool(): void {
     for (const state of this.hot.keys()) this.#coolOne(state);
   }
 
   /**
-   * The next owners in the ring that fit into `room`, at most `count`. Successive calls cover all
-   * owners.
+   * Returns the digests of the next owners in the ring: at most `count`, and at most `room` bytes.
+   * Successive calls cover all owners.
    */
   rotatingPart(room: number, count: number): DigestPart {
     return this.#part([[this.cursor, LARGEST_HASH]], room, count);
   }
 
-  /** All owners, split into parts that each fit into `room`. */
+  /** Returns the digests of all owners, split into parts of at most `room` bytes. */
   allParts(room: number): DigestPart[] {
     const parts: DigestPart[] = [];
     this.cursor = 0;
@@ -159,8 +168,8 @@ export class StateTable {
   }
 
   /**
-   * The digests of the parts whose checksums differ from these, up to `room`. Differences that the
-   * given digests explain are omitted.
+   * Returns the digests of the parts whose checksums differ from a peer's `sums`, up to `room`
+   * bytes. Differences that the `named` digests already explain are omitted.
    */
   unexplained(sums: Uint8Array, named: readonly StateDigest[], room: number): DigestPart {
     const parts = sums.length / 4;
@@ -173,7 +182,7 @@ export class StateTable {
       const state = this.owners.get(digest.owner);
       const hash = state?.hash ?? hashOf(digest.owner);
       const part = Math.floor(hash / width);
-      // As if this node had the named state.
+      // Compute the checksum as if this node had the version in the peer's digest.
       if (state !== undefined && this.live.has(digest.owner)) {
         ours[part] = (ours[part] as number) ^ mark(hash, state);
       }
@@ -184,7 +193,8 @@ export class StateTable {
       if (ours[i] !== readSum(sums, i)) differing.push([i * width, (i + 1) * width - 1]);
     }
     if (differing.length === 0) return { ranges: [], digests: [] };
-    // Those behind the cursor first, so that each gets its turn where they do not all fit.
+    // Start with the parts after the cursor, so that every part is eventually sent even if they do
+    // not all fit.
     const next = differing.findIndex(([low]) => low >= this.cursor);
     const turned = [
       ...differing.slice(Math.max(0, next)),
@@ -193,7 +203,7 @@ export class StateTable {
     return this.#part(turned, room, Infinity);
   }
 
-  /** Owners in the ranges, which are pairs of hashes, that are not among `named`. */
+  /** Returns the owners in `ranges`, which are pairs of hashes, that are not in `named`. */
   unnamed(ranges: readonly number[], named: ReadonlySet<string>): Set<OwnerState> {
     const unnamed = new Set<OwnerState>();
     for (let i = 0; i + 1 < ranges.length; i += 2) {
@@ -207,7 +217,7 @@ export class StateTable {
     return unnamed;
   }
 
-  /** The digests of as much of the ranges as fits; the cursor is left behind it. */
+  /** Returns as many digests from the ranges as fit, and moves the cursor past them. */
   #part(ranges: readonly (readonly [number, number])[], room: number, count: number): DigestPart {
     const covered: number[] = [];
     const digests: StateDigest[] = [];
@@ -221,8 +231,8 @@ export class StateTable {
         const digest = digestOf(state);
         left -= digestSize(digest);
         if (left < 0 || digests.length >= count) {
-          // Not below `low`, or an attacker who chooses names with the same hash could keep the
-          // loop running.
+          // The end must not be below `low`. Otherwise, an attacker who chooses names with the same
+          // hash could keep the caller's loop running.
           end = Math.max(low, state.hash - 1);
           break;
         }
@@ -248,8 +258,8 @@ export class StateTable {
   }
 
   /**
-   * Marks an owner as hot for 3 + log₂ n exchanges: push gossip needs about log₂ n rounds, and 3 is
-   * our margin.
+   * Marks an owner as hot for 3 + log₂ n exchanges. Push gossip needs about log₂ n rounds, and the
+   * 3 is a safety margin.
    */
   #heat(state: OwnerState): void {
     if (!this.live.has(state.owner)) return;
@@ -263,7 +273,7 @@ export class StateTable {
     else this.hot.delete(state);
   }
 
-  /** Adds the state to its sum, or removes it again: XOR is its own inverse. */
+  /** Adds the state to the sum of its part, or removes it again, because XOR is its own inverse. */
   #mix(state: OwnerState): void {
     if (!this.live.has(state.owner) || !this.owners.has(state.owner)) return;
     const part = state.hash >>> 26;
@@ -280,7 +290,7 @@ export class StateTable {
     return sums;
   }
 
-  /** The first in the ring with this hash or a greater one. */
+  /** Returns the index of the first owner in the ring whose hash is at least `hash`. */
   #indexOf(hash: number): number {
     let low = 0;
     let high = this.ring.length;
@@ -293,14 +303,14 @@ export class StateTable {
   }
 }
 
-/** Two hashes of five bytes on the wire. */
+/** On the wire, a range is two hashes of five bytes each. */
 const RANGE_BYTES = 10;
 
 export function digestOf({ owner, generation, version }: OwnerState): StateDigest {
   return { owner, generation, version };
 }
 
-/** Positive if `a` has a newer state of the owner than `b`. */
+/** Returns a positive number if `a` is a newer version of an owner's state than `b`. */
 export function compareDigests(
   a: Pick<StateDigest, "generation" | "version">,
   b: Pick<StateDigest, "generation" | "version">,
@@ -324,7 +334,7 @@ function readSum(sums: Uint8Array, i: number): number {
   return sum >>> 0;
 }
 
-/** Binary digits of a count: its logarithm, rounded up. */
+/** Returns the number of binary digits of a count, which approximates its base-2 logarithm. */
 function bitsOf(count: number): number {
   return 32 - Math.clz32(count);
 }

@@ -1,18 +1,20 @@
 /**
- * Scuttlebutt: per-member state, reconciled by three-way exchanges.
+ * Scuttlebutt: per-member state, reconciled by three-way exchanges. Every `intervalMs`, a node `a`
+ * starts an exchange with a peer `b`:
  *
- *     every intervalMs      a   syn    ──▶  b     sums of my digests, and the digests of what has changed lately
- *                           a   ◀── ack     b     what you lack · what I lack · digests of where else we differ
- *                           a   ack2   ──▶  b     what you lack · what I lack of where else we differ
- *                           a  (◀── ack2)   b     those keys
+ *     a   syn    ──▶  b     a's checksums, and the digests of recently changed owners
+ *     a   ◀── ack     b     the keys that a lacks, b's requests, and digests of other differences
+ *     a   ack2   ──▶  b     the keys that b lacks, and a's requests for those other differences
+ *     a  (◀── ack2)   b     the keys that a has requested
  *
  * Guarantee: eventual consistency, with each owner's writes applied in order. A node's copy of an
- * owner's state is the state at some version, without keys that were overwritten since: keys left
- * out of a delta have greater versions than all keys in it. Connected members converge.
+ * owner's state is the state at some version, minus the keys that were overwritten since. This
+ * holds because keys omitted from a delta have greater versions than all keys in it. Connected
+ * members converge.
  *
- * A node's state lives as long as its member: others send and accept it while membership considers
- * the member alive or suspect. The generation distinguishes a member's successive processes.
- * Without state, nothing is sent.
+ * A member's state lives as long as the member: other nodes send and accept the state while the
+ * membership protocol considers the member alive or suspect. The generation distinguishes a
+ * member's successive processes. If no member has state, nothing is sent.
  * @see van Renesse et al. 2008 (Scuttlebutt); Lakshman, Malik 2010 (Cassandra)
  * @module
  */
@@ -68,18 +70,20 @@ export interface ThreeWayExchangeOptions {
   readonly epoch: number;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
-  /** Live members that run this protocol. */
+  /** Samples the live members that run this protocol. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<StateConfig>;
 }
 
-/** A key as a program reads it. */
+/** A key with its version and value, as the application reads it. */
 export type StateRow = Pick<StateEntry, "key" | "version"> & { readonly value: Uint8Array };
 
 type Effects = TenantEffects<StateMessage>;
 
-/** Makes a message of deltas; the first also carries the other fields. */
+/**
+ * Builds a reply that contains deltas. Only the first packet of a reply carries the other fields.
+ */
 type ReplyMaker = (
   deltas: readonly OwnerDelta[],
   stream: boolean,
@@ -87,17 +91,17 @@ type ReplyMaker = (
 ) => StateAck | StateAck2;
 
 /**
- * Exchanges that a node answers between two of its own exchanges. More are not answered
- * (`tooManyExchanges`). On average, only a few arrive.
+ * The number of exchanges that a node answers between two of its own exchanges. Further exchanges
+ * are not answered (`tooManyExchanges`). On average, only a few arrive.
  */
 const MAX_ANSWERS = 256;
 /**
- * Owners that each syn lists in rotation, and their bytes. This finds differences that a collision
- * of sums hides. A tenth of a packet.
+ * The number of digests that each syn lists in rotation, and the bytes reserved for them, which are
+ * about a tenth of a packet. The rotation finds differences that a checksum collision hides.
  */
 const ROTATING_DIGESTS = 4;
 const ROTATING_BYTES = 128;
-/** Bytes of a syn or an ack without its contents. Rounded up from the wire format. */
+/** The sizes of an empty syn and an empty ack in the wire format, rounded up. */
 const SYN_BYTES = 24;
 const ACK_BYTES = 32;
 
@@ -117,7 +121,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   private readonly own: OwnState;
   private readonly targets: GossipTargets;
   private readonly streams: StateStreams;
-  /** Messages that were answered since this node last began a round. */
+  /** The number of messages answered since this node last began a round. */
   private answers = 0;
   private roundAt: Instant = NEVER;
 
@@ -149,23 +153,23 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     return earlier(this.roundAt, this.reporter.expiryAt);
   }
 
-  /** Owners whose state is known, and the bytes of all. */
+  /** The number of owners whose state is known, and the total size of all state in bytes. */
   get size(): { readonly owners: number; readonly bytes: number } {
     return { owners: this.table.size, bytes: this.table.bytes };
   }
 
-  /** The digest of each owner. */
+  /** Returns the digest of each owner. */
   digests(): StateDigest[] {
     return this.table.allDigests();
   }
 
-  /** The digest of a live member's state, if any is known. */
+  /** Returns the digest of a live member's state, or `undefined` if no state is known. */
   standing(owner: string): StateDigest | undefined {
     const state = this.table.get(owner);
     return state && digestOf(state);
   }
 
-  /** The keys of a live member, in the order of their writes. */
+  /** Returns the keys of a live member, in the order in which they were written. */
   of(member: string, now: Instant): StateRow[] {
     const rows: StateRow[] = [];
     for (const { key, version, value, expiresAt } of this.table.get(member)?.entries.values() ??
@@ -175,7 +179,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     return rows;
   }
 
-  /** One key of a live member. */
+  /** Returns the value of one key of a live member. */
   get(member: string, key: string, now: Instant): Uint8Array | undefined {
     const entry = this.table.get(member)?.entries.get(key);
     return entry !== undefined && now < entry.expiresAt ? entry.value : undefined;
@@ -204,8 +208,8 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     effects: Effects,
   ): void {
     const { streams } = this;
-    // Also before a delta: after the owner's tombstone has replaced a key, a late timeout would not
-    // find it.
+    // Also expire keys before applying a delta. Once the owner's tombstone has replaced a key, a
+    // late timeout would no longer find the key.
     const isRead = input.type === "timeout" || input.type === "message" || input.type === "chunk";
     if (isRead && now >= this.reporter.expiryAt) this.own.expire(now, effects);
     switch (input.type) {
@@ -242,7 +246,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     this.#scheduleRound(now, rng);
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved {
     return saveState(this);
   }
@@ -253,8 +257,8 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   }
 
   /**
-   * Without any state there is no timer; after a change, a node does not wait for the end of the
-   * interval.
+   * Schedules the next round. The timer is off while there is no state. After a change, the node
+   * does not wait for the end of the normal interval.
    */
   #scheduleRound(now: Instant, rng: Rng): void {
     if (this.table.size === 0) {
@@ -277,7 +281,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const first = this.targets.live(rng);
     if (first !== undefined) this.#begin(first, effects);
     else this.table.cool();
-    // Eager rounds do not contact dead members and seeds more often.
+    // Skip dead members and seeds in eager rounds, so that they are not contacted more often.
     if (!toDeadAndSeeds || (isEager && first !== undefined)) return;
     for (const peer of this.targets.others(first, rng)) this.#begin(peer, effects);
   }
@@ -292,7 +296,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
       if (kept !== undefined) this.reporter.report(member, reread(kept), "deleted", now, effects);
       return;
     }
-    // It is up at another address already, or will be at once.
+    // A member that has moved is already up at another address, or is about to be.
     if (member === this.#self || signal.reason === "moved") return;
     const failed = signal.reason === "failed";
     if (failed) this.targets.died(peer);
@@ -346,7 +350,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const room = this.#config.packetBytes - ACK_BYTES;
     const { fitting, left } = fit(wants, room);
     const elsewhere = sums && this.table.unexplained(sums, digests, left);
-    // The peer already has everything, so the hot owners cool down.
+    // The peer already has everything, so count this exchange as a send for all hot owners.
     if (lags.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.table.cool();
     this.#sendReplies(from, lags, now, effects, (deltas, stream, isFirst) => ({
       type: "ack",
@@ -386,7 +390,9 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     });
   }
 
-  /** Sends the pending data, within the budget; nothing if there is none. */
+  /**
+   * Sends the data that a peer lacks, within the budget. Sends nothing if the reply would be empty.
+   */
   #sendReplies(
     to: PeerId,
     lags: readonly PeerLag[],
@@ -401,14 +407,17 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const { packets, stream } = packDeltas(lags, config, config.packetBytes - size, now);
     if (packets.length === 0 && (!isEmpty || stream)) packets.push([]);
     for (const [i, deltas] of packets.entries()) {
-      // The first packet had no room for a delta, and there is nothing else in it.
+      // Skip the first packet if no delta fitted into it and it carries nothing else.
       if (i === 0 && deltas.length === 0 && isEmpty && packets.length > 1) continue;
       const isLast = i === packets.length - 1;
       effects.send(to, make(deltas, stream && isLast, i === 0));
     }
   }
 
-  /** What this node lacks and a peer has, as far as it is credible; not the own state. */
+  /**
+   * Returns requests for the newer state that a peer has. Implausible digests are dropped, and a
+   * newer version of this node's own state starts a new generation instead.
+   */
   #credibleWants(ahead: readonly StateDigest[], now: Instant, effects: Effects): StateDigest[] {
     const wants: StateDigest[] = [];
     for (const digest of ahead) {
@@ -423,7 +432,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const { maxBytes } = this.#config;
     for (const delta of deltas) {
       const { owner, generation, upTo } = delta;
-      // Membership does not know it yet, or knows that it is gone.
+      // Skip this node's own state, and owners that membership does not know yet or considers gone.
       if (owner === this.#self || !this.table.isLive(owner)) continue;
       if (!this.own.isCredible({ owner, generation, version: upTo })) {
         effects.drop("incredibleState");
@@ -443,7 +452,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   }
 }
 
-/** As many digests as there is room for, and what room is left. */
+/** Returns the digests that fit into the given number of bytes, and the number of bytes left. */
 function fit(
   digests: readonly StateDigest[],
   room: number,

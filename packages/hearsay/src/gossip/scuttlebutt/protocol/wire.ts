@@ -3,15 +3,15 @@
  * an inclusive pair of owner hashes, within which the message lists all digests that the sender
  * has.
  *
- *     08 73 01 [sums, ranges, digests]                      syn     my digests
- *     08 73 02 [ranges, digests, wants, deltas, stream]     ack     what you lack, what I lack, and my digests
- *     08 73 03 [wants, deltas, stream]                      ack2    what you want, and what I want of that
- *     08 73 04 [digests]                                    pull    on a stream: all that I have; replied to by ack2s
+ *     08 73 01 [sums, ranges, digests]                    syn    the initiator's digests
+ *     08 73 02 [ranges, digests, wants, deltas, stream]   ack    deltas, requests and digests
+ *     08 73 03 [wants, deltas, stream]                    ack2   deltas and further requests
+ *     08 73 04 [digests]                                  pull   all digests, on a stream
  *
  *     delta   [owner, generation, from, upTo, floor, whole, [[key, version, ttl, value], …]]
  *
- * A value that is nil is a deletion; a ttl of 0 means no expiry. On a stream each message has its
- * length in front, in four bytes.
+ * A `pull` is answered with `ack2` messages. A nil value is a deletion, and a ttl of 0 means no
+ * expiry. On a stream, each message is prefixed with its length in four bytes.
  * @module
  */
 import {
@@ -42,14 +42,15 @@ export interface DeltaEntry {
   readonly key: string;
   readonly version: number;
   /**
-   * The remaining time to live in ms; 0 for no expiry. A tombstone has 1 if the key has expired.
+   * The remaining time to live in milliseconds, or 0 for no expiry. For a tombstone, the value is 1
+   * if the key has expired.
    */
   readonly ttlMs: number;
-  /** `undefined` for a key that was deleted. */
+  /** The value, or `undefined` if the key was deleted. */
   readonly value: Uint8Array | undefined;
 }
 
-/** All that has changed in one owner's state after version `from`, up to and including `upTo`. */
+/** All changes to one owner's state after version `from`, up to and including version `upTo`. */
 export interface OwnerDelta {
   readonly owner: string;
   readonly generation: number;
@@ -57,7 +58,10 @@ export interface OwnerDelta {
   readonly upTo: number;
   /** Tombstones up to this version were garbage-collected. */
   readonly floor: number;
-  /** Whether the delta is the owner's whole state, so that keys that it omits are deleted. */
+  /**
+   * Whether the delta is the owner's whole state. If so, the receiver deletes all keys that it
+   * omits.
+   */
   readonly whole: boolean;
   readonly entries: readonly DeltaEntry[];
 }
@@ -71,18 +75,21 @@ export interface StateSyn extends Message {
   readonly digests: readonly StateDigest[];
 }
 
-/** The second message: what the sender lacks, and what the receiver lacks. */
+/**
+ * The second message of an exchange: requests for the state that the sender lacks, and the deltas
+ * that the receiver lacks.
+ */
 export interface StateAck extends Message {
   readonly type: "ack";
   readonly ranges: readonly number[];
   readonly digests: readonly StateDigest[];
   readonly wants: readonly StateDigest[];
   readonly deltas: readonly OwnerDelta[];
-  /** Whether the rest is too large for packets, and must be requested on a stream. */
+  /** Whether the remaining state is too large for packets, and must be requested on a stream. */
   readonly stream: boolean;
 }
 
-/** The third message: what the receiver asked for. */
+/** The third message of an exchange: the deltas that the receiver has requested. */
 export interface StateAck2 extends Message {
   readonly type: "ack2";
   readonly wants: readonly StateDigest[];
@@ -95,24 +102,27 @@ export interface Pull extends Message {
   readonly digests: readonly StateDigest[];
 }
 
-/** A message of three-way exchanges. */
+/** Any message of a three-way exchange. */
 export type StateMessage = StateSyn | StateAck | StateAck2 | Pull;
 
 /**
- * Groups of members for which checksums are sent, which gives 256 bytes of checksums in a syn. In
- * larger clusters, the groups become larger.
+ * The number of groups of members for which checksums are sent, which gives 256 bytes of checksums
+ * in a syn. In larger clusters, the groups become larger.
  */
 export const MAX_PARTS = 64;
-/** Ranges in a message: two numbers for each part. A message with more is invalid (`tooMany`). */
+/**
+ * The number of range bounds in a message, which is two for each group of members. A message with
+ * more bounds is invalid (`tooMany`).
+ */
 const MAX_RANGES = 128;
 /**
- * Owners in one message. A message with more is invalid (`tooMany`). The limit is far above any
- * real cluster.
+ * The number of owners in one message. A message with more owners is invalid (`tooMany`). The limit
+ * is far above the size of any real cluster.
  */
 export const MAX_DIGESTS = 65_536;
 /**
- * Keys in one message. A message with more is invalid (`tooMany`). The limit is the upper bound of
- * the option `maxKeys`.
+ * The number of keys in one message. A message with more keys is invalid (`tooMany`). The limit is
+ * the upper bound of the option `maxKeys`.
  */
 const MAX_ENTRIES = 65_536;
 /** The upper bound of the option `maxValueBytes`. */
@@ -174,8 +184,8 @@ export function entrySize(entry: DeltaEntry): number {
   return ENTRY.sizeOf(entry);
 }
 
-/** Bytes of a delta without its entries. */
+/** Returns the size of a delta without its entries, in bytes. */
 export function deltaHeadSize(delta: OwnerDelta): number {
-  // The count of entries may take two bytes more than none does.
+  // The header of a non-empty list may take two more bytes than the header of an empty list.
   return DELTA.sizeOf({ ...delta, entries: [] }) + 2;
 }

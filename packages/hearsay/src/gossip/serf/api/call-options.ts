@@ -24,7 +24,7 @@ export interface SerfQueryOptions extends AbortOptions {
    */
   readonly filter?: QueryFilter;
   /**
-   * Milliseconds to wait for responses.
+   * How long to wait for responses, in milliseconds.
    * @default 16 gossip rounds (3.2 s) for up to nine members, and longer in larger clusters
    */
   readonly timeoutMs?: number;
@@ -46,13 +46,13 @@ interface CheckedQueryOptions extends AbortOptions {
 
 export const SERF_QUERY_OPTIONS: OptionTable<CheckedQueryOptions> =
   callOptionTable<CheckedQueryOptions>({
-    // `checkFilter` checks its contents.
+    // `checkFilter` validates the contents of the filter.
     filter: option.rule("an object", (value) => value !== null, {}),
     timeoutMs: option.integer(1, DAY_MS, undefined),
     acks: option.boolean(false),
-    // Serf has one byte for it.
+    // Serf stores the relay factor in one byte.
     relayFactor: option.integer(0, 255, 0),
-    // The wait checks it.
+    // The signal is validated when the query starts to wait on it.
     signal: option.unchecked("an AbortSignal", undefined),
   });
 
@@ -75,7 +75,8 @@ export function checkSerfName(name: unknown): void {
 
 /**
  * Rejects filters that no member could evaluate, so that a query does not wait in vain.
- * @param matcher this node's own; without one, other members may still understand the expression
+ * @param matcher This node's matcher. Without a matcher, every expression is accepted, because
+ * other members may understand it.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkFilter(filter: QueryFilter, matcher: PatternMatcher | undefined): void {
@@ -87,7 +88,7 @@ export function checkFilter(filter: QueryFilter, matcher: PatternMatcher | undef
     throw optionError("filter.nodes", `names of at most ${MAX_NAME_BYTES} bytes`, name);
   }
   const patterns = Object.entries<unknown>(tags);
-  // The names are a filter, too.
+  // The list of names counts as one filter, too.
   if (patterns.length >= MAX_MATCHED_FILTERS) {
     throw optionError("filter.tags", `fewer than ${MAX_MATCHED_FILTERS}`, patterns.length);
   }

@@ -1,8 +1,8 @@
 /**
  * `node.serf`: Serf's events and queries.
  *
- * They reach Serf agents and hearsay nodes alike. Between hearsay nodes, topics and messages do the
- * same with larger payloads, repair and order.
+ * Events and queries reach both Serf agents and hearsay nodes. Between hearsay nodes, topics and
+ * messages serve the same purpose, and add larger payloads, repair and ordering.
  * @see docs/serf.md
  * @module
  */
@@ -54,12 +54,12 @@ type SerfHost = SubsystemHost<
   RunningMachine & { readonly serf: SerfLayer | undefined; dismiss(name: string): void }
 >;
 
-/** A user event, from any member. */
+/** A user event that any member has sent. */
 export interface SerfUserEvent {
   readonly type: "event";
   readonly name: string;
   readonly payload: Uint8Array;
-  /** Lamport time. */
+  /** The Lamport time of the event. */
   readonly ltime: number;
   /**
    * Whether the sender allows receivers to keep only the latest event with this name. It is `false`
@@ -74,7 +74,7 @@ export interface SerfQuestion {
   readonly type: "query";
   readonly name: string;
   readonly payload: Uint8Array;
-  /** Lamport time. */
+  /** The Lamport time of the query. */
   readonly ltime: number;
   /**
    * The name of the member that sent the query. It is empty if the sender is a Serf agent older
@@ -135,9 +135,10 @@ export class NodeSerf implements Subsystem {
   /**
    * Sends a user event to all members, including this node. Delivery is best effort, so a member
    * misses the event during a long partition.
-   * @param name up to 512 bytes together with the payload, as in Serf
-   * @param options with `coalesce`, receivers may delay the event briefly and keep only the latest
-   *   event with this name
+   * @param name The name of the event. The name and the payload together may have up to 512 bytes,
+   * as in Serf.
+   * @param options With `coalesce`, receivers may delay the event briefly and keep only the latest
+   * event with this name.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   event(
@@ -201,7 +202,7 @@ export class NodeSerf implements Subsystem {
       for (const [name, clock] of Object.entries({ members, events, queries })) {
         checkInteger(`clocks.${name}`, clock, 1, MAX_LAMPORT_TIME);
       }
-      // A clock shows the time of what comes next.
+      // A clock holds the time of the next message, so the last handled time is one less.
       const last = { members: members - 1, events: events - 1, queries: queries - 1 };
       await this.#request((id) => ({ type: "resume", id, ...last }));
     });
@@ -251,7 +252,7 @@ export class NodeSerf implements Subsystem {
     return this.#host.need().serf?.isLeaving(name) === true;
   }
 
-  /** The Lamport times of intents, events and queries. */
+  /** The current Lamport times of membership intents (joins and leaves), events and queries. */
   get clocks(): { readonly members: number; readonly events: number; readonly queries: number } {
     return this.#host.need().serf?.clocks ?? { members: 0, events: 0, queries: 0 };
   }
@@ -343,7 +344,7 @@ export class NodeSerf implements Subsystem {
   #deliverQuery(asked: SerfQueryEvent): void {
     if (!asked.name.startsWith(INTERNAL_PREFIX)) return this.#emitter.emit(this.#questionOf(asked));
     const answer = this.keys.answer(asked.name, asked.payload);
-    // A query that has ended meanwhile needs no answer.
+    // Ignore errors, because a query that has ended in the meantime needs no response.
     if (answer !== undefined) this.#respond(asked.key, answer).catch(noop);
   }
 
@@ -377,7 +378,10 @@ export class NodeSerf implements Subsystem {
     return this.#host.request(TENANT, command);
   }
 
-  /** For a command that sends to all members: right after its start, the node may know none yet. */
+  /**
+   * Runs a command that sends to all members. It waits for the first join, because a node that has
+   * just started may not know any members yet.
+   */
   #requestOfAll(command: (id: number) => SerfCommand): Promise<unknown> {
     return this.#host.firstJoin()?.then(() => this.#request(command)) ?? this.#request(command);
   }
@@ -396,7 +400,7 @@ export class NodeSerf implements Subsystem {
   }
 }
 
-/** The caller may change its own bytes afterwards. */
+/** Returns a copy of the payload as bytes, because the caller may modify its array afterwards. */
 function bytesOf(payload: unknown): Uint8Array {
   if (typeof payload === "string") return encodeUtf8(payload);
   if (payload instanceof Uint8Array) return Uint8Array.from(payload);

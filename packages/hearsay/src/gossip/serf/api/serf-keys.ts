@@ -1,11 +1,12 @@
 /**
  * `node.serf.keys`: changes the encryption keys of the whole cluster from one member.
  *
- *     install new ──▶ use new ──▶ remove old          each reaches every member, Serf agents too
+ *     install new ──▶ use new ──▶ remove old
  *
- * Any process that can send an encrypted packet may request a change, because it already has a key.
- * While a node accepts or sends unencrypted packets, it refuses all requests. A node with a
- * `secret` refuses to install or remove keys.
+ * Each step reaches every member, including Serf agents. Any process that can send an encrypted
+ * packet may request a change, because it already has a key. While a node accepts or sends
+ * unencrypted packets, it refuses all requests. A node with a `secret` refuses to install or remove
+ * keys.
  * @module
  */
 import { encodeBase64, parseKey } from "../../../core/codec/index.ts";
@@ -31,7 +32,10 @@ export interface ClusterKeys {
   readonly failed: number;
   /** The error message of each member that failed, by member name. */
   readonly messages: ReadonlyMap<string, string>;
-  /** The number of members that have each key, by the key in base64. Only `list` fills it. */
+  /**
+   * The number of members that have each key, indexed by the key in base64. Only `list` fills this
+   * map.
+   */
   readonly keys: ReadonlyMap<string, number>;
 }
 
@@ -45,11 +49,11 @@ export interface KeyChanges {
   remove(key: string): void;
 }
 
-/** Whether unencrypted packets are refused. */
+/** The encryption settings that determine whether a node accepts key changes. */
 export interface KeyRules {
   readonly verifyIncoming: boolean;
   readonly verifyOutgoing: boolean;
-  /** Present if the keys are derived from a secret. @internal @deprecated Internal. */
+  /** The secrets from which the keys are derived, if any. @internal @deprecated Internal. */
   readonly secrets?: readonly string[];
 }
 
@@ -149,7 +153,7 @@ export class SerfKeys {
       return encodeKeyAnswer(answer);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
-      // Cut, so that the answer fits into Serf's 1,024 bytes.
+      // Truncate the message so that the response fits into Serf's limit of 1,024 bytes.
       return encodeKeyAnswer({ ...answer, result: false, message: cutText(message, 200) });
     }
   }
@@ -160,7 +164,10 @@ export class SerfKeys {
     this.#changes?.[action](key);
   }
 
-  /** Asks no other member for a change that this node refuses. */
+  /**
+   * Checks the change locally first, so that other members never get a change that this node
+   * refuses.
+   */
   async #change(
     action: "install" | "remove",
     key: Uint8Array,

@@ -1,5 +1,5 @@
 /**
- * Options of Serf's layer.
+ * The options of `node.serf`, and their validation.
  * @module
  */
 import { option, optionTable } from "../../../core/kernel/index.ts";
@@ -11,12 +11,12 @@ import type { PatternMatcher, SerfConfig } from "../protocol/index.ts";
 /** Options of `node.serf`. */
 export interface SerfOptions {
   /**
-   * Bytes of the largest encoded event. Events larger than 1,300 bytes arrive late. Use the same
-   * limit on every node.
+   * The maximum size of an encoded event, in bytes. Events larger than 1,300 bytes arrive late. Use
+   * the same limit on every node.
    * @default 512
    */
   readonly maxEventBytes?: number;
-  /** Bytes of the largest encoded query or response. @default 1024 */
+  /** The maximum size of an encoded query or response, in bytes. @default 1024 */
   readonly maxQueryBytes?: number;
   /**
    * Whether the node maintains network coordinates as Serf agents do, so that `node.serf.rtt` can
@@ -34,20 +34,20 @@ export interface SerfOptions {
    */
   readonly matchPattern?: PatternMatcher;
   /**
-   * Milliseconds after which `members()` stops listing a dead member, like Serf's
+   * The time in milliseconds after which `members()` stops listing a dead member, like Serf's
    * `reconnect_timeout`. The time is capped by `membership.goneMs`.
    * @default Infinity
    */
   readonly reapDeadMs?: number;
   /**
-   * Milliseconds after which `members()` stops listing a member that has left, like Serf's
-   * `tombstone_timeout`.
+   * The time in milliseconds after which `members()` stops listing a member that has left, like
+   * Serf's `tombstone_timeout`.
    * @default Infinity
    */
   readonly reapLeftMs?: number;
   /**
-   * Whether `seeds` and `join` try an address without a port on the port of `bind`, as Serf does,
-   * before they try 7946.
+   * Whether `seeds` and `join` first try the port of `bind` for an address that has no port, as
+   * Serf does, before they try port 7946.
    * @default false
    */
   readonly ownPortFirst?: boolean;
@@ -61,10 +61,13 @@ export interface ResolvedSerfOptions {
   readonly isListed: (member: MemberView, now: Instant) => boolean;
 }
 
-// Below it, the fixed fields leave no room for a name.
+// Below this size, the fixed fields leave no space for a name.
 const MIN_BYTES = 64;
 
-/** Bytes that `maxEventBytes` and `maxQueryBytes` may be set to: Serf's `UserEventSizeLimit`. */
+/**
+ * The largest allowed value of `maxEventBytes` and `maxQueryBytes`. It is Serf's
+ * `UserEventSizeLimit`.
+ */
 const MAX_BYTES = 9216;
 
 const LISTED_MS = option.rule<number>(

@@ -1,10 +1,10 @@
 /**
- * A query to the cluster, and its answers as they come in.
+ * A query to the cluster, which yields its responses as they arrive.
  *
  *     for await (const { from, text } of node.serf.query("load")) …
  *
- * The iteration ends when all members that match have answered, or the query times out. The answers
- * can be iterated only once.
+ * The iteration ends when all matching members have responded, or when the query times out. The
+ * responses can be iterated only once.
  * @module
  */
 import { decodeUtf8 } from "../../../core/codec/index.ts";
@@ -50,12 +50,17 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
     this.#options = options;
   }
 
-  /** The members that have acknowledged the query. It requires the option `acks`. */
+  /**
+   * The members that have acknowledged the query. The list is filled only with the option `acks`.
+   */
   get acks(): readonly string[] {
     return [...this.#acks];
   }
 
-  /** The members that match the filter but did not respond. It is set when the query finishes. */
+  /**
+   * The members that match the filter but did not respond. The list is filled when the query
+   * finishes.
+   */
   get unanswered(): readonly string[] {
     return this.#unanswered;
   }

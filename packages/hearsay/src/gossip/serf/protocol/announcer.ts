@@ -1,9 +1,10 @@
 /**
- * Announces this node to Serf agents, and finds out whether a member that is gone has left or
- * failed.
+ * Announces this node's joins and leaves to Serf agents, and determines whether a member that is
+ * gone has left or failed.
  *
- * Serf considers a member failed if it dies without an announcement. So this node announces its
- * leave, and waits until the announcement has spread, because its death must not arrive first.
+ * Serf considers a member failed if it dies without a leave intent. This node therefore announces
+ * its leave and waits until the announcement has spread, so that the message about its death does
+ * not arrive first.
  * @module
  */
 import { later, NEVER, NO_CHANNELS } from "../../../core/kernel/index.ts";
@@ -20,10 +21,10 @@ import type { JoinIntent, LeaveIntent, SerfMessage } from "./wire.ts";
 const LEAVE_KEY = "leave";
 
 /**
- * The Lamport times of this node's joins are multiples of this, and at least so far ahead.
- * Otherwise a Serf agent that missed the join could give its `force-leave` the same time. Others
- * ignore such a leave, so it is never refuted, and that agent lists this node as leaving for ever.
- * More than the intents that an agent is likely to miss.
+ * The Lamport time of each of this node's joins is a multiple of this step, and at least one step
+ * ahead of its clock. Otherwise, a Serf agent that missed the join could give its `force-leave` the
+ * same time. Other members ignore such a leave, so it is never refuted, and that agent lists this
+ * node as leaving forever. The step exceeds the number of intents that an agent is likely to miss.
  */
 const JOIN_STEP = 16;
 
@@ -35,11 +36,14 @@ export class IntentAnnouncer {
   readonly #announceTimeoutMs: number;
   readonly #spreader: Spreader;
   private readonly intents: Intents;
-  /** Whether this node has met a member that is no hearsay node: most likely a Serf agent. */
+  /**
+   * Whether this node has seen a member that is not a hearsay node, and is thus probably a Serf
+   * agent.
+   */
   private hasPlainMembers = false;
   private hasAnnounced = false;
   private isSelfLeaving = false;
-  /** Commands that wait until the leave is announced. */
+  /** The ids of the commands that wait until the leave has been announced. */
   private leaves: number[] = [];
   private leaveBy: Instant = NEVER;
 
@@ -60,8 +64,9 @@ export class IntentAnnouncer {
   }
 
   /**
-   * The latest intents, for a state exchange. Members that are still leaving are omitted: the
-   * receiver would take their time for that of a join, and then ignore the leave.
+   * Returns the latest intents for a state exchange. Members that are still leaving are omitted,
+   * because the receiver would mistake their Lamport time for that of a join, and then ignore the
+   * leave.
    */
   share(): Pick<SharedState, "statusTimes" | "left"> {
     const hasLeft = (name: string): boolean => this.#options.members.stateOf(name) === "left";
@@ -75,22 +80,22 @@ export class IntentAnnouncer {
   }
 
   /**
-   * Handles the intents of another member's state, as if each had arrived alone. They are not
-   * forwarded, because that member sends them to others, too.
+   * Handles the intents in another member's state as if each had arrived as a separate message.
+   * They are not forwarded, because that member also sends them to other members.
    */
   merge({ statusTimes, left }: SharedState, now: Instant, effects: Effects): void {
     const gone = new Set(left);
     for (const [node, ltime] of statusTimes) {
       if (!gone.has(node)) {
         const outcome = this.intents.handleJoin({ type: "joinIntent", ltime, node }, now);
-        // The time can also be that of a leave intent that has not arrived here yet. After this state
-        // it would be ignored, so it is refuted now.
+        // The time may belong to a leave intent for this node that has not arrived yet. After this
+        // merge, the intent would be ignored, so refute it now.
         const isOwn = node === this.#options.name && !this.isSelfLeaving;
         if (isOwn && outcome === "taken") this.#announce(now, effects);
         continue;
       }
       if (this.intents.isLeaving(node)) continue;
-      // If a leave and a join have the same time, the leave is the later one.
+      // Add 1, because a leave is considered later than a join with the same time.
       const leave = { type: "leaveIntent", ltime: ltime + 1, node, prune: false } as const;
       const outcome = this.intents.handleLeave(leave, this.isSelfLeaving, now);
       if (outcome === "refute") this.#announce(now, effects);
@@ -114,13 +119,13 @@ export class IntentAnnouncer {
     if (outcome !== "ignored") this.#spreader.gossip(message, effects);
   }
 
-  /** Announces that another member counts as left. */
+  /** Announces on behalf of another member that it has left. */
   announceGone(node: string, prune: boolean, now: Instant, effects: Effects): void {
     const ltime = this.clock.tick();
     this.handleLeave({ type: "leaveIntent", ltime, node, prune }, now, effects);
   }
 
-  /** A state exchange has taken place. */
+  /** Called after a state exchange. Announces this node to Serf agents if that is due. */
   handleExchange(isJoining: boolean, now: Instant, effects: Effects): void {
     this.intents.sweep(now);
     const isDue = isJoining || !this.hasAnnounced;
@@ -138,7 +143,7 @@ export class IntentAnnouncer {
   }
 
   /**
-   * Announces that this node leaves. The command finishes when the announcement has had time to
+   * Announces that this node is leaving. The command finishes when the announcement has had time to
    * spread.
    */
   leave(id: number, now: Instant, effects: Effects): void {
@@ -155,7 +160,10 @@ export class IntentAnnouncer {
     this.#spreader.gossip(message, effects, LEAVE_KEY);
   }
 
-  /** Called after the last retransmission of a message. The members that have it forward it. */
+  /**
+   * Called after the last retransmission of a message. A leave then waits while the members that
+   * have received it forward it.
+   */
   handleSpent(key: string, now: Instant): void {
     if (key === LEAVE_KEY) this.leaveBy = later(now, this.#spreader.spreadingMs);
   }

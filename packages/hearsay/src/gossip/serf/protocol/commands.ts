@@ -1,11 +1,14 @@
 /**
- * Commands and events of Serf's layer.
+ * The commands and events of the Serf layer.
  * @module
  */
 import type { Address, ErrorCode, Instant } from "../../../core/kernel/index.ts";
 import type { QueryFilter } from "./filters.ts";
 
-/** The outcome repeats `id`. The caller must not change the bytes afterwards. */
+/**
+ * A command for the Serf layer. Its outcome has the same `id`. The caller must not modify the
+ * payload afterwards.
+ */
 export type SerfCommand =
   | {
       readonly type: "event";
@@ -20,11 +23,11 @@ export type SerfCommand =
       readonly name: string;
       readonly payload: Uint8Array;
       readonly filter: QueryFilter;
-      /** Whether members confirm at once that the query has arrived. */
+      /** Whether members immediately acknowledge that the query has arrived. */
       readonly acks: boolean;
-      /** The number of members that relay each answer, in addition to the direct reply. */
+      /** The number of members that relay each response, in addition to the direct response. */
       readonly relayFactor: number;
-      /** 0 for the default. */
+      /** The timeout of the query in milliseconds, or 0 for the default timeout. */
       readonly timeoutMs: number;
     }
   | {
@@ -35,15 +38,15 @@ export type SerfCommand =
       readonly payload: Uint8Array;
     }
   /**
-   * Announces that this node leaves. The outcome follows when the announcement has had time to
+   * Announces that this node is leaving. The outcome follows when the announcement has had time to
    * spread.
    */
   | { readonly type: "announceLeave"; readonly id: number }
-  /** The first join delivers earlier events, too. */
+  /** Makes the first join also deliver events from before the join. */
   | { readonly type: "replay"; readonly id: number }
   /**
-   * This node has restarted, and its program has handled all events and queries up to these Lamport
-   * times.
+   * Tells a restarted node that its application has handled all events and queries up to these
+   * Lamport times.
    */
   | {
       readonly type: "resume";
@@ -52,7 +55,7 @@ export type SerfCommand =
       readonly events: number;
       readonly queries: number;
     }
-  /** Announces that another member counts as left. */
+  /** Announces on behalf of another member that it has left. */
   | {
       readonly type: "announceGone";
       readonly id: number;
@@ -60,12 +63,12 @@ export type SerfCommand =
       readonly prune: boolean;
     };
 
-/** A user event of any member. */
+/** A user event that any member has sent. */
 export interface SerfEvent {
   readonly type: "serfEvent";
   readonly name: string;
   readonly payload: Uint8Array;
-  /** Lamport time of the event. */
+  /** The Lamport time of the event. */
   readonly ltime: number;
   /** Whether the sender allows receivers to keep only the latest event with this name. */
   readonly coalesce: boolean;
@@ -75,7 +78,7 @@ export interface SerfEvent {
 /** A query that this node may answer. */
 export interface SerfQueryEvent {
   readonly type: "serfQuery";
-  /** The id for the command `respond`. */
+  /** The key that identifies the query in the `respond` command. */
   readonly key: string;
   readonly name: string;
   readonly payload: Uint8Array;
@@ -91,7 +94,9 @@ export interface SerfQueryEvent {
   readonly at: Instant;
 }
 
-/** Results of a query of this node, with the `id` of its command. */
+/**
+ * The results of a query that this node has sent. Each result has the `id` of the query command.
+ */
 export type SerfQueryProgress =
   | { readonly type: "serfAck"; readonly id: number; readonly from: string }
   | {
@@ -104,7 +109,7 @@ export type SerfQueryProgress =
   | {
       readonly type: "serfQueryDone";
       readonly id: number;
-      /** Members that match and have not answered. */
+      /** The members that match the filter but have not responded. */
       readonly unanswered: readonly string[];
     };
 
@@ -118,5 +123,5 @@ export type SerfOutcome =
       readonly message: string;
     };
 
-/** Everything that the layer reports. */
+/** Any event that the Serf layer emits. */
 export type SerfLayerEvent = SerfEvent | SerfQueryEvent | SerfQueryProgress | SerfOutcome;

@@ -1,5 +1,5 @@
 /**
- * Options of Serf's layer.
+ * The options of the Serf layer.
  * @module
  */
 import { option, optionTable } from "../../../core/kernel/index.ts";
@@ -11,10 +11,10 @@ import type { SerfMembers } from "./intents.ts";
 export interface SerfLayerOptions {
   /** The name of this node. */
   readonly name: string;
-  /** The address of this node, as others see it. */
+  /** The address at which other members reach this node. */
   readonly address: Address;
   readonly peers: Peers;
-  /** The live members, excluding this node. */
+  /** Samples the live members, excluding this node. */
   readonly sampler: PeerSampler;
   readonly members: SerfMembers;
   /** Matches regular expressions in filters; see `filters.ts`. */
@@ -22,28 +22,42 @@ export interface SerfLayerOptions {
   readonly config?: Partial<SerfConfig>;
 }
 
-/** Options of Serf's layer. */
+/** The limits and timings of the Serf layer. */
 export interface SerfConfig {
-  /** Largest event, encoded. At most 9216, as in Serf; events above 1,300 reach no member by gossip. @default 512 */
+  /**
+   * The maximum size of an encoded event, in bytes. It can be at most 9216, as in Serf. Events
+   * larger than 1,300 bytes do not reach any member by gossip.
+   * @default 512
+   */
   readonly maxEventBytes: number;
-  /** Largest query and answer, encoded. @default 1024 */
+  /** The maximum size of an encoded query or response, in bytes. @default 1024 */
   readonly maxQueryBytes: number;
-  /** Largest message that fits into a datagram. @default 1384 */
+  /** The size of the largest message that fits into a datagram, in bytes. @default 1384 */
   readonly datagramBytes: number;
   /**
-   * Each node sends a message `retransmitMult * ceil(log10(n + 1))` times; at least 4. @default 4
+   * Each node sends a message `retransmitMult * ceil(log10(n + 1))` times. A value below 4 is
+   * treated as 4.
+   * @default 4
    */
   readonly retransmitMult: number;
-  /** Queries wait 16 times as long, and longer in large clusters. @default 200 */
+  /**
+   * The gossip interval in milliseconds. By default, a query waits for 16 intervals, and longer in
+   * large clusters.
+   * @default 200
+   */
   readonly gossipIntervalMs: number;
-  /** Ms that a leave waits for its announcement to spread. @default 5000 */
+  /** How long a leave waits for its announcement to spread, in milliseconds. @default 5000 */
   readonly announceTimeoutMs: number;
-  /** Whether acks carry network coordinates; membership must have `probeEvents`. @default false */
+  /**
+   * Whether acks carry network coordinates. This requires the membership option `probeEvents`.
+   * @default false
+   */
   readonly coordinates: boolean;
 }
 
-// Serf's `UserEventSizeLimit`, `QuerySizeLimit` and `BroadcastTimeout`; memberlist's
-// `RetransmitMult`, `GossipInterval`, and `UDPBufferSize` less 16 bytes of margin.
+// The defaults come from Serf's `UserEventSizeLimit`, `QuerySizeLimit` and `BroadcastTimeout`, and
+// from memberlist's `RetransmitMult`, `GossipInterval` and `UDPBufferSize` (minus a margin of 16
+// bytes).
 export const SERF_LAYER_OPTIONS: OptionTable<SerfConfig> = optionTable<SerfConfig>(
   {
     maxEventBytes: option.number(0, Infinity, 512),

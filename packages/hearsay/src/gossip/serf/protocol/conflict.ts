@@ -2,11 +2,11 @@
  * Resolves a name conflict between two nodes: the query `_serf_conflict` asks every member which
  * address it has for the name.
  *
- *     06 · member        the member, as this one sees it
- *     06 · nil           unknown here
+ *     06 · member        the member, as the responder sees it
+ *     06 · nil           the responder does not know the name
  *
- * A Serf agent sends this query when another node claims its name, and exits if the majority names
- * the other node.
+ * A Serf agent sends this query when another node claims its name, and exits if the majority
+ * reports the other node's address.
  * @module
  */
 import {
@@ -26,7 +26,7 @@ import type { Address } from "../../../core/kernel/index.ts";
 import type { MemberDescription } from "./intents.ts";
 import { decodeTyped, encodeTyped, SERF_TYPE } from "./wire.ts";
 
-/** Serf's `MemberStatus`. It has no state for suspects. */
+/** The values of Serf's `MemberStatus`, which has no separate state for suspect members. */
 const STATUS = { alive: 1, suspect: 1, left: 3, dead: 4 } as const;
 
 interface ConflictAnswer {
@@ -59,13 +59,14 @@ const CONFLICT_ANSWER: Field<ConflictAnswer | undefined> = optional(
   }),
 );
 
-/** The payload of the answer. */
+/** Encodes the payload of a response to the conflict query. */
 export function encodeConflictAnswer(member: MemberDescription | undefined): Uint8Array {
   return encodeTyped(SERF_TYPE.conflictAnswer, CONFLICT_ANSWER, member && answerOf(member));
 }
 
 /**
- * The address in an answer; `undefined` if the member knows none, or its answer cannot be read.
+ * Returns the address in a response, or `undefined` if the responder knows no address or the
+ * response cannot be decoded.
  */
 export function decodeConflictAnswer(payload: Uint8Array): Address | undefined {
   const { addr, port = 0 } = decodeTyped(SERF_TYPE.conflictAnswer, CONFLICT_ANSWER, payload) ?? {};

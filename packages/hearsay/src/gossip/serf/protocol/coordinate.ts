@@ -9,7 +9,9 @@ import { float64, list, named, struct } from "../../../core/codec/index.ts";
 import type { Field } from "../../../core/codec/index.ts";
 import { decodeTyped, encodeTyped } from "./wire.ts";
 
-/** Serf's `Dimensionality`. Coordinates with another one are refused. */
+/**
+ * The number of dimensions: Serf's `Dimensionality`. Coordinates of another dimension are rejected.
+ */
 export const DIMENSIONS = 8;
 
 /** The smallest and the initial height, in seconds: Serf's `HeightMin`. */
@@ -18,7 +20,7 @@ export const MIN_HEIGHT = 10e-6;
 /** The largest and the initial error of a coordinate: Serf's `VivaldiErrorMax`. */
 export const MAX_ERROR = 1.5;
 
-/** Serf's `PingVersion`. */
+/** The version byte of an encoded coordinate: Serf's `PingVersion`. */
 const VERSION = 1;
 
 /** A member's network coordinate, in seconds. */
@@ -39,7 +41,7 @@ const COORDINATE: Field<Coordinate> = struct<Coordinate>({
   height: named("Height", float64()),
 });
 
-/** The first coordinate of every node. */
+/** The initial coordinate of every node. */
 export const ORIGIN: Coordinate = {
   vec: Array.from({ length: DIMENSIONS }, () => 0),
   error: MAX_ERROR,
@@ -64,7 +66,7 @@ export function isValid({ vec, error, adjustment, height }: Coordinate): boolean
   return vec.length === DIMENSIONS && [...vec, error, adjustment, height].every(Number.isFinite);
 }
 
-/** The distance of two points without their adjustments, in seconds. */
+/** The distance between two coordinates without their adjustments, in seconds. */
 export function rawDistance(a: Coordinate, b: Coordinate): number {
   return magnitude(difference(a.vec, b.vec)) + a.height + b.height;
 }
@@ -73,7 +75,7 @@ export function rawDistance(a: Coordinate, b: Coordinate): number {
 export function distance(a: Coordinate, b: Coordinate): number {
   const raw = rawDistance(a, b);
   const adjusted = raw + a.adjustment + b.adjustment;
-  // Serf counts whole nanoseconds.
+  // Truncate to whole nanoseconds, as Serf does.
   return Math.trunc((adjusted > 0 ? adjusted : raw) * 1e9) / 1e9;
 }
 

@@ -1,12 +1,13 @@
 /**
- * Filters of queries.
+ * The filters that select which members receive a query.
  *
- *     00 [ names ]              members by name
- *     01 { Tag, Expr }          members whose tag matches a regular expression; a missing tag is empty
+ *     00 [ names ]         the members with these names
+ *     01 { Tag, Expr }     the members whose tag matches a regular expression
  *
- * Expressions come from the network, so they must be matched in linear time. JavaScript's `RegExp`
- * cannot do that, so the program provides a matcher. Without one, only plain text with `^` and `$`
- * is understood.
+ * A missing tag counts as an empty string. Expressions come from the network, so they must be
+ * matched in linear time. JavaScript's `RegExp` cannot guarantee that, so the application provides
+ * a matcher. Without a matcher, only literal strings with optional `^` and `$` anchors are
+ * supported.
  * @module
  */
 import { list, named, Reader, struct, text } from "../../../core/codec/index.ts";
@@ -22,20 +23,20 @@ import type { Query } from "./wire.ts";
  */
 export type PatternMatcher = (pattern: string, text: string) => boolean | undefined;
 
-// No longer expression fits into Serf's `QuerySizeLimit`.
-/** Bytes of an expression in a filter of a query. */
+// A longer expression would not fit into Serf's `QuerySizeLimit`.
+/** The size of a regular expression in a query filter, in bytes. */
 export const MAX_PATTERN_BYTES = 1024;
 
-// Real queries have a few.
+// Real queries have only a few filters.
 /**
- * Filters of a query that a node evaluates, because each filter takes time. A query with more
- * filters matches no member.
+ * The number of filters in a query that a node evaluates, because each filter takes time. A query
+ * with more filters matches no member.
  */
 export const MAX_MATCHED_FILTERS = 64;
 
 /** Selects the members that receive a query. A member must match all given conditions. */
 export interface QueryFilter {
-  /** Names of members. */
+  /** The names of the members that receive the query. */
   readonly nodes?: readonly string[] | undefined;
   /** An RE2 regular expression for each tag, which must match somewhere in the tag's value. */
   readonly tags?: Readonly<Record<string, string>> | undefined;
@@ -69,7 +70,10 @@ export type FilterResult = "matches" | "differs" | "unknown";
 
 type MemberFilter = (member: SerfMember) => boolean | undefined;
 
-/** Reads the filters once, for any number of members. `unknown`: a filter that cannot be read, or that needs a matcher. */
+/**
+ * Parses the filters once, and returns a function that tests any number of members. The result is
+ * `unknown` if a filter cannot be decoded, or needs a matcher that is missing.
+ */
 export function matchFilters(
   filters: Query["filters"],
   matcher: PatternMatcher | undefined,
@@ -108,8 +112,8 @@ function readFilter(
 }
 
 /**
- * A function that matches `pattern`. It returns `undefined` if the pattern needs a matcher and
- * there is none.
+ * Returns a function that matches `pattern`. That function returns `undefined` if the pattern needs
+ * a matcher and there is none.
  */
 function finderOf(
   pattern: string,

@@ -1,5 +1,5 @@
 /**
- * Serf's layer: intents, user events and queries.
+ * The Serf layer: join and leave intents, user events and queries.
  * @module
  */
 export * from "./commands.ts";

@@ -1,34 +1,38 @@
 /**
- * Remembers which members have announced that they join or leave.
+ * Remembers the intents of members, which are their announcements that they are joining or leaving.
  *
- *     leave intent, then its death     it has left
- *     death alone                      it has failed
+ *     a leave intent, and then the member dies     the member has left
+ *     the member dies without a leave intent       the member has failed
  *
- * Intents have Lamport times. The latest one about a member wins, in whatever order they arrive.
+ * Intents have Lamport times. The latest intent about a member wins, regardless of the order in
+ * which the intents arrive.
  * @module
  */
 import { LazyMap, MINUTE_MS } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, Peers } from "../../../core/kernel/index.ts";
 import type { JoinIntent, LeaveIntent } from "./wire.ts";
 
-/** Ms for which an intent of an unknown node is kept: Serf's `RecentIntentTimeout`. */
+/** How long the intent of an unknown node is kept: Serf's `RecentIntentTimeout`. */
 const RECENT_INTENT_MS = 5 * MINUTE_MS;
 
 /**
- * Members whose latest join or leave intent is remembered. Beyond the limit, the oldest is removed.
- * The limit equals the default `maxMembers`.
+ * The number of members whose latest join or leave intent is remembered. Beyond the limit, the
+ * oldest intent is removed. The limit equals the default of `maxMembers`.
  */
 const MAX_INTENTS = 65_536;
 
 /** What this layer needs to know about members. */
 export interface SerfMembers {
-  /** The membership state of a name, if it is in the table. */
+  /**
+   * Returns the state of the member with this name, or `undefined` if it is not in the member
+   * table.
+   */
   stateOf(name: string): "alive" | "suspect" | "dead" | "left" | undefined;
   /** The live members, including this node. */
   live(): readonly SerfMember[];
   /** This node, with its current tags. */
   self(): SerfMember;
-  /** The answer to the query about a name. */
+  /** Describes a member for the response to a name conflict query. */
   describe(name: string): MemberDescription | undefined;
 }
 
@@ -38,23 +42,25 @@ export interface SerfMember {
   readonly tags: ReadonlyMap<string, string>;
 }
 
-/** All facts about a member, for the query about two nodes with one name. */
+/** The full description of a member, which is sent in response to a name conflict query. */
 export interface MemberDescription extends SerfMember {
-  /** 4 or 16 bytes. */
+  /** The IP address, which has 4 or 16 bytes. */
   readonly addr: Uint8Array;
   readonly port: number;
   readonly state: "alive" | "suspect" | "dead" | "left";
-  /** memberlist's six versions. */
+  /** The six version bytes of memberlist. */
   readonly versions: Uint8Array;
 }
 
-/** The latest intent of a name. */
+/** The latest intent of a member. */
 export interface Intent {
   readonly name: string;
   readonly ltime: number;
   readonly isLeaving: boolean;
   readonly at: Instant;
-  /** Whether it arrived before the member itself. It then applies when the member arrives. */
+  /**
+   * Whether the intent arrived before the member was known. It then applies when the member joins.
+   */
   readonly isEarly: boolean;
 }
 
@@ -64,7 +70,7 @@ export type IntentOutcome = "ignored" | "taken" | "departed" | "refute";
 export class Intents {
   readonly #self: string;
   readonly #members: SerfMembers;
-  /** The oldest one first. */
+  /** The latest intent of each member, ordered from the oldest to the newest. */
   private readonly byName = new LazyMap<string, Intent>();
   private sweepAt = 0;
 
@@ -77,20 +83,21 @@ export class Intents {
     return this.byName.size;
   }
 
-  /** Whether a member has announced that it leaves. */
+  /** Whether a member has announced that it is leaving. */
   isLeaving(name: string): boolean {
     return this.byName.get(name)?.isLeaving === true;
   }
 
   handleLeave({ node, ltime }: LeaveIntent, isSelfLeaving: boolean, now: Instant): IntentOutcome {
     const last = this.#ltimeOf(node);
-    // If a leave and a join have the same time, each member keeps the one that it receives first.
-    // So this node also refutes a leave with the time of its own last join.
+    // If a leave and a join have the same time, each member keeps the intent that it receives
+    // first. This node therefore also refutes a leave with the time of its own last join.
     if (node === this.#self && !isSelfLeaving) return ltime < last ? "ignored" : "refute";
     if (ltime <= last) return "ignored";
     this.#remember(node, ltime, true, now);
     const state = this.#members.stateOf(node);
-    // Membership can still ask about dead members that are no longer in its table.
+    // An unknown name counts as departed too, because membership can still ask about dead members
+    // that are no longer in its table.
     return state === "dead" || state === undefined ? "departed" : "taken";
   }
 
@@ -106,7 +113,7 @@ export class Intents {
     return "taken";
   }
 
-  /** A member has joined or died. Returns whether its death is a leave. */
+  /** Handles a member's join or death. Returns whether the death counts as a graceful leave. */
   handleSignal(signal: NodeSignal, peers: Peers): boolean {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return false;
     const intent = this.byName.get(peers.nameOf(signal.peer));

@@ -1,8 +1,9 @@
 /**
- * Changes of the whole cluster's keys: queries such as `_serf_install-key`, with
+ * The payloads of the queries that change the encryption keys of the whole cluster, such as
+ * `_serf_install-key`.
  *
  *     07 · { Key }                                     in the query
- *     08 · { Result, Message, Keys, PrimaryKey }       in each answer
+ *     08 · { Result, Message, Keys, PrimaryKey }       in each response
  *
  * @module
  */
@@ -10,12 +11,14 @@ import { bool, bytes, list, named, optional, struct, text } from "../../../core/
 import type { Field } from "../../../core/codec/index.ts";
 import { decodeTyped, encodeTyped, SERF_TYPE } from "./wire.ts";
 
-/** The answer of one member to a change of keys, or to the query for its keys. */
+/** One member's response to a request to change or list the keys. */
 export interface KeyAnswer {
   readonly result: boolean;
-  /** Why it has failed. */
+  /** The error message, if the request has failed. */
   readonly message: string;
-  /** In base64; only in answers to the query for keys. */
+  /**
+   * The member's keys in base64. They are present only in responses to a request to list the keys.
+   */
   readonly keys: readonly string[] | undefined;
   readonly primaryKey: string;
 }

@@ -13,7 +13,7 @@ export class LamportClock {
     if (ltime >= this.time) this.time = ltime + 1;
   }
 
-  /** The time for a local event that happens now. */
+  /** Returns the time for a new local event, and advances the clock. */
   tick(): number {
     return this.time++;
   }

@@ -1,8 +1,9 @@
 /**
- * How hearsay nodes spread Serf's events and queries. Serf agents get neither of these messages.
+ * The messages with which hearsay nodes spread Serf's events and queries. Serf agents receive
+ * neither of these messages.
  *
- *     08 6f 01 [to, until, packet]          multicast    read the packet, and pass it on to the members before `until`
- *     08 6f 02 [since, marks, is answer]    digest       checksums of the known events in a range of Lamport times
+ *     08 6f 01 [to, until, packet]         multicast   a packet to read and forward up to `until`
+ *     08 6f 02 [since, marks, is answer]   digest      checksums of known events, by Lamport time
  *
  * The packet is a memberlist compound message that contains complete Serf messages. Members without
  * the `SERF_MULTICAST` capability can therefore receive it unchanged:
@@ -38,38 +39,45 @@ import type { Query, SerfMessage, UserEvent } from "./wire.ts";
 /** The capability of nodes that read these messages and forward multicasts. */
 export const SERF_MULTICAST: Channel = registeredChannel("serfMulticast");
 
-/** Bytes of the packet in a multicast: the largest UDP payload. */
+/** The size of the packet in a multicast. The limit is the largest UDP payload. */
 const MAX_MULTICAST_BYTES = 65_507;
 
-/** Lamport times of one digest. At one byte each, they fit into one datagram. */
+/**
+ * The number of Lamport times that one digest covers. At one byte each, they fit into one datagram.
+ */
 export const MAX_DIGEST_TIMES = 1024;
 
-/** Events and queries on their way to all members. */
+/** A packet of events and queries that is being forwarded to all members. */
 export interface Multicast extends Message {
   readonly type: "multicast";
-  /** The receiver. Another node may have its address by now. */
+  /** The name of the intended receiver, because another node may have taken over its address. */
   readonly to: string;
   /**
-   * The receiver forwards the packet to the members between its own name and this one; to none if
-   * `undefined`.
+   * The receiver forwards the packet to the members between its own name and this name. If the
+   * field is `undefined`, the receiver does not forward the packet.
    */
   readonly until: string | undefined;
   readonly packet: Uint8Array;
 }
 
-/** The packet alone, for a member that does not read multicasts. */
+/** The packet without the multicast header, for a member that does not support multicasts. */
 export interface Bundle extends Message {
   readonly type: "bundle";
   readonly packet: Uint8Array;
 }
 
-/** Which events a node knows. */
+/** A summary of the events that a node knows. */
 export interface Digest extends Message {
   readonly type: "digest";
   readonly since: number;
-  /** One byte for each Lamport time from `since` on: a sum over its events, 0 if there is none. */
+  /**
+   * One checksum byte over the events of each Lamport time, starting at `since`. The byte is 0 if
+   * there are no events.
+   */
   readonly marks: Uint8Array;
-  /** Whether it answers a digest. The receiver then sends only events. */
+  /**
+   * Whether this digest responds to another digest. If so, the receiver replies only with events.
+   */
   readonly isAnswer: boolean;
 }
 
@@ -90,7 +98,10 @@ export const DIGEST: WireMessage<Digest> = channelMessage<Digest>(SERF_MULTICAST
   isAnswer: bool(),
 });
 
-/** Nodes unpack compounds before any protocol sees them, so nothing reads it as a message. */
+/**
+ * Bundles are only sent. Nodes unpack compound messages before any protocol sees them, so a bundle
+ * is never received as one message.
+ */
 export const BUNDLE: MessageType<Bundle> = {
   type: "bundle",
   prefix: [TYPE_BYTE.compound],
@@ -108,7 +119,7 @@ export const MULTICAST_MESSAGES: readonly MessageType<Multicast | Digest | Bundl
   BUNDLE,
 ];
 
-/** All messages of the layer. */
+/** Any message of the Serf layer. */
 export type LayerMessage = SerfMessage | Multicast | Bundle | Digest;
 
 /** The messages that are spread by multicast. */
@@ -119,7 +130,7 @@ export function encodeSpreadMessage(message: SpreadMessage): Uint8Array {
   return message.type === "query" ? encode(QUERY, message) : encode(USER_EVENT, message);
 }
 
-/** Puts whole messages into a packet. */
+/** Combines encoded messages into one compound packet. */
 export function pack(messages: readonly Uint8Array[]): Uint8Array {
   const sizes = messages.map(({ length }) => length);
   const size = sizes.reduce((sum, one) => sum + one, compoundHeaderSize(sizes.length));
@@ -132,7 +143,7 @@ export function pack(messages: readonly Uint8Array[]): Uint8Array {
   return packet;
 }
 
-/** Decodes the messages of a packet. A malformed message is dropped, with a reason. */
+/** Decodes the messages of a packet. For a malformed message, it calls `drop` with the reason. */
 export function unpack(
   packet: Uint8Array,
   take: (message: SpreadMessage) => void,
@@ -158,7 +169,7 @@ function decodeSpreadMessage(source: Uint8Array, start: number, end: number): Sp
   throw new DecodeError("misplacedType", "the multicast contains neither an event nor a query");
 }
 
-/** Bytes; nil is none. */
+/** A field of bytes that decodes nil as an empty array. */
 function someBytes(maxBytes: number): Field<Uint8Array> {
   const field = bytes(maxBytes);
   return { ...field, zero: NO_BYTES, read: (reader) => field.read(reader) ?? NO_BYTES };

@@ -1,8 +1,8 @@
 /**
  * Places the members on the ring of `MulticastTree` in the order of their names.
  *
- * Serf's multicasts carry their reach as a name: the receiver forwards to the members between its
- * own name and that one. This class converts between such names and distances on the ring.
+ * A Serf multicast specifies its range as a name: the receiver forwards it to the members between
+ * its own name and that name. This class converts between such names and distances on the ring.
  * @module
  */
 import { NO_PEER, Sfc32 } from "../../../core/kernel/index.ts";
@@ -13,47 +13,47 @@ import type { SerfLayerOptions } from "./config.ts";
 import { SERF_MULTICAST } from "./multicast-wire.ts";
 
 /**
- * Children of a node in the tree. Two hops reach about 150 members; more children mean more packets
- * from each sender.
+ * The number of children of a node in the tree. Two hops reach about 150 members. More children
+ * would mean more packets from each sender.
  */
 const FANOUT = 12;
 
 /**
- * Serf agents that get a message directly; gossip reaches the others. The limit bounds the burst of
- * one sender.
+ * The number of Serf agents that get a message directly from one sender, which bounds the sender's
+ * burst. Further agents get the message by gossip.
  */
 const MAX_PLAIN = 64;
 
 /**
- * Members that a node checks to find one that reads digests. The limit bounds the search among many
- * Serf agents.
+ * The number of members that a node checks to find a member that supports digests. The limit bounds
+ * the search in a cluster with many Serf agents.
  */
 const MAX_TRIED = 64;
 
-/** The golden ratio less 1. Its multiples modulo 1 are spread evenly. */
+/** The golden ratio minus 1. Its multiples modulo 1 are spread evenly. */
 const GOLDEN_RATIO = 0.618_033_988_75;
 
-/** A receiver. */
+/** A member to which this node sends a multicast directly. */
 export interface Receiver {
   readonly peer: PeerId;
-  /** Whether it cannot read multicasts, like a Serf agent. */
+  /** Whether the receiver does not support multicasts, like a Serf agent. */
   readonly isPlain: boolean;
   /** The receiver forwards the message to the members between its own name and this name. */
   readonly until: string;
 }
 
 interface Ring {
-  /** In order. */
+  /** The names of the members, in ascending order. */
   readonly names: readonly string[];
   readonly peers: readonly PeerId[];
   readonly hasPlain: boolean;
-  /** The next name after this node has the distance 1. */
+  /** The multicast tree, in which the first name after this node's name has distance 1. */
   readonly tree: MulticastTree;
 }
 
 export class NameRing {
   readonly #options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">;
-  /** The other live members. Built on demand after each change. */
+  /** The ring of the other live members. It is rebuilt on demand after each membership change. */
   #ring: Ring | undefined;
 
   constructor(options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">) {
@@ -65,19 +65,21 @@ export class NameRing {
     if (isChange) this.#ring = undefined;
   }
 
-  /** Whether some members cannot read multicasts, and must receive events and queries by gossip. */
+  /**
+   * Whether some members do not support multicasts, and must receive events and queries by gossip.
+   */
   get hasPlain(): boolean {
     return this.#members().hasPlain;
   }
 
-  /** Whether a member reads multicasts. */
+  /** Whether a member supports multicasts. */
   reads(peer: PeerId): boolean {
     return this.#options.peers.understands(peer, SERF_MULTICAST);
   }
 
   /**
-   * The receivers of a message for the members before `until`. This node's own name means all
-   * members.
+   * Returns the direct receivers of a message that must reach the members before `until`. If
+   * `until` is this node's own name, the message must reach all members.
    */
   receivers(until: string, rng: Rng): Receiver[] {
     const { name: self, members } = this.#options;
@@ -98,7 +100,7 @@ export class NameRing {
           if (plainLeft-- > 0) receivers.push({ peer, isPlain: true, until });
           continue;
         }
-        // A suspect may be dead, so it forwards to no other member.
+        // A suspect member may be dead, so it is not asked to forward the message.
         const isTrusted = members.stateOf(nameAt(distance)) === "alive";
         const limit = nameAt(distance + (isTrusted ? branch.reach : 1));
         receivers.push({ peer, isPlain: false, until: limit });
@@ -109,8 +111,9 @@ export class NameRing {
   }
 
   /**
-   * The partner for a digest. No two nodes choose the same member in one round. Partners of
-   * successive rounds are far apart, because neighbours can miss the same packet.
+   * Returns the member that gets this round's digest. No two nodes choose the same member in one
+   * round. The members of successive rounds are far apart, because neighbours can miss the same
+   * packet.
    */
   partner(round: number): PeerId | undefined {
     const { names, peers } = this.#members();
@@ -146,7 +149,7 @@ export class NameRing {
   }
 }
 
-/** How many names come before this one. */
+/** Returns the number of names that sort before `name`. */
 function position(names: readonly string[], name: string): number {
   let low = 0;
   let high = names.length;

@@ -1,5 +1,5 @@
 /**
- * The coordinates of the members, from their acks, and of this node.
+ * Stores this node's network coordinate, and the coordinates that other members send in their acks.
  * @module
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
@@ -23,7 +23,7 @@ export class NetworkMap {
     this.#self = self;
   }
 
-  /** The coordinate of this node, for acks. */
+  /** Returns this node's encoded coordinate, which is sent in acks. */
   payload(): Uint8Array {
     return encodeCoordinate(this.own.coordinate);
   }
@@ -38,7 +38,7 @@ export class NetworkMap {
     const { payload, rttMs, peer } = signal;
     const other = payload && decodeCoordinate(payload);
     const name = peers.nameOf(peer);
-    // The member's program may have set a payload of its own since.
+    // Forget the old coordinate: the member's application may have set its own ack payload.
     if (other === undefined) return void this.others.delete(name);
     this.others.set(name, other);
     this.own.update(name, other, rttMs / 1000, rng);
@@ -54,7 +54,7 @@ export class NetworkMap {
     return from === to ? 0 : 1000 * distance(one, other);
   }
 
-  /** All members with a coordinate, the nearest first. */
+  /** Returns the distances to all members that have a coordinate, nearest first. */
   distances(): Distance[] {
     const { coordinate } = this.own;
     const all = Array.from(this.others, ([name, other]) => {

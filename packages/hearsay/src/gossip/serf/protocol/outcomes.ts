@@ -1,5 +1,5 @@
 /**
- * Outcomes of commands.
+ * Helpers that report the outcome of a command.
  * @module
  */
 import type { ErrorCode, TenantEffects } from "../../../core/kernel/index.ts";

@@ -1,5 +1,6 @@
 /**
- * Tracks the queries that this node has sent, until all members have answered or they time out.
+ * Tracks each query that this node has sent, until all members have responded or the query times
+ * out.
  * @module
  */
 import { Deadlines, earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";
@@ -9,26 +10,27 @@ import { ANSWER_IS_ACK, payloadOf, PING_QUERY } from "./wire.ts";
 import type { QueryAnswer, Query } from "./wire.ts";
 
 /**
- * Running queries of this node. More are refused with `ERR_QUEUE_FULL`. Each keeps sets of all
- * members.
+ * The number of this node's queries that are in flight, because each query keeps sets of all
+ * members. Further queries are refused with `ERR_QUEUE_FULL`.
  */
 export const MAX_OWN_QUERIES = 256;
 
 /**
- * Members that get a query again in one round. Gossip reaches the others. The limit bounds the
- * burst.
+ * The number of members to which a query is resent in one round, which bounds the burst. Further
+ * members get the query by gossip.
  */
 const MAX_ASKED_AGAIN = 64;
 
 /**
- * So many of them get it at once, of all queries together, and the next ones after the gap. 3 ms of
- * work, and then time for pings.
+ * Retries of all queries are sent in bursts of this size. A burst takes about 3 ms, and the pause
+ * after it leaves time for pings.
  */
 const BURST = 16;
 const BURST_GAP_MS = 2;
 
 /**
- * The query's timeout is divided into so many rounds, and it is resent between them. Three retries.
+ * A query's timeout is divided into this many rounds. The query is resent between the rounds, which
+ * gives three retries.
  */
 const ROUNDS = 4;
 
@@ -37,7 +39,7 @@ interface OwnQuery {
   readonly id: number;
   readonly message: Query;
   readonly deadline: Instant;
-  /** Members that match and have not answered. */
+  /** The members that match the filter but have not responded yet. */
   readonly waiting: Set<string>;
   readonly acked: Set<string>;
   readonly answered: Set<string>;
@@ -105,7 +107,8 @@ export class OwnQueries {
   }
 
   /**
-   * Sends the query again to members that gossip may have missed. A member that has it ignores it.
+   * Resends the query to members that gossip may have missed. A member that already has the query
+   * ignores the duplicate.
    */
   #askAgain({ id, message, deadline, waiting, acked }: OwnQuery, now: Instant): void {
     const silent = [...waiting].filter((name) => !acked.has(name));

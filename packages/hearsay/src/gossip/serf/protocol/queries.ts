@@ -1,11 +1,11 @@
 /**
  * Sends this node's queries, and answers and forwards the queries of other members.
  *
- *     ask ─▶ OwnQueries ─────────────────────────────▶ answers, until all have answered
- *      └──▶ take ─▶ passed on once ─▶ do filters match? ─▶ open ─▶ respond ─▶ send
+ *     ask ─▶ OwnQueries ─────────────────────────────▶ responses, until all have responded
+ *      └──▶ take ─▶ forward once ─▶ do filters match? ─▶ open ─▶ respond ─▶ send
  *
- * Answers only go to members. Otherwise a forged query could make a whole cluster send packets to
- * an arbitrary address.
+ * Responses are sent only to members. Otherwise, a forged query could make a whole cluster send
+ * packets to an arbitrary address.
  * @module
  */
 import { decodeUtf8, NO_BYTES } from "../../../core/codec/index.ts";
@@ -45,27 +45,30 @@ import {
 } from "./wire.ts";
 import type { Query, QueryAnswer, Relayed } from "./wire.ts";
 
-/** Longest timeout of a received query, in ms. It is one day, so that every open query expires. */
+/**
+ * The longest timeout of a received query, in milliseconds. The limit is one day, so that every
+ * open query expires.
+ */
 const MAX_QUERY_MS = DAY_MS;
 
 /** Serf's query ids are random numbers of 31 bits. */
 const QUERY_IDS = 0x8000_0000;
 
-/** The part of a query that is remembered after it has passed. */
+/** The fields of a query that are remembered in order to detect duplicates. */
 interface SeenQuery {
   readonly ltime: number;
   readonly id: number;
 }
 
 /**
- * Received queries that can still be answered, like Serf's `MaxQueueDepth`. Beyond the limit, the
- * query that expires first is dropped.
+ * The number of received queries that can still be answered, like Serf's `MaxQueueDepth`. Beyond
+ * the limit, the query that expires first is dropped.
  */
 export const MAX_OPEN_QUERIES = 4096;
 
 /** A received query that this node has not answered yet. */
 interface OpenQuery extends SeenQuery {
-  /** The address for the answer. */
+  /** The address to which the response is sent. */
   readonly asker: Address;
   readonly relayFactor: number;
 }
@@ -132,8 +135,8 @@ export class Queries {
   }
 
   /**
-   * Handles a query of another member or of this node.
-   * @param isSpread whether other nodes are already spreading it to all members
+   * Handles a query from another member or from this node.
+   * @param isSpread Whether other nodes are already spreading the query to all members.
    */
   take(query: Query, isSpread: boolean, now: Instant, rng: Rng, effects: Effects): void {
     const { ltime, id, name, flags, timeoutNs } = query;
@@ -188,7 +191,7 @@ export class Queries {
     done(id, effects);
   }
 
-  /** Queries up to this time were handled before a restart. */
+  /** Ignores queries up to this Lamport time, because they were handled before a restart. */
   resume(ltime: number): void {
     this.clock.witness(ltime);
     this.seen.ignoreBefore(ltime + 1);
@@ -203,7 +206,10 @@ export class Queries {
     this.#expire(now);
   }
 
-  /** Answers with the address of a name. The node with that name does not answer about itself. */
+  /**
+   * Answers a name conflict query with the address of the named member. A node does not answer a
+   * query about its own name.
+   */
   #describe(query: Query, address: Address, rng: Rng, effects: Effects): void {
     const name = textOf(payloadOf(query));
     if (name === undefined) return effects.drop("notUtf8");
@@ -220,7 +226,7 @@ export class Queries {
     return { type: "answer", ltime, id, from: this.#options.name, flags, payload };
   }
 
-  /** Sends an answer. If the query wants it, other members relay it, too. */
+  /** Sends a response. If the query has a relay factor, other members relay the response too. */
   #send(answer: QueryAnswer, to: Address, relayFactor: number, rng: Rng, effects: Effects): void {
     const { address, peers, sampler } = this.#options;
     if (to === address) return this.handleAnswer(answer, effects);
@@ -270,7 +276,7 @@ export class Queries {
   }
 }
 
-/** Queries that crash Serf agents. They are not passed on. */
+/** Whether a query would crash Serf agents. Such a query is not forwarded. */
 function isHarmful({ name, filters = [], payload }: Query): boolean {
   const isKeyQuery = name.startsWith(INTERNAL_PREFIX) && name.endsWith("-key");
   const isEmpty = payload === undefined || payload.length === 0;

@@ -1,11 +1,12 @@
 /**
- * Remembers recent events or queries by Lamport time, to recognise repeated and old ones.
+ * Remembers recent events or queries by Lamport time, in order to recognise duplicates and items
+ * that are too old.
  *
  *     time      … 40   41   42   43   44          clock = 45
- *     items        a    b,c       d    e          several, if members have sent at the same moment
+ *     items        a    b,c       d    e          concurrent items share a time
  *
- * Serf keeps 512 times. In a busy cluster that is less than a second, so hearsay keeps more, and
- * limits the bytes instead.
+ * Serf keeps 512 Lamport times. In a busy cluster, that covers less than a second, so hearsay keeps
+ * more times, and limits the bytes instead.
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
@@ -15,12 +16,12 @@ import type { LamportClock } from "./lamport-clock.ts";
 export const SEEN_TIMES = 8192;
 
 /**
- * Bytes of remembered events and queries, enough for `SEEN_TIMES` events of Serf's
- * `UserEventSizeLimit`, 512 bytes. Beyond the limit, the oldest are removed.
+ * The total size of the remembered events and queries, which is enough for `SEEN_TIMES` events of
+ * 512 bytes (Serf's `UserEventSizeLimit`). Beyond the limit, the oldest items are removed.
  */
 const MAX_SEEN_BYTES = 4 << 20;
 
-/** Memory of an item beside its payload: our estimate. */
+/** The estimated memory overhead of an item in addition to its payload. */
 const ITEM_BYTES = 64;
 
 export interface SeenLimits {
@@ -28,24 +29,24 @@ export interface SeenLimits {
   readonly bytes: number;
 }
 
-/** Something with a Lamport time. */
+/** An item with a Lamport time. */
 export interface Timed {
   readonly ltime: number;
 }
 
-/** What a buffer needs to know of its items. */
+/** The functions with which a buffer compares, measures and hashes its items. */
 export interface ItemTraits<T> {
   isSame(item: T, other: T): boolean;
-  /** Bytes to remember. @default 0 */
+  /** The number of bytes that the item counts towards the limit. @default 0 */
   sizeOf?(item: T): number;
-  /** A number that differs between most items, for `markAt`. */
+  /** A hash of the item, which `markAt` uses for its checksum. */
   hashOf?(item: T): number;
 }
 
 interface Slot<T> {
   readonly ltime: number;
   readonly items: T[];
-  /** Sum of the items' hashes, each from 1 to 254. */
+  /** The sum of the items' hashes, each of which is reduced to the range 1 to 254. */
   sum: number;
 }
 
@@ -53,10 +54,10 @@ export class SeenBuffer<T extends Timed> {
   readonly #clock: LamportClock;
   readonly #traits: ItemTraits<T>;
   readonly #limits: SeenLimits;
-  /** By Lamport time modulo the number of times. */
+  /** The slots, keyed by Lamport time modulo `SeenLimits.times`. */
   private readonly slots = new LazyMap<number, Slot<T>>();
   private bytes = 0;
-  /** Older items count as seen. */
+  /** Items with an earlier Lamport time count as seen. */
   private minimum = 0;
 
   constructor(
@@ -79,12 +80,17 @@ export class SeenBuffer<T extends Timed> {
     this.minimum = Math.max(this.minimum, ltime);
   }
 
-  /** Whether items of this time count as seen, and are not remembered. */
+  /**
+   * Whether items with this Lamport time are too old to be remembered, and therefore count as seen.
+   */
   isOld(ltime: number): boolean {
     return ltime < this.#first;
   }
 
-  /** Returns whether an item is new, and remembers it. The clock must know its time already. */
+  /**
+   * Returns whether an item is new, and remembers it. The clock must already have witnessed the
+   * item's Lamport time.
+   */
   see(item: T): "new" | "repeated" | "old" {
     const { ltime } = item;
     if (this.isOld(ltime)) return "old";
@@ -107,20 +113,21 @@ export class SeenBuffer<T extends Timed> {
     return "new";
   }
 
-  /** The items of one time. */
+  /** Returns the items with this Lamport time. */
   at(ltime: number): readonly T[] {
     return this.#slotAt(ltime)?.items ?? [];
   }
 
   /**
-   * A one-byte checksum of the items of one time; 0 for none. It changes if one item is missing.
+   * Returns a one-byte checksum of the items with this Lamport time, or 0 if there are no items.
+   * The checksum changes if one item is missing.
    */
   markAt(ltime: number): number {
     const slot = this.#slotAt(ltime);
     return slot === undefined ? 0 : 1 + (slot.sum % 255);
   }
 
-  /** The items of the last `times` times, the oldest first. */
+  /** Returns the items of the last `times` Lamport times, oldest first. */
   latest(times: number): T[] {
     const items: T[] = [];
     const first = Math.max(this.#first, this.#clock.time - times);
@@ -128,7 +135,7 @@ export class SeenBuffer<T extends Timed> {
     return items;
   }
 
-  /** The earliest time that is remembered. */
+  /** The earliest Lamport time that is remembered. */
   get #first(): number {
     return Math.max(this.minimum, this.#clock.time - this.#limits.times);
   }
@@ -138,7 +145,7 @@ export class SeenBuffer<T extends Timed> {
     return slot?.ltime === ltime ? slot : undefined;
   }
 
-  /** Empties the slot of a time, whatever time it was last used for. */
+  /** Empties the slot to which a Lamport time maps, whichever time the slot was last used for. */
   #forget(ltime: number): void {
     const place = ltime % this.#limits.times;
     const items = this.slots.get(place)?.items ?? [];

@@ -1,16 +1,17 @@
 /**
- * Serf's layer on top of membership. It makes this node a full member of a cluster of Serf agents.
+ * The Serf layer on top of membership. It makes this node a full member of a cluster of Serf
+ * agents.
  *
- *     input                              part
- *     leave and join intents             IntentAnnouncer leaving, left or failed?
- *     user events, digests               UserEvents      each is delivered and passed on once
- *     queries, answers                   Queries         until all have answered
- *     multicasts                         Spreader        events and queries on their way to all
- *     signal stateMerged                 shared-state    repairs what was missed for long
+ *     input                    handled by        purpose
+ *     leave and join intents   IntentAnnouncer   distinguishes leaving, left and failed members
+ *     user events, digests     UserEvents        delivers and forwards each event once
+ *     queries, responses       Queries           tracks a query until all members have responded
+ *     multicasts               Spreader          spreads events and queries to all members
+ *     signal stateMerged       shared-state      repairs what was missed during a long outage
  *
- * Every node forwards what it receives, even if its program does not use the layer. Otherwise the
- * events of Serf agents would stop spreading at this node. If all members are hearsay nodes and no
- * program uses the layer, it sends nothing.
+ * Every node forwards what it receives, even if its application does not use the layer. Otherwise,
+ * the events of Serf agents would stop spreading at this node. If all members are hearsay nodes and
+ * no application uses the layer, the layer sends nothing.
  * @see docs/wire/serf.md; docs/serf.md
  * @module
  */
@@ -58,7 +59,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     messages: MESSAGES,
     capabilities: CAPABILITIES,
     newsFor: "present",
-    // Serf's `MaxQueueDepth`, and as many messages of its `QuerySizeLimit`.
+    // The queue holds Serf's `MaxQueueDepth` messages of the size `QuerySizeLimit`.
     queue: { maxMessages: 4096, maxBytes: 4 << 20 },
   };
   readonly #options: SerfLayerOptions;
@@ -81,7 +82,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     this.networkMap = config.coordinates ? new NetworkMap(options.name) : undefined;
   }
 
-  /** The payload of acks. */
+  /** Returns the payload for acks, which is this node's coordinate if coordinates are enabled. */
   ackPayload(): Uint8Array | undefined {
     return this.networkMap?.payload();
   }
@@ -96,7 +97,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     return this.announcer.isLeaving(name);
   }
 
-  /** Lamport times: of intents, events and queries. */
+  /** The current Lamport times of intents, events and queries. */
   get clocks(): { readonly members: number; readonly events: number; readonly queries: number } {
     return {
       members: this.announcer.clock.time,
@@ -105,7 +106,9 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     };
   }
 
-  /** Serf's part of a state exchange; nothing if nothing has happened yet. */
+  /**
+   * Returns Serf's part of a state exchange, or `undefined` if none of the clocks has advanced yet.
+   */
   sharedState(): Uint8Array | undefined {
     const { members, events, queries } = this.clocks;
     if (members + events + queries === 3) return undefined;
@@ -144,7 +147,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     }
   }
 
-  /** The state as plain data. */
+  /** Returns the state as plain data. */
   save(): Saved {
     return saveState(this);
   }
@@ -213,7 +216,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
       case "announceLeave":
         return this.announcer.leave(command.id, now, effects);
       case "replay":
-        // Only a first join leaves out earlier events.
+        // Only the first join skips earlier events, so treat the next join as a later one.
         this.hasJoined = true;
         return done(command.id, effects);
       case "resume":

@@ -20,19 +20,24 @@ import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError, MAX_NAME_BYTES } from "../../../core/kernel/index.ts";
 import { encodeTyped, lamportTime, MAX_SERF_PAYLOAD_BYTES, SERF_TYPE } from "./wire.ts";
 
-/** Lamport times of the events in a state: Serf's `EventBuffer`. */
+/**
+ * The number of Lamport times whose events are included in a state exchange: Serf's `EventBuffer`.
+ */
 export const SHARED_EVENT_TIMES = 512;
 
-/** Members in a received state, and events of one time: memberlist's `maxPushStateNodes`. */
+/**
+ * The number of members in a received state, and of events with the same Lamport time. The limit is
+ * memberlist's `maxPushStateNodes`.
+ */
 export const MAX_STATE_ITEMS = 1_048_576;
 
-/** An event in a state. */
+/** A user event as it is sent in a state exchange. */
 export interface SharedEvent {
   readonly name: string;
   readonly payload: Uint8Array | undefined;
 }
 
-/** The events of one Lamport time. */
+/** The events that have the same Lamport time. */
 export interface EventSlot {
   readonly ltime: number;
   readonly events: readonly SharedEvent[];
@@ -43,7 +48,7 @@ export interface SharedState {
   readonly statusTimes: ReadonlyMap<string, number>;
   readonly left: readonly string[];
   readonly eventTime: number;
-  /** Serf sends all 512 entries of its ring, most of them nil. */
+  /** The recent events. Serf sends all 512 entries of its ring buffer, and most of them are nil. */
   readonly events: readonly (EventSlot | undefined)[];
   readonly queryTime: number;
 }

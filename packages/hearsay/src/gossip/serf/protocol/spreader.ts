@@ -1,7 +1,7 @@
 /**
- * Sends messages of Serf's layer to all members, and computes how long that takes.
+ * Sends the messages of the Serf layer to all members, and computes how long that takes.
  *
- *     events, queries    to hearsay nodes along a tree; to other members by gossip, too
+ *     events, queries    along a tree to hearsay nodes, and also by gossip to other members
  *     intents            by gossip
  *
  * The first multicast is sent immediately. Multicasts that follow within 20 ms are batched, to save
@@ -24,35 +24,41 @@ import type { SerfMessage } from "./wire.ts";
 const QUERY_TIMEOUT_MULT = 16;
 
 /**
- * These are sent more often than other messages. No state exchange repairs a query, and a Serf
- * agent that misses a leave intent reports a failure. Twice memberlist's `RetransmitMult`.
+ * These message types are retransmitted twice as often as memberlist's `RetransmitMult` specifies.
+ * No state exchange repairs a lost query, and a Serf agent that misses a leave intent reports a
+ * failure.
  */
 const URGENT: ReadonlySet<SerfMessage["type"]> = new Set(["query", "leaveIntent"]);
 const URGENT_RETRANSMIT_MULT = 8;
 
 /**
- * Rounds of gossip for each digit of the number of members. A fanout of 3 multiplies the informed
- * members by more than ten in three rounds.
+ * The number of gossip rounds for each decimal digit of the cluster size. With a fanout of 3, the
+ * number of informed members grows more than tenfold in three rounds.
  */
 const SPREADING_ROUNDS = 3;
 
-/** Ms between two rounds of sending. Longer packs more messages together, and delays them more. */
+/**
+ * The interval between two rounds of sending. A longer interval batches more messages, but delays
+ * them more.
+ */
 const ROUND_MS = 20;
 
-/** Packets of one round. Each goes to a dozen members, and more could overflow socket buffers. */
+/**
+ * The number of packets sent in one round. Each packet goes to a dozen members, so more packets
+ * could overflow socket buffers.
+ */
 const ROUND_PACKETS = 16;
 
 /**
- * Queued messages above which a program's commands wait (back-pressure). A short burst never waits.
+ * The number of queued messages above which the application's commands wait (back-pressure). A
+ * short burst never waits.
  */
 const MAX_QUEUED = 1024;
 
-/**
- * Bytes of a packet beside its messages, at most: two names of `MAX_NAME_BYTES`, and 16 of headers.
- */
+/** The maximum overhead of a packet: two names of `MAX_NAME_BYTES`, and 16 bytes of headers. */
 const HEADER_BYTES = 272;
 
-/** The length prefix of a message in a compound. */
+/** The size of the length prefix of each message in a compound message. */
 const LENGTH_BYTES = 2;
 
 type Effects = TenantEffects<LayerMessage>;
@@ -63,7 +69,7 @@ export class Spreader {
   readonly #options: SerfLayerOptions;
   readonly #packetBytes: number;
   private waiting: Uint8Array[] = [];
-  /** Commands that wait until there is room. */
+  /** The ids of the commands that wait until the queue has capacity. */
   private commands: number[] = [];
   /** Nothing is sent before this time. */
   private nextRound = 0 as Instant;
@@ -79,12 +85,16 @@ export class Spreader {
     return this.waiting.length > 0 ? this.nextRound : NEVER;
   }
 
-  /** Milliseconds for which a message can keep spreading after this node's last retransmission. */
+  /**
+   * How long a message can keep spreading after this node's last retransmission, in milliseconds.
+   */
   get spreadingMs(): number {
     return this.#config.gossipIntervalMs * this.#transmits(SPREADING_ROUNDS);
   }
 
-  /** Ms that a query waits for answers, unless the application sets it. */
+  /**
+   * How long a query waits for responses, in milliseconds, unless the application sets a timeout.
+   */
   get queryTimeoutMs(): number {
     return this.#config.gossipIntervalMs * this.#transmits(QUERY_TIMEOUT_MULT);
   }
@@ -97,7 +107,7 @@ export class Spreader {
     this.gossipToPlain(message, effects);
   }
 
-  /** Gossips a multicast event or query, too, if some members cannot read multicasts. */
+  /** Also sends an event or query by gossip if some members do not support multicasts. */
   gossipToPlain(message: SpreadMessage, effects: Effects): void {
     if (this.ring.hasPlain) this.gossip(message, effects);
   }
@@ -108,7 +118,10 @@ export class Spreader {
     this.sendPackets(peer, [encodeSpreadMessage(message)], 1, effects);
   }
 
-  /** Sends a message by gossip. After the last transmission, the input `spent` has the key. */
+  /**
+   * Sends a message by gossip. After the last transmission, the layer gets a `spent` input with
+   * `key`.
+   */
   gossip(message: SerfMessage, effects: Effects, key = ""): void {
     if (sizeOf(message) > this.#config.datagramBytes) return effects.drop("tooLargeToPassOn");
     const least = URGENT.has(message.type) ? URGENT_RETRANSMIT_MULT : SERF_DEFAULTS.retransmitMult;
@@ -158,7 +171,8 @@ export class Spreader {
     for (const receiver of this.ring.receivers(until, rng)) {
       const { peer, isPlain } = receiver;
       if (isPlain) {
-        // If each packet also carried gossip updates, Serf agents would get more than they can handle, and drop some.
+        // Send the bundle alone. If each packet also carried gossip updates, Serf agents would get
+        // more messages than they can handle, and would drop some.
         const address = this.#options.peers.addressOf(peer);
         effects.sendTo(address, { type: "bundle", packet }, "alone");
       } else {
@@ -168,7 +182,7 @@ export class Spreader {
     }
   }
 
-  /** How many messages from `first` on go into a packet; at least one. */
+  /** Returns how many messages from index `first` fit into a packet, but at least 1. */
   #fitting(messages: readonly Uint8Array[], first: number): number {
     const most = Math.min(messages.length, first + MAX_COMPOUND_PARTS);
     let left = this.#packetBytes;

@@ -1,11 +1,12 @@
 /**
- * User events. Each event is delivered once on this node, and forwarded.
+ * Delivers each user event once on this node, and forwards it. The forwarding depends on the source
+ * of the event:
  *
- *     from the program or by gossip   this node spreads it
- *     by multicast                    on its way already
- *     from a state or a digest        members that lack it find out by digests
+ *     the application, or gossip      this node multicasts the event
+ *     a multicast                     the event is already being forwarded along the tree
+ *     a state exchange, or a digest   members that lack the event find out through digests
  *
- * Lost events are found by digests:
+ * Digests detect lost events:
  *
  *     a ── digest: times 40 to 44 have 7 3 · 9 1 ─▶ b     b lacks 41, and a lacks 42
  *     a ◀── event 42 ─────────────────────────────── b
@@ -32,24 +33,27 @@ import type { Spreader } from "./spreader.ts";
 import { payloadOf, USER_EVENT } from "./wire.ts";
 import type { UserEvent } from "./wire.ts";
 
-/** Ms between two rounds. Shorter repairs sooner, and sends more digests. */
+/**
+ * The interval between two digest rounds. A shorter interval repairs sooner, but sends more
+ * digests.
+ */
 const ROUND_MS = ROUND_TRIP_MS;
 
 /**
- * Rounds in which an event is compared, starting after its arrival. More miss fewer events, and
- * send more digests.
+ * The number of rounds after its arrival in which digests cover an event. More rounds miss fewer
+ * events, but send more digests.
  */
 const ROUNDS = 6;
 
 /**
- * Packets with events that answer one digest. The limit bounds the burst; later rounds send the
- * rest.
+ * The number of packets with events that answer one digest. The limit bounds the burst, and later
+ * rounds send the remaining events.
  */
 const MAX_ANSWER_PACKETS = 8;
 
 /**
- * Bytes of new events in one packet that trigger a ping. Half a packet suggests that more are
- * queued.
+ * This many bytes of new events in one packet trigger a ping to the sender, because half a packet
+ * suggests that more events are queued.
  */
 const FETCH_THRESHOLD_BYTES = 700;
 
@@ -64,18 +68,18 @@ export class UserEvents {
     sizeOf: (event) => payloadOf(event).length,
     hashOf: hashOfEvent,
   });
-  /** The next round of digests. */
+  /** The time of the next digest round. */
   deadline: Instant = NEVER;
   /**
    * For each of the last rounds, the lowest Lamport time of its new events. The current round is
    * last.
    */
   private lowestTimes: number[] = [];
-  /** Events from this time on may still be on their way. */
+  /** Events from this Lamport time on may still be in flight, so digests omit them. */
   private settled = 0;
-  /** Rounds since the timer was started. */
+  /** The number of rounds since the timer was started. */
   private round = 0;
-  /** Bytes of the new events that Serf agents gossiped at the time `gossipedAt`. */
+  /** The total size of the new events that arrived from Serf agents at the time `gossipedAt`. */
   private gossipedBytes = 0;
   private gossipedAt = 0 as Instant;
 
@@ -126,7 +130,7 @@ export class UserEvents {
     this.deadline = isOver ? NEVER : later(now, ROUND_MS);
   }
 
-  /** Sends what the other node lacks, and asks for what this one lacks. */
+  /** Sends the events that the peer lacks, and requests the events that this node lacks. */
   handleDigest({ since, marks, isAnswer }: Digest, peer: PeerId, effects: Effects): void {
     if (peer === NO_PEER || !this.#spreader.ring.reads(peer)) return;
     const missing: Uint8Array[] = [];
@@ -165,7 +169,7 @@ export class UserEvents {
     }
   }
 
-  /** Events up to this time were delivered before a restart. */
+  /** Ignores events up to this Lamport time, because they were delivered before a restart. */
   resume(ltime: number): void {
     this.clock.witness(ltime);
     this.ignoreBefore(ltime + 1);
@@ -176,7 +180,7 @@ export class UserEvents {
     this.seen.ignoreBefore(ltime);
   }
 
-  /** Delivers an event that is new. */
+  /** Delivers an event if it is new, and returns whether it was new. */
   #take(event: UserEvent, at: Instant, effects: Effects): boolean {
     this.clock.witness(event.ltime);
     const sighting = this.seen.see(event);
@@ -208,8 +212,9 @@ export class UserEvents {
   }
 
   /**
-   * Pings a Serf agent that has sent a packet full of new events. An agent gossips only a few packets
-   * a second, and events that wait too long are too old for the others, but it also fills its acks.
+   * Pings a Serf agent that has sent a packet full of new events, because the agent piggybacks more
+   * events on its ack. An agent gossips only a few packets per second, and other members drop
+   * events that have waited too long in its queue.
    */
   #fetchBacklog(bytes: number, peer: PeerId, now: Instant, effects: Effects): void {
     if (peer === NO_PEER || this.#spreader.ring.reads(peer)) return;
@@ -228,7 +233,7 @@ function isSameEvent(event: UserEvent, other: UserEvent): boolean {
   return bytes.length === others.length && bytes.every((byte, i) => byte === others[i]);
 }
 
-/** FNV-1a over name and payload. */
+/** Hashes the name and the payload of an event with FNV-1a. */
 function hashOfEvent(event: UserEvent): number {
   const { name } = event;
   let hash = 0x811c_9dc5;

@@ -2,8 +2,8 @@
  * Vivaldi: each node moves its coordinate until the distances match the round-trip times that it
  * measures.
  *
- * It has Serf's height, adjustments, gravity and constants, so that both kinds of nodes share one
- * space.
+ * This implementation uses Serf's height, adjustments, gravity and constants, so that hearsay nodes
+ * and Serf agents share one coordinate space.
  * @see Dabek et al. 2004; Ledlie et al. 2007
  * @module
  */
@@ -21,8 +21,8 @@ import {
 } from "./coordinate.ts";
 import type { Coordinate } from "./coordinate.ts";
 
-// From Serf's `coordinate.DefaultConfig`: `VivaldiCE`, `VivaldiCC`, `AdjustmentWindowSize`,
-// `LatencyFilterSize` and `GravityRho`.
+// These values come from Serf's `coordinate.DefaultConfig`: `VivaldiCE`, `VivaldiCC`,
+// `AdjustmentWindowSize`, `LatencyFilterSize` and `GravityRho`.
 const ERROR_GAIN = 0.25;
 const FORCE_GAIN = 0.25;
 const ADJUSTMENTS = 20;
@@ -30,18 +30,24 @@ const SAMPLES = 3;
 const GRAVITY_S = 150;
 /** Smaller values count as zero: Serf's `zeroThreshold`. */
 const ZERO = 1e-6;
-/** Seconds of a round trip. Longer measurements are ignored: Serf's `maxRTT`. */
+/**
+ * The longest round-trip time that updates a coordinate, in seconds (Serf's `maxRTT`). Longer
+ * measurements are ignored.
+ */
 const MAX_RTT_S = 10;
 
 export class Vivaldi {
   coordinate: Coordinate = ORIGIN;
-  /** The last adjustments, and the index of the next one. */
+  /** A ring buffer of the latest adjustments, and the index of the next slot to write. */
   private adjustments: number[] = Array.from({ length: ADJUSTMENTS }, () => 0);
   private adjusted = 0;
   /** The last round-trip times of each member. */
   private readonly samples = new Map<string, readonly number[]>();
 
-  /** A member at `other` has answered after `rtt` seconds. */
+  /**
+   * Updates the coordinate after a member with the coordinate `other` has answered in `rtt`
+   * seconds.
+   */
   update(name: string, other: Coordinate, rtt: number, rng: Rng): void {
     if (!(rtt >= 0 && rtt <= MAX_RTT_S)) return;
     const samples = [...(this.samples.get(name) ?? []), rtt].slice(-SAMPLES);
@@ -85,7 +91,7 @@ export class Vivaldi {
   }
 }
 
-/** `coordinate`, moved away from `other` by `force` seconds. */
+/** Returns `coordinate` moved away from `other` by `force` seconds. */
 function pushed(coordinate: Coordinate, force: number, other: Coordinate, rng: Rng): Coordinate {
   const away = difference(coordinate.vec, other.vec);
   const apart = magnitude(away);

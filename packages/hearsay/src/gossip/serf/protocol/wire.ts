@@ -1,11 +1,11 @@
 /**
- * Serf's messages, field by field.
+ * The wire format of Serf's messages.
  *
- *     08 00 · leave intent       08 03 · user event       08 05 · answer to a query
- *     08 01 · join intent        08 04 · query            08 09 · relay: an answer by way of another member
+ *     08 00 · leave intent       08 03 · user event       08 05 · response to a query
+ *     08 01 · join intent        08 04 · query            08 09 · response relayed by a member
  *
- * Tables list the fields in the order of Go's declarations. Lamport times of 2^50 and more are
- * refused, because one such message could exhaust the clocks of the whole cluster.
+ * The tables list the fields in the order of their declarations in Go. Lamport times above 2^50 are
+ * rejected, because one such message could exhaust the clocks of the whole cluster.
  * @see docs/wire/serf.md
  * @module
  */
@@ -32,17 +32,17 @@ import type { Field, WireMessage } from "../../../core/codec/index.ts";
 import { DecodeError, encode, MAX_NAME_BYTES } from "../../../core/kernel/index.ts";
 import type { Message, MessageType } from "../../../core/kernel/index.ts";
 
-// 2^50 leaves room to count on within the safe integers.
-/** Greatest Lamport time that is accepted. */
+// The value 2^50 lets a clock keep counting without leaving the range of safe integers.
+/** The greatest Lamport time that is accepted. */
 export const MAX_LAMPORT_TIME: number = 0x4_0000_0000_0000;
 
 /**
- * Bytes of a received name or payload: the largest UDP payload. Serf itself sends at most 9216 for
- * events and 1024 for queries.
+ * The size of a received name or payload. The limit is the largest UDP payload. Serf itself sends
+ * at most 9216 bytes for events and 1024 bytes for queries.
  */
 export const MAX_SERF_PAYLOAD_BYTES = 65_507;
 
-/** Filters of one query. No more fit into Serf's `QuerySizeLimit`. */
+/** The number of filters in one query. More filters would not fit into Serf's `QuerySizeLimit`. */
 export const MAX_FILTERS = 1024;
 
 /** Serf's `messageType`. */
@@ -59,16 +59,16 @@ export const SERF_TYPE = {
   relay: 9,
 } as const;
 
-/** The member `node` is about to leave, or counts as left. */
+/** Announces that the member `node` is about to leave, or must be considered to have left. */
 export interface LeaveIntent extends Message {
   readonly type: "leaveIntent";
   readonly ltime: number;
   readonly node: string;
-  /** Whether the member is forgotten at once. */
+  /** Whether receivers remove the member from their lists immediately. */
   readonly prune: boolean;
 }
 
-/** The member `node` is in the cluster. */
+/** Announces that the member `node` is in the cluster. */
 export interface JoinIntent extends Message {
   readonly type: "joinIntent";
   readonly ltime: number;
@@ -81,20 +81,22 @@ export interface UserEvent extends Message {
   readonly ltime: number;
   readonly name: string;
   readonly payload: Uint8Array | undefined;
-  /** Whether receivers may hold it for a moment, and keep only the latest event of this name. */
+  /**
+   * Whether receivers may delay the event briefly, and keep only the latest event with this name.
+   */
   readonly coalesce: boolean;
 }
 
-/** A query to all members, or to those that its filters match. */
+/** A query to all members, or to the members that match its filters. */
 export interface Query extends Message {
   readonly type: "query";
   readonly ltime: number;
   readonly id: number;
-  /** The address for answers: 4 or 16 bytes. */
+  /** The IP address to which responses are sent, which has 4 or 16 bytes. */
   readonly addr: Uint8Array;
   readonly port: number;
   readonly sourceNode: string;
-  /** `undefined` is Go's nil, for no filters. */
+  /** The encoded filters. `undefined` stands for Go's nil, and means that there are no filters. */
   readonly filters: readonly (Uint8Array | undefined)[] | undefined;
   readonly flags: number;
   readonly relayFactor: number;
@@ -103,10 +105,10 @@ export interface Query extends Message {
   readonly payload: Uint8Array | undefined;
 }
 
-/** Bits of `Query.flags`. */
+/** The bits of `Query.flags`. */
 export const QUERY_FLAG = { ack: 1, noBroadcast: 2 } as const;
 
-/** An answer, or the confirmation that a query has arrived. */
+/** A response to a query, or the acknowledgement that a query has arrived. */
 export interface QueryAnswer extends Message {
   readonly type: "answer";
   readonly ltime: number;
@@ -116,17 +118,17 @@ export interface QueryAnswer extends Message {
   readonly payload: Uint8Array | undefined;
 }
 
-/** Bit of `QueryAnswer.flags`: the query has arrived; the payload is nil. */
+/** The bit in `QueryAnswer.flags` that marks an acknowledgement, whose payload is nil. */
 export const ANSWER_IS_ACK = 1;
 
-/** An answer that another member passes on, in case the direct way loses packets. */
+/** A response that another member relays, in case the direct path loses packets. */
 export interface Relayed extends Message {
   readonly type: "relay";
   readonly to: RelayTarget;
   readonly answer: QueryAnswer;
 }
 
-/** The receiver of a relayed answer. */
+/** The final receiver of a relayed response. */
 export interface RelayTarget {
   readonly address: RelayAddress;
   readonly name: string;
@@ -134,16 +136,16 @@ export interface RelayTarget {
 
 /** Go's `net.UDPAddr`. */
 export interface RelayAddress {
-  /** 4 or 16 bytes. */
+  /** The IP address, which has 4 or 16 bytes. */
   readonly ip: Uint8Array;
   readonly port: number;
   readonly zone: string;
 }
 
-/** A message of Serf. */
+/** Any message of the Serf protocol. */
 export type SerfMessage = LeaveIntent | JoinIntent | UserEvent | Query | QueryAnswer | Relayed;
 
-/** A Lamport time. */
+/** The wire field for a Lamport time. */
 export function lamportTime(): Field<number> {
   return int(0, MAX_LAMPORT_TIME);
 }
@@ -215,7 +217,7 @@ const RELAY_TARGET: Field<RelayTarget> = struct<RelayTarget>({
 
 const RELAY_PREFIX = [TYPE_BYTE.user, SERF_TYPE.relay] as const;
 
-/** A header, followed by a whole message of Serf. Only answers are relayed. */
+/** A relay message is a header followed by a complete Serf message. Only responses are relayed. */
 export const RELAY: MessageType<Relayed> = {
   type: "relay",
   prefix: RELAY_PREFIX,
@@ -240,7 +242,7 @@ export const RELAY: MessageType<Relayed> = {
   },
 };
 
-/** The messages of Serf's layer in packets. */
+/** The Serf message types that are sent in packets. */
 export const SERF_MESSAGES: readonly MessageType<SerfMessage>[] = [
   LEAVE_INTENT,
   JOIN_INTENT,
@@ -250,7 +252,7 @@ export const SERF_MESSAGES: readonly MessageType<SerfMessage>[] = [
   RELAY,
 ];
 
-/** A message with its type byte, as in payloads. */
+/** Encodes a value with a leading type byte, which is the format that Serf uses inside payloads. */
 export function encodeTyped<T>(type: number, field: Field<T>, value: T): Uint8Array {
   const writer = new Writer(new Uint8Array(1 + field.sizeOf(value)));
   writer.uint8(type);
@@ -258,7 +260,7 @@ export function encodeTyped<T>(type: number, field: Field<T>, value: T): Uint8Ar
   return writer.bytes;
 }
 
-/** @returns `undefined` if the type or the form does not match */
+/** @returns `undefined` if the type byte differs or the payload is malformed */
 export function decodeTyped<T>(type: number, field: Field<T>, payload: Uint8Array): T | undefined {
   if (payload[0] !== type) return undefined;
   try {
@@ -269,16 +271,16 @@ export function decodeTyped<T>(type: number, field: Field<T>, payload: Uint8Arra
   }
 }
 
-/** The payload; empty for Go's nil. */
+/** Returns the payload of a message, or an empty array for Go's nil. */
 export function payloadOf({ payload }: { readonly payload: Uint8Array | undefined }): Uint8Array {
   return payload ?? NO_BYTES;
 }
 
-/** Prefix of Serf's own queries. */
+/** The prefix of the names of Serf's internal queries. */
 export const INTERNAL_PREFIX = "_serf_";
 
-/** The query for the address of a member. */
+/** The name of the query that asks for the address of a member. */
 export const CONFLICT_QUERY: string = `${INTERNAL_PREFIX}conflict`;
 
-/** Serf's reachability query. Members answer it with acknowledgements. */
+/** The name of Serf's reachability query. Members answer this query with acknowledgements. */
 export const PING_QUERY = "_serf_ping";

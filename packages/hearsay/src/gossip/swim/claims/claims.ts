@@ -3,24 +3,25 @@
  * member. This file decides which claims are accepted, how they change a member's state, and how
  * they spread.
  *
- *     alive    an unknown name                    joins
- *              a higher incarnation               the member refutes, has other tags, or is back
- *              a known name at another address    a move, or a name conflict: see `takeovers.ts`
- *     suspect  a failed probe, or an accusation   suspect; further accusers shorten the suspicion
- *              suspect or dead in a state         suspect
- *              dead, says a partitioned member    suspect
- *     dead     the suspicion expires              dead
- *              another member declares it dead    dead
- *              its process has exited             dead
- *              by the member or an operator       left
- *     any      a wrong claim about this node      is refuted, with a higher incarnation
+ *     claim    cause                                       result
+ *     alive    the name is unknown                         the member joins
+ *              the incarnation is higher                   a refutation, new tags, or a return
+ *              a known name has another address            a move or a conflict: `takeovers.ts`
+ *     suspect  a probe fails, or another node accuses      suspect; confirmations shorten the timer
+ *              a state exchange says suspect or dead       suspect
+ *              a recently unreachable member says dead     suspect
+ *     dead     the suspicion expires                       dead
+ *              another member declares the member dead     dead
+ *              the member's process has exited             dead
+ *              the member or an operator sent the claim    left
+ *     any      the claim is about this node, and wrong     refuted with a higher incarnation
  *
- * A claim with an older incarnation than the known one is ignored. That is not counted as a drop,
- * because most gossip arrives more than once.
+ * A claim with a lower incarnation than the known incarnation is ignored. That is not counted as a
+ * drop, because most gossip arrives more than once.
  *
- * With `piggyback`, every accepted claim waits in a queue and is added to packets. Without it, the
- * node that has made the claim sends it to every member, once. A member also gets the claims about
- * itself directly if it may have missed them, so that it can refute.
+ * With `piggyback`, every accepted claim waits in a queue and is added to outgoing packets. Without
+ * `piggyback`, the node that has made the claim sends it once to every member. A member also gets
+ * the claims about itself directly if it may have missed them, so that it can refute them.
  * @see SWIM §3, §4.1 and §4.2; docs/protocols/swim.md
  * @module
  */
@@ -75,26 +76,28 @@ import { Takeovers } from "./takeovers.ts";
 import type { Takeover } from "./takeovers.ts";
 
 /**
- * Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. The limit bounds
- * memory and events.
+ * The number of name conflicts that are reported in one `conflictIntervalMs`. Further conflicts are
+ * only counted (`nameConflict`). The limit bounds memory and the number of events.
  */
 const MAX_CONFLICTS = 256;
 
 /**
- * Members informed in one `probeIntervalMs` that others consider them dead. The others are informed
- * later. The limit bounds the packets that stale or forged claims can cause.
+ * The number of members that are notified in one `probeIntervalMs` that the cluster considers them
+ * dead. Further members are notified later. The limit bounds the packets that stale or forged
+ * claims can cause.
  */
 const MAX_NOTICES = 16;
 
 /**
- * Alive claims that are sent ahead of gossip in one `probeIntervalMs`. Further joins spread by
- * gossip alone. The limit bounds the packets when many nodes start at once.
+ * The number of alive claims that are sent directly, ahead of gossip, in one `probeIntervalMs`.
+ * Further joins spread only by gossip. The limit bounds the packets when many nodes start at once.
  */
 const MAX_INTRODUCTIONS = 32;
 
 /**
- * A partition is healing when this many members have returned, and a sixteenth of all members. The
- * share keeps the cost of the resulting state exchanges the same for each return at any size.
+ * A partition is considered to be healing when at least 8 members, and at least a sixteenth of all
+ * members, have returned. The fraction keeps the cost of the resulting state exchanges per returned
+ * member independent of the cluster size.
  */
 const MANY_RETURNED = { members: 8, oneIn: 16 } as const;
 
@@ -102,7 +105,7 @@ const MANY_RETURNED = { members: 8, oneIn: 16 } as const;
 export interface Conflict {
   readonly name: string;
   readonly claimed: Address;
-  /** Time of the latest report. */
+  /** The time of the latest report of this conflict. */
   readonly at: Instant;
 }
 
@@ -123,14 +126,23 @@ export class Claims implements SuspicionEffects {
   readonly lost: LostMembers;
   readonly history: History;
   readonly visible: VisibleMembers;
-  /** Whether the current input has sent a claim about this node directly to every member. */
+  /**
+   * Whether this node has sent a claim about itself directly to every member while handling the
+   * current input.
+   */
   hasSentOwnClaim = false;
-  /** Whether the current input has brought back a lost member, as one of many. */
+  /**
+   * Whether a lost member has returned during the current input, and so many members have returned
+   * recently that a partition is healing.
+   */
   isHealing = false;
-  /** Until when the verdicts of each returned member count only as suspicions, roughly the earliest first. */
+  /**
+   * For each member that has returned, the time until which its dead claims count only as
+   * suspicions. The entries are roughly ordered by that time.
+   */
   private readonly returned = new LazyMap<string, Instant>();
   private readonly notices: Throttle;
-  /** When this node last joined another. */
+  /** The time at which this node last joined another node. */
   private joinedAt = -Infinity;
   private readonly introductions: Throttle;
   private readonly reportedConflicts: Throttle;
@@ -183,7 +195,7 @@ export class Claims implements SuspicionEffects {
     this.reportedConflicts = new Throttle(config.conflictIntervalMs, MAX_CONFLICTS);
   }
 
-  // Claims that a member is alive.
+  // Handling of alive claims.
 
   handleAlive(claim: Alive, source: ClaimSource): void {
     const { member: self, isLeaving } = this.#local;
@@ -194,7 +206,7 @@ export class Claims implements SuspicionEffects {
     if (member?.aliveClaim === claim && member !== self && !isGone(member)) return;
     const address = this.#addressIn(claim, member);
     if (address === undefined) return this.drop("badAddress");
-    // Claims about this node must reach it, so that it can refute them.
+    // Claims about this node bypass `allows`, so that this node can refute them.
     const isAllowed = this.#admission.allows?.(address) ?? true;
     if (!isAllowed && claim.node !== self.name) return this.drop("notAllowed");
     if (member === undefined) return this.#addMember(claim, address, source);
@@ -213,9 +225,9 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Handles the first state that this node receives in a join. A row with its own name is from an
-   * earlier run. If that run's incarnation is not lower (a restart within a second, or a clock that
-   * was set back), this node refutes it.
+   * Handles the first state that this node receives in a join. A row with this node's name
+   * describes an earlier process. If the incarnation of that process is not lower (after a restart
+   * within a second, or after the clock was set back), this node refutes the row.
    */
   handleFirstState(rows: readonly PushNodeState[], from: Address): void {
     const local = this.#local;
@@ -226,15 +238,18 @@ export class Claims implements SuspicionEffects {
     this.#refute("alive", own.incarnation, undefined, { via: "pushPull", address: from });
   }
 
-  /** The claim's address. Usually it is the member's known one, so no string is built. */
+  /**
+   * Returns the address in a claim. It usually equals the member's known address, which is reused
+   * to avoid building a string.
+   */
   #addressIn({ addr, port }: Alive, member: Member | undefined): Address | undefined {
     if (member?.aliveClaim.isAt(addr, port) === true) return member.address;
     return formatAddress(addr, port === 0 ? addressPort(this.#local.member.address) : port);
   }
 
   #addMember(claim: Alive, address: Address, source: ClaimSource): void {
-    // memberlist keeps a dead record of a node that claims incarnation 0. That has no use, so
-    // hearsay keeps none.
+    // memberlist keeps a dead record of a node that claims incarnation 0. Such a record has no use,
+    // so hearsay drops the claim.
     if (claim.incarnation === 0) return this.drop("zeroIncarnation");
     const { node: name } = claim;
     if (name === "" || utf8Size(name) > this.#config.maxNameBytes) return this.drop("badName");
@@ -252,16 +267,16 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * The claim is about a gone member, and its incarnation is too low. It may be from a restarted
-   * node: memberlist's start at 1. That node gets a suspicion, so that it refutes with a higher
-   * incarnation.
+   * Answers a claim about a dead or departed member whose incarnation is too low. The claim may
+   * come from a restarted node, because memberlist's incarnations start at 1. That node is sent a
+   * suspicion, so that it refutes with a higher incarnation.
    */
   #answerStaleClaim({ node }: Alive, address: Address, last: Incarnation): void {
     if (!this.notices.passes(node, this.#call.now)) return;
     this.#call.effects.sendTo(address, this.#local.suspicionOf(node, last));
   }
 
-  /** The drop reason, if this node may not be a member. */
+  /** Returns the drop reason if the node in the claim is not allowed to be a member. */
   #refusalOf(claim: Alive, address: Address): "otherCluster" | "vetoed" | undefined {
     const ours = this.#admission.cluster;
     if (ours !== undefined && (clusterIn(claim.meta) ?? ours) !== ours) return "otherCluster";
@@ -272,8 +287,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Applies `admitMerge` when a non-member gossips about an unknown member: clusters can merge that
-   * way, too.
+   * Applies `admitMerge` when a non-member gossips about an unknown member, because gossip can
+   * merge two clusters too.
    */
   #admitsFrom(claim: Alive, address: Address, { via, address: from }: ClaimSource): boolean {
     if (this.#admission.admitMerge === undefined || via === "pushPull") return true;
@@ -292,11 +307,12 @@ export class Claims implements SuspicionEffects {
     this.#refute("alive", claim.incarnation, undefined, source);
   }
 
-  // A known name at another address.
+  // Handling of a known name at another address.
 
   /**
-   * A claim with an old incarnation proves nothing: gossip has a moved member's old address for a
-   * while. A higher incarnation means a restart elsewhere or a name conflict, and is verified.
+   * Handles a claim that gives a member another address. A claim with an old incarnation proves
+   * nothing, because gossip carries the old address of a moved member for a while. A higher
+   * incarnation means a restart at another address or a name conflict, and is verified.
    */
   #handleOtherAddress(member: Member, claim: Alive, claimed: Address, source: ClaimSource): void {
     if (member === this.#local.member) {
@@ -322,8 +338,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Whether another address may take the name without a ping. It needs a higher incarnation,
-   * because stale gossip must not revive a member.
+   * Whether another address may take over the name without a verifying ping. This requires a higher
+   * incarnation, because stale gossip must not revive a member.
    */
   #mayMove(member: Member, { incarnation }: Alive): boolean {
     const { deadNodeReclaimMs } = this.#config;
@@ -337,7 +353,7 @@ export class Claims implements SuspicionEffects {
     if (!this.takeovers.verify(takeover, this.#call.now)) this.drop("takeoverWaits");
   }
 
-  /** A ping that verifies a member's change of address was answered. */
+  /** Handles the ack of a ping that verifies a member's change of address. */
   handleAck(seq: ProbeSeq): void {
     const takeover = this.takeovers.takeAnswered(seq);
     if (takeover !== undefined) this.#handleVerified(takeover, true);
@@ -352,7 +368,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * A takeover was verified. `answered`: a node with this name has answered at the pinged address.
+   * Handles the result of verifying a takeover. `answered` is true if a node with this name has
+   * answered at the pinged address.
    */
   #handleVerified(takeover: Takeover, answered: boolean): void {
     const { claim, claimed, asked, source } = takeover;
@@ -360,7 +377,7 @@ export class Claims implements SuspicionEffects {
     if (member === undefined) return;
     if (answered) return this.#reportConflict(member, claimed, source);
     if (member === this.#local.member) {
-      // The claim is about an earlier run of this node, from before its clock was set back.
+      // The claim is about an earlier process of this node, from before its clock was set back.
       if (claim.incarnation >= member.incarnation && !this.#local.isLeaving) {
         const was = claim.incarnation;
         this.#refute("alive", was, undefined, source);
@@ -371,7 +388,10 @@ export class Claims implements SuspicionEffects {
     this.#move(member, claim, claimed, source);
   }
 
-  /** Reports a name conflict, once an interval. No state changes, and both nodes keep running. */
+  /**
+   * Reports a name conflict at most once per `conflictIntervalMs`. No state changes, and both nodes
+   * keep running.
+   */
   #reportConflict(member: Member, claimed: Address, source: ClaimSource): void {
     if (!this.reportedConflicts.passes(`${member.name} ${claimed}`, this.#call.now)) return;
     const reason = { type: "nameTaken", from: this.#informant(source) } as const;
@@ -379,7 +399,7 @@ export class Claims implements SuspicionEffects {
     this.#call.effects.notify({ type: "conflict", address: member.address, claimed, ...fields });
   }
 
-  /** The conflicts of about the last `conflictIntervalMs`. */
+  /** Returns the name conflicts that were reported in roughly the last `conflictIntervalMs`. */
   conflicts(): readonly Conflict[] {
     return [...this.reportedConflicts.save()].map(([key, at]) => {
       const split = key.lastIndexOf(" ");
@@ -387,9 +407,9 @@ export class Claims implements SuspicionEffects {
     });
   }
 
-  // Claims that a member is suspect or dead, or has left.
+  // Handling of suspect and dead claims, including graceful leaves.
 
-  /** This node's probe of `target` has failed. */
+  /** Handles a failed probe of `target` by this node. */
   handleUnreachable(target: Member, round: ProbeRound): void {
     const claim = this.#local.suspicionOf(target.name, round.incarnation);
     if (this.#memberToSuspect(claim) !== target) return;
@@ -399,7 +419,7 @@ export class Claims implements SuspicionEffects {
     this.#suspect(target, claim, reason);
   }
 
-  /** Another node suspects a member, which may be this node. */
+  /** Handles another node's suspicion of a member, which may be this node. */
   handleSuspect(claim: Suspect, source: ClaimSource): void {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
@@ -413,8 +433,9 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * The sender has missed the gossip about an exit, and no node would confirm its suspicion. A death by
-   * timeout is not repeated, because that member may be alive and must get time to refute.
+   * Resends the dead claim to a node that suspects a member whose process is known to have exited.
+   * That node has missed the gossip about the exit, and no other node would confirm its suspicion.
+   * A death by timeout is not resent, because that member may be alive and needs time to refute.
    */
   #repeatExit({ node, incarnation }: Suspect, { address }: ClaimSource): void {
     const member = this.#table.get(node);
@@ -425,8 +446,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * A state exchange reports that `claim.node` is suspect or dead. Both count as a suspicion by
-   * this node, so that a live member gets time to refute.
+   * Handles a state exchange that lists `claim.node` as suspect or dead. Both states count as a
+   * suspicion by this node, so that a live member gets time to refute.
    */
   handleStateRow(
     claim: Pick<Suspect, "node" | "incarnation">,
@@ -444,14 +465,17 @@ export class Claims implements SuspicionEffects {
     this.#suspect(member, own, reason);
   }
 
-  /** The member has restarted with another cluster name. It still answers pings, which carry none, but it cannot refute. */
+  /**
+   * Suspects a member that has restarted with another cluster name. The member still answers pings,
+   * which carry no cluster name, but it cannot refute the suspicion.
+   */
   handleOtherCluster(member: Member): void {
     const claim = this.#local.suspicionOf(member.name, member.incarnation);
     if (this.#memberToSuspect(claim) !== member) return;
     this.#suspect(member, claim, { type: "otherCluster" });
   }
 
-  /** The member has not refuted in time: it is dead. */
+  /** Declares a member dead because it has not refuted a suspicion in time. */
   expired(member: Member, suspicion: Suspicion): void {
     const { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs } = suspicion;
     const facts = { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs };
@@ -461,7 +485,10 @@ export class Claims implements SuspicionEffects {
     this.#fail(member, claim, reason);
   }
 
-  /** The member's process has certainly exited. It has made no claim above `last`. */
+  /**
+   * Handles a member whose process has certainly exited. The process has made no claim with an
+   * incarnation above `last`.
+   */
   handleExited(member: Member, last: Incarnation, hasLeft: boolean): void {
     if (member.state === "left" || (member.state === "dead" && !hasLeft)) return;
     const { name: node, address } = member;
@@ -474,7 +501,7 @@ export class Claims implements SuspicionEffects {
     this.#fail(member, claim, { type: "exited" });
   }
 
-  /** Another node has declared a member dead, or the member has announced a graceful leave. */
+  /** Handles another node's claim that a member is dead, or a member's own graceful leave. */
   handleDead(claim: Dead, source: ClaimSource): void {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
@@ -482,8 +509,8 @@ export class Claims implements SuspicionEffects {
     const member = this.#table.get(node);
     if (member === undefined) return this.#handleUnknownLeave(claim, source);
     if (incarnation < member.incarnation || member.state === "left") return;
-    // A dead member that is now reported to have left, by itself or by an operator, counts as left,
-    // and the node no longer tries to reach it.
+    // A dead member accepts only a leave, whether the member or an operator sent it. The member
+    // then counts as left, and this node no longer tries to reach it.
     if (member.state === "dead" && node !== by) return;
     const from = this.#informant(source);
     if (node === by) {
@@ -495,8 +522,9 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Whether this node has recently suspected or lost a member. When a partition heals, the gossip of
-   * the other side still says that the members of this side are dead.
+   * Whether this node has recently suspected or lost this member. Such a member's dead claims are
+   * unreliable: when a partition heals, the gossip of the other side still says that the members of
+   * this side are dead.
    */
   #wasUnreachable(name: string): boolean {
     if (!this.#config.suspicion || !this.#config.lastCall) return false;
@@ -505,7 +533,10 @@ export class Claims implements SuspicionEffects {
     return this.#call.now < (this.returned.get(name) ?? -Infinity);
   }
 
-  /** A suspect or lost member is alive. Its old claims can circulate for as long as a suspicion lasts. */
+  /**
+   * Records that a suspect or lost member is alive again. Its old claims can circulate for as long
+   * as a suspicion lasts.
+   */
   #markReturned(name: string, wasLost: boolean): void {
     const { now } = this.#call;
     const { suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
@@ -521,8 +552,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * The member that this claim makes suspect. For one that is already suspect, the claim is a
-   * confirmation.
+   * Returns the member that this claim makes suspect, if any. If the member is already suspect, the
+   * claim is recorded as a confirmation instead.
    */
   #memberToSuspect(claim: Suspect): Member | undefined {
     const member = this.#table.get(claim.node);
@@ -534,7 +565,7 @@ export class Claims implements SuspicionEffects {
     return member.state === "alive" ? member : undefined;
   }
 
-  /** A claim that this node is suspect or dead. While it leaves, it does not refute. */
+  /** Refutes a claim that this node is suspect or dead, unless this node is leaving. */
   #refuteAccusation(
     claim: "suspect" | "dead",
     was: Incarnation,
@@ -546,8 +577,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * A node that is not in the table has left. This node stops trying to reach it, and keeps a
-   * tombstone, so that a late claim of its join does not add it.
+   * Handles the leave of a node that is not in the member table. This node stops trying to reach
+   * it, and keeps a tombstone, so that a delayed alive claim does not add it.
    */
   #handleUnknownLeave(claim: Dead, source: ClaimSource): void {
     const { node, from, incarnation } = claim;
@@ -564,8 +595,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Sends a leave on behalf of a member. memberlist's nodes then list it as left if they consider
-   * it suspect or alive; hearsay nodes also if they consider it dead.
+   * Sends a leave on behalf of a member. memberlist nodes then list the member as left if they
+   * consider it suspect or alive. hearsay nodes do so even if they consider it dead.
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`
    */
   declareLeft(name: string): void {
@@ -619,14 +650,15 @@ export class Claims implements SuspicionEffects {
     const isUpdate = !isSilentChange(self.meta, meta);
     this.#local.setMeta(meta);
     this.#declarations?.handleMember(self);
-    // A node that hides its channels from old peers still needs to know them itself.
+    // A node that hides its channels from peers of an old version must still record them for
+    // itself.
     if (!this.#old.hidesChannels) this.#learnFeatures(self);
     this.#spread(self.aliveClaim);
     if (isUpdate) this.#emit("update", self, { type: "tagsSet" });
     return true;
   }
 
-  /** Tells the other protocols that no member reads their messages any more. */
+  /** Notifies the other protocols that no member supports their messages any more. */
   forgetChannels(): void {
     for (const member of this.#table.all()) {
       if (member === this.#local.member) continue;
@@ -635,7 +667,7 @@ export class Claims implements SuspicionEffects {
     }
   }
 
-  /** Announces that this node leaves. */
+  /** Announces that this node is leaving. */
   leave(): void {
     const self = this.#local.member;
     const { incarnation, name } = self;
@@ -646,7 +678,10 @@ export class Claims implements SuspicionEffects {
     this.#emit("leave", self, self.reason);
   }
 
-  /** Sends the leave to as many members as several rounds of gossip would. They spread it further. */
+  /**
+   * Sends the leave to as many members as several rounds of gossip would reach. Those members
+   * spread it further.
+   */
   leaveAtExit(): void {
     if (!this.#local.isLeaving) this.leave();
     const { now, rng, effects } = this.#call;
@@ -656,8 +691,9 @@ export class Claims implements SuspicionEffects {
     }
   }
 
-  // Changes of state. Each first updates the row, the peer and the timers, and reports last: to
-  // other members by gossip, to other tenants by a signal, to the application by an event.
+  // State changes. Each method first updates the member's row, its peer and the timers. It then
+  // reports the change to other members by gossip, to other tenants by a signal, and to the
+  // application by an event.
 
   /** Adds an unknown member. */
   #join(claim: Alive, address: Address, source: ClaimSource): void {
@@ -674,11 +710,11 @@ export class Claims implements SuspicionEffects {
     this.#emit("join", member, reason);
   }
 
-  /** The member has restarted or returned at another address. */
+  /** Handles a member that has restarted or returned at another address. */
   #move(member: Member, claim: Alive, address: Address, source: ClaimSource): void {
     this.#endOtherVersion(member, claim);
     const previous = member.address;
-    // The informant is looked up first: the claim may have come from the address that is now given up.
+    // Look up the informant before the move, because the claim may have come from the old address.
     const reason = { type: "moved", previous, from: this.#informant(source) } as const;
     this.#countEvicted(this.history.beforeChange(member));
     const peer = this.#table.move(member, address);
@@ -687,7 +723,7 @@ export class Claims implements SuspicionEffects {
     this.#renew(member, claim, source, reason);
   }
 
-  /** Accepts the claim of an alive member about itself; `cause` is the reason. */
+  /** Applies a member's alive claim. `cause` is the reason that the events report. */
   #renew(member: Member, claim: Alive, source: ClaimSource, cause: Reason): void {
     this.#endOtherVersion(member, claim);
     const { state: previous, incarnation: was } = member;
@@ -721,7 +757,10 @@ export class Claims implements SuspicionEffects {
     else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
   }
 
-  /** A restart has turned a member into an old peer, or the reverse, so the previous process has exited. */
+  /**
+   * Marks a member as dead if a restart has turned it into a peer of an old version, or the
+   * reverse, because its previous process must then have exited.
+   */
   #endOtherVersion(member: Member, claim: Alive): void {
     if (isGone(member) || this.#old.has(member.name) === this.#old.isRefused(claim.meta)) return;
     const reason = { type: "exited" } as const;
@@ -757,7 +796,7 @@ export class Claims implements SuspicionEffects {
     this.#emit("leave", member, reason);
   }
 
-  /** A wrong claim about this node: it refutes with a higher incarnation. */
+  /** Refutes a wrong claim about this node by announcing a higher incarnation. */
   #refute(
     claim: "suspect" | "dead" | "alive",
     was: Incarnation,
@@ -833,24 +872,24 @@ export class Claims implements SuspicionEffects {
     for (let i = 0; i < histories; i++) this.drop("historyGivenUp");
   }
 
-  /** The node that sent a claim, as far as known. */
+  /** Describes the node that sent a claim, as far as this node knows it. */
   #informant({ via, address }: ClaimSource): Informant {
     const name = this.#table.at(address)?.name;
     const last = this.#lastInformant;
-    // A packet or a state has many claims, which share one object for their sender.
+    // A packet or a state has many claims, so reuse one object for their sender.
     if (last?.address === address && last.via === via && last.name === name) return last;
     this.#lastInformant = { via, address, name };
     return this.#lastInformant;
   }
 
-  /** The reason `heardAlive`. All claims of a packet or state share one object. */
+  /** Returns the reason `heardAlive`. All claims of a packet or state share one reason object. */
   #aliveReason(source: ClaimSource): Reason {
     const from = this.#informant(source);
     if (this.#lastAliveReason?.from !== from) this.#lastAliveReason = { type: "heardAlive", from };
     return this.#lastAliveReason;
   }
 
-  // Dissemination.
+  // Dissemination of claims.
 
   /** Gossips a claim to all members, replacing any queued claim about the same member. */
   #spread(claim: Alive | Suspect | Dead): void {
@@ -860,8 +899,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * SWIM without infection (§3): the node that creates an update sends it to every member
-   * once. Others do not pass it on, and a lost update stays lost.
+   * Implements SWIM without infection-style dissemination (§3): the node that creates an update
+   * sends it once to every member. Other members do not forward it, and a lost update stays lost.
    */
   #multicast(claim: Alive | Suspect | Dead): void {
     const { name: self } = this.#local.member;
@@ -869,7 +908,7 @@ export class Claims implements SuspicionEffects {
     if (!isOurs) return;
     for (const member of this.#table.all()) {
       const hears = member.state === "alive" || member.state === "suspect";
-      // The accused member gets the claim even if it counts as dead, and may refute it.
+      // The accused member gets the claim even if it is considered dead, so that it can refute.
       if (member.name !== self && (hears || member.name === claim.node)) {
         this.#call.effects.send(member.peer, claim);
       }
@@ -878,7 +917,7 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Without piggybacking: announces this node to all members after a state exchange, because no
+   * If piggybacking is off, announces this node to all members after a state exchange, because no
    * other node does.
    */
   announceToAll(): void {
@@ -887,8 +926,9 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Announces this node directly to some members, after it has joined `other`. Otherwise packets to
-   * `other` could use up the announcement, and a crash of `other` would isolate this node.
+   * Announces this node directly to some members, after it has joined `other`. Otherwise, packets
+   * to `other` could use up all retransmissions of the announcement, and a crash of `other` would
+   * isolate this node.
    */
   announceToSome(other: Address): void {
     this.joinedAt = this.#call.now;
@@ -904,11 +944,12 @@ export class Claims implements SuspicionEffects {
   /** Sends the alive claim of a member directly to a peer that cannot wait for gossip. */
   introduce(name: string, peer: PeerId): void {
     const member = this.#table.get(name);
-    // The peer verifies a move itself, at the same time as this node.
+    // Also send a move that is still unverified, so that the peer verifies it concurrently with
+    // this node.
     const isSelf = member === this.#local.member;
     const move = isSelf ? undefined : this.takeovers.claimOf(name);
     const { now, effects } = this.#call;
-    // Gossip has already spread an older join.
+    // Only a recent join needs an introduction, because gossip has already spread an older join.
     const since = Math.max(member?.stateChangedAt ?? -Infinity, isSelf ? this.joinedAt : -Infinity);
     const isNew = member?.state === "alive" && now - since < this.#config.probeIntervalMs;
     const claim = move ?? (isNew ? member.aliveClaim : undefined);
@@ -918,8 +959,8 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * Returns whether this node has already refuted the accusation. If so, the accuser gets the
-   * refutation again, unless it is not a member: source addresses can be forged.
+   * Returns whether this node has already refuted the accusation. If so, it resends the refutation,
+   * but only if the accuser is a member, because source addresses can be forged.
    */
   answerRefuted({ node, incarnation }: Suspect | Dead, from: Address): boolean {
     const { member: self, isLeaving } = this.#local;

@@ -5,11 +5,11 @@
  *                          ▲ queue is empty     ▲ a new update goes with the next tick
  *
  * The timer stops while no gossip is queued, because wake-ups are the largest cost of an idle node.
- * It resumes in its old phase.
+ * When it resumes, it keeps its previous phase.
  *
  * Suspect and recently dead members are targets, too. They get the claims against them, so that a
- * member that is still running can refute. If no target of a tick is alive, an alive member is
- * added, because the survivors of a mass loss would otherwise rarely reach each other.
+ * member that is still running can refute them. If no target of a tick is alive, an alive member is
+ * added, because the survivors of a mass failure would otherwise rarely reach each other.
  * @see docs/protocols/swim.md, dissemination
  * @module
  */
@@ -21,7 +21,7 @@ import type { Member } from "../members/member.ts";
 export type GossiperConfig = Pick<MembershipConfig, "gossipIntervalMs" | "gossipNodes">;
 
 export interface GossiperNeeds {
-  /** Up to `count` distinct members that may receive gossip. */
+  /** Returns up to `count` distinct members that may receive gossip. */
   gossipTargets(count: number, now: Instant, rng: Rng): readonly Member[];
   randomAlive(rng: Rng): Member | undefined;
 }
@@ -41,7 +41,7 @@ export class Gossiper {
     this.#needs = needs;
   }
 
-  /** When `handleTimeout` must next be called. */
+  /** The time at which `handleTimeout` must next be called. */
   get deadline(): Instant {
     return this.hasQueuedUpdates ? this.next : NEVER;
   }
@@ -51,7 +51,7 @@ export class Gossiper {
     this.next = later(now, rng.below(this.#config.gossipIntervalMs));
   }
 
-  /** `waiting` says whether the gossip queue has updates to send. */
+  /** Stops or resumes the timer. `waiting` says whether the gossip queue has updates to send. */
   handleQueueChanged(waiting: boolean, now: Instant): void {
     this.hasQueuedUpdates = waiting;
     if (!waiting || now < this.next) return;

@@ -3,8 +3,8 @@
  * declared dead.
  *
  *     start ──▶ running ──last calls──▶ called ──timeout──▶ expired (the member is declared dead)
- *                │  ▲└──────────────────────┴──cancel: the member has refuted, or another node was faster
- *                └──┘ confirm: another node suspects it, too, and the timeout shrinks
+ *                │  ▲└──────────────────────┴──cancel: refuted, or declared dead by another node
+ *                └──┘ confirm: another node suspects the member too, and the timeout shrinks
  *
  *     0 confirmations   ├───────────────── longest ─────────────────┤
  *     1                 ├────── … ──────┤
@@ -13,12 +13,14 @@
  * A single accuser may be slow itself, so the timeout starts long. Independent confirmations
  * shorten it.
  *
- * Just before the timeout, the suspect gets the suspicion directly several times ("last calls").
- * The gossip or the refutation may have been lost. When hundreds are suspected at once, as in a
- * partition, each gets fewer last calls, and its suspicion lasts until it has had the final one.
+ * Just before the timeout, the suspicion is sent directly to the suspect several times ("last
+ * calls"), because the gossip or the refutation may have been lost. When hundreds of members are
+ * suspected at once, as in a partition, each suspect gets fewer last calls, and its suspicion does
+ * not expire until the final call has been sent.
  *
- * A suspicion that lacks confirmations has usually been refuted, and gossip has missed this node.
- * The suspect therefore also gets an "early call" after each minimum timeout.
+ * If a suspicion lacks confirmations, it has usually been refuted, and the refutation has not
+ * reached this node. The suspicion is therefore also resent to the suspect each time the minimum
+ * timeout elapses (an "early call").
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
@@ -46,13 +48,13 @@ export interface Suspicion {
   readonly minTimeoutMs: number;
   /** The timeout without confirmations. */
   readonly maxTimeoutMs: number;
-  /** The first accuser. */
+  /** The name of the first accuser. */
   readonly by: string;
-  /** Further accusers in the order of their reports; at most as many as are needed. */
+  /** The names of further accusers in the order of their reports, up to `confirmationsNeeded`. */
   readonly confirmedBy: readonly string[];
-  /** Confirmations that shrink the timeout to its minimum. */
+  /** The number of confirmations that shrink the timeout to its minimum. */
   readonly confirmationsNeeded: number;
-  /** Time added because this node was itself delayed. */
+  /** The time that was added to the timeout because this node was itself delayed. */
   readonly excusedMs: number;
 }
 
@@ -68,7 +70,7 @@ interface RunningSuspicion extends Suspicion {
 }
 
 export interface SuspicionEffects {
-  /** Repeats the suspicion to the suspect, for an early call or a last call. */
+  /** Resends the suspicion to the suspect, as an early call or a last call. */
   lastCall(member: Member): void;
   expired(member: Member, suspicion: Suspicion): void;
   /** Counts a skipped last call. */
@@ -79,7 +81,7 @@ export class Suspicions {
   readonly #config: SuspicionConfig;
   private readonly running = new LazyMap<Member, RunningSuspicion>();
   private readonly deadlines = new Deadlines<Member>();
-  /** Start of the current probe interval, and the last calls made in it. */
+  /** The start of the current probe interval, and the number of calls sent in it. */
   private callsSince: Instant = -Infinity as Instant;
   private callsMade = 0;
 
@@ -87,7 +89,7 @@ export class Suspicions {
     this.#config = config;
   }
 
-  /** When `handleTimeout` must next be called. */
+  /** The time at which `handleTimeout` must next be called. */
   get deadline(): Instant {
     return this.deadlines.next;
   }
@@ -96,7 +98,7 @@ export class Suspicions {
     return this.running.has(member);
   }
 
-  /** Suspicions that are running. */
+  /** The number of running suspicions. */
   get size(): number {
     return this.running.size;
   }
@@ -110,7 +112,7 @@ export class Suspicions {
   start(member: Member, by: string, liveCount: number, now: Instant): void {
     const { suspicion, suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
     const confirmationsNeeded = this.#confirmationsNeeded(liveCount);
-    // Without suspicion, a member that does not answer has no time to refute: SWIM without §4.2.
+    // With `suspicion: false` (SWIM without §4.2), an unresponsive member gets no time to refute.
     const minMs = suspicion ? suspicionTimeout(suspicionMult, liveCount, probeIntervalMs) : 0;
     const maxMs = confirmationsNeeded > 0 ? minMs * suspicionMaxTimeoutMult : minMs;
     this.running.set(member, {
@@ -144,8 +146,8 @@ export class Suspicions {
   }
 
   /**
-   * A member is gone, and `liveCount` are left. If too few are left to confirm, all suspicions get
-   * their minimum timeout.
+   * Called when a member is gone and `liveCount` members remain. If too few members remain to
+   * confirm a suspicion, all suspicions get their minimum timeout.
    */
   handleFewer(liveCount: number, now: Instant): void {
     if (this.running.size === 0 || this.#confirmationsNeeded(liveCount) > 0) return;
@@ -162,9 +164,10 @@ export class Suspicions {
   }
 
   /**
-   * This node was `lateMs` late. Every suspicion is extended by that. The socket may have dropped
-   * the refutation, so the suspicion also lasts that long from now, up to its minimum timeout. A
-   * fixed hold would never end on a node that stalls briefly every few seconds.
+   * Extends every suspicion by `lateMs`, the time for which this node was delayed. The socket may
+   * have dropped a refutation during the delay, so each suspicion also lasts at least `lateMs` from
+   * now, capped at its minimum timeout. With a fixed minimum instead, suspicions would never expire
+   * on a node that stalls briefly every few seconds.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
     for (const [member, suspicion] of this.running) {
@@ -207,8 +210,9 @@ export class Suspicions {
   }
 
   /**
-   * Rate limit of last calls; a call that passes is counted. With many suspects, each gets an
-   * evenly spaced subset of its calls, which includes the final one.
+   * Applies the rate limit for last calls, and counts a call that is allowed. If there are many
+   * suspects, each suspect gets an evenly spaced subset of its calls, which includes the final
+   * call.
    */
   #mayCall({ callsLeft }: RunningSuspicion, now: Instant): boolean {
     const each = Math.max(1, Math.floor(MAX_LAST_CALLS / this.running.size));
@@ -216,7 +220,10 @@ export class Suspicions {
     return this.#countCall(MAX_LAST_CALLS, now);
   }
 
-  /** Counts a call, unless the current probe interval has had `limit` calls of either kind. */
+  /**
+   * Counts a call and returns true, unless `limit` early or last calls were already sent in the
+   * current probe interval.
+   */
   #countCall(limit: number, now: Instant): boolean {
     if (now - this.callsSince >= this.#config.probeIntervalMs) {
       this.callsSince = now;
@@ -227,7 +234,10 @@ export class Suspicions {
     return true;
   }
 
-  /** Shortens the timeout for the confirmations, but leaves time for the remaining last calls. */
+  /**
+   * Shortens the timeout according to the number of confirmations, but leaves time for the
+   * remaining last calls.
+   */
   #shrink(member: Member, suspicion: RunningSuspicion, now: Instant): void {
     const { confirmedBy, confirmationsNeeded, minTimeoutMs, maxTimeoutMs } = suspicion;
     const calledUntil = later(now, suspicion.callsLeft * this.#callMs);
@@ -243,8 +253,8 @@ export class Suspicions {
   }
 
   /**
-   * Sets the deadline of the next call, or of the expiry. It is never in the past, because
-   * that would look as if this node were late.
+   * Sets the deadline of the next call, or of the expiry. The deadline is never in the past,
+   * because this node would then appear to be delayed.
    */
   #schedule(member: Member, now: Instant): void {
     const suspicion = this.running.get(member) as RunningSuspicion;
@@ -262,12 +272,15 @@ export class Suspicions {
     return this.#config.lastCall ? LAST_CALLS : 0;
   }
 
-  /** Time between two calls, and from the last to the end. */
+  /** The time between two last calls, and between the final call and the expiry. */
   get #callMs(): number {
     return this.#config.probeIntervalMs / LAST_CALLS;
   }
 
-  /** memberlist's rule: `suspicionMult - 2`, or none if the cluster has too few other members. */
+  /**
+   * As in memberlist, a suspicion needs `suspicionMult - 2` confirmations, or none if the cluster
+   * has too few other members.
+   */
   #confirmationsNeeded(liveCount: number): number {
     const { confirmations, suspicionMult } = this.#config;
     const needed = suspicionMult - 2;
@@ -276,17 +289,21 @@ export class Suspicions {
 }
 
 /**
- * Last calls to one suspect. With 30 % packet loss, all ten round trips fail once in a thousand
- * times (0.51^10).
+ * The number of last calls to one suspect. With 30 % packet loss, all ten round trips fail about
+ * once in a thousand times (0.51^10).
  */
 const LAST_CALLS = 10;
 /**
- * Repeated suspicions (`lastCall`) that a node sends in one probe interval, to all suspects
- * together. Further repeats are not sent (`tooManyLastCalls`), and the suspicion continues. The
- * limit is enough for about 50 suspects, and prevents a storm of packets during a partition.
+ * The number of repeated suspicions (`lastCall`) that a node sends in one probe interval, to all
+ * suspects together. Further repeats are not sent (`tooManyLastCalls`), and the suspicion
+ * continues. The limit is enough for about 50 suspects, and prevents a storm of packets during a
+ * partition.
  */
 export const MAX_LAST_CALLS = 512;
-/** Early calls leave half of the limit to last calls, which prevent false deaths. */
+/**
+ * Early calls may use only half of `MAX_LAST_CALLS`. The rest is reserved for last calls, which
+ * prevent live members from being declared dead.
+ */
 const MAX_EARLY_CALLS = MAX_LAST_CALLS / 2;
 
 function endOf({ startedAt, timeoutMs, excusedMs, heldUntil }: RunningSuspicion): Instant {

@@ -1,15 +1,17 @@
 /**
  * Verifies a _takeover_: a claim that a known member has a new address and a higher incarnation.
  *
- *     claim ──▶ ping the old address, by name, up to three times ──ack──▶ two nodes have one name: a conflict
- *                                                                └─silence─▶ the member has moved
+ *     claim ──▶ ping the old address by name, ──ack──────▶ a conflict: two nodes have one name
+ *               up to three times             └─no ack───▶ the member has moved
  *
  * A process that returns at another address is an ordinary restart. Waiting until its old entry is
- * dead and forgotten would keep it out for minutes. But a second process with the same name must
- * not replace the first. A ping to the old address distinguishes the two cases.
+ * dead and forgotten would keep it out of the cluster for minutes. But a second process with the
+ * same name must not replace a process that is still running. A ping to the old address
+ * distinguishes the two cases.
  *
- * The first ping also goes over TCP. If the old address refuses the connection, the remaining pings
- * wait for round trips instead of probe timeouts, so a restart on a new port takes milliseconds.
+ * The first ping is also sent over TCP. If the old address refuses the connection, each remaining
+ * ping waits for one round trip instead of a probe timeout, so a restart on a new port takes
+ * milliseconds.
  *
  * For this node's own name, the claimed address is pinged. If this node's clock was set back while
  * it was down, other members report its old address with a higher incarnation.
@@ -26,20 +28,21 @@ import type { Alive } from "../wire.ts";
 export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
 /**
- * Pings to the old address. More make a wrong move rarer, but each delays a restart by a probe
- * timeout.
+ * The number of pings to the old address. More pings make a wrongly accepted move rarer, but each
+ * ping delays a restart by a probe timeout.
  */
 const PINGS = 3;
 /** The shortest wait for an ack from an address that refuses connections. */
 const MIN_WAIT_MS = 5;
 /**
- * Members with a claimed new address that are checked at the same time. Others wait for the next
- * claim (`takeoverWaits`). The limit bounds the pings that forged claims can cause.
+ * The number of members whose claimed new address is verified at the same time. Further members
+ * wait for their next claim (`takeoverWaits`). The limit bounds the pings that forged claims can
+ * cause.
  */
 const MAX_TAKEOVERS = 64;
 /**
- * Probe intervals between two verifications of one claim. Gossip repeats a claim for a few
- * intervals.
+ * The number of probe intervals between two verifications of the same claim, because gossip repeats
+ * a claim for a few intervals.
  */
 const QUIET_INTERVALS = 5;
 
@@ -76,14 +79,15 @@ export class Takeovers {
     this.begun = new Throttle(QUIET_INTERVALS * config.probeIntervalMs, MAX_TAKEOVERS);
   }
 
-  /** When `takeUnanswered` must next be called. */
+  /** The time at which `takeUnanswered` must next be called. */
   get deadline(): Instant {
     return this.deadlines.next;
   }
 
   /**
-   * Starts a verification, unless one for this name is running. Returns false if the claim has to
-   * wait, because it was verified recently or too many were.
+   * Starts a verification, unless this name is already being verified. Returns false if the claim
+   * has to wait, because it was verified recently or because too many claims were verified
+   * recently.
    */
   verify(takeover: Takeover, now: Instant): boolean {
     const { claim, claimed, asked } = takeover;
@@ -95,7 +99,7 @@ export class Takeovers {
     this.bySeq.set(seq, verification);
     this.seqByName.set(claim.node, seq);
     this.#ping(verification, now);
-    // Stale gossip about this node's own name delays nothing, so it needs no connection.
+    // Skip the TCP ping for this node's own name, because stale gossip about it delays nothing.
     if (asked !== claimed) this.#pinger.pingByStream(asked, claim.node, seq);
     return true;
   }
@@ -106,7 +110,10 @@ export class Takeovers {
     return seq === undefined ? undefined : this.bySeq.get(seq)?.claim;
   }
 
-  /** The pinged address has refused a connection, which has taken one round trip. */
+  /**
+   * Called when the pinged address has refused a connection. The refusal took one round trip, which
+   * becomes the timeout of the remaining pings.
+   */
   handleRefused(seq: ProbeSeq, now: Instant): void {
     const verification = this.bySeq.get(seq);
     if (verification === undefined) return;
@@ -136,7 +143,10 @@ export class Takeovers {
     }
   }
 
-  /** This node was `lateMs` late, so the answers may still wait in its socket. */
+  /**
+   * Extends the deadlines after this node was delayed by `lateMs`, because the acks may still be
+   * waiting in its socket.
+   */
   extendDeadlines(lateMs: number, now: Instant): void {
     const { probeTimeoutMs } = this.#config;
     for (const seq of this.bySeq.keys()) {
