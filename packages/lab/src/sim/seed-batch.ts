@@ -1,6 +1,7 @@
 /**
- * What `sim campaign` and `sim trials` have in common: one job for each seed, over threads, and one
- * report of all. The library's runner plans, runs and shrinks each seed.
+ * The code that `sim campaign` and `sim trials` share: both create one job per seed, run the jobs
+ * on threads, and print one combined report. The library's runner plans, runs and shrinks each
+ * seed.
  * @module
  */
 import { EXIT } from "@hearsay/terminal";
@@ -9,12 +10,12 @@ import type { Terminal } from "@hearsay/terminal";
 export const MS_PER_HOUR = 3_600_000;
 
 interface BatchReport {
-  /** Seeds that were not run because of Ctrl-C. */
+  /** The number of seeds that were not run because of Ctrl-C. */
   readonly missing: number;
   readonly failures: readonly unknown[];
 }
 
-/** One job for each seed of the command line. */
+/** Creates one job for each seed that the command line selects. */
 export function jobsOf<Job>(
   { seed, seeds }: { readonly seed: number; readonly seeds: number },
   common: Job,
@@ -30,7 +31,7 @@ export function printReport(
   terminal: Terminal,
 ): number {
   terminal.stdout.write(`${json === true ? JSON.stringify(report, undefined, 2) : text()}\n`);
-  // After Ctrl-C the status says only that, whatever was found before.
+  // After Ctrl-C, the exit status reports the interruption, even if failures were found before.
   if (report.missing > 0) return EXIT.interrupted;
   return report.failures.length > 0 ? EXIT.failed : EXIT.ok;
 }

@@ -2,10 +2,10 @@
  * Distributes seeds to workers on any number of machines, through BullMQ on Redis.
  *
  *     campaign ── jobs ──▶ Redis ◀── worker · worker · worker …
- *              ◀─ results ─┘         if one dies, another repeats its seed
+ *              ◀─ results ─┘         if a worker dies, another worker repeats its seed
  *
- * A job and its result are plain data, and the result follows from the job. So a seed can run twice
- * without harm. BullMQ is not installed with the agent, and is loaded only for a queue.
+ * A job and its result are plain data, and the result depends only on the job, so a seed can safely
+ * run twice. BullMQ is not installed with the agent, and is loaded only when a queue is used.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -21,22 +21,25 @@ import type { SeedJob, SeedResult } from "./seed-work.ts";
 
 const QUEUE = "hearsay-seeds";
 /**
- * Ms after which a worker that has not renewed its lock counts as dead. Shorter than BullMQ's 30 s,
- * because a seed may run twice.
+ * A worker that has not renewed its lock for this many milliseconds is considered dead. The time is
+ * shorter than BullMQ's default of 30 s, because running a seed twice is harmless.
  */
 const LOCK_MS = 5000;
 const STALLED_CHECK_MS = 1000;
-/** How many workers may die with one seed. A death is rarely the fault of the seed. */
+/**
+ * How many workers may die while running the same seed. The limit is high because the seed is
+ * rarely the cause.
+ */
 const MAX_DEATHS = 100;
-/** Longest time to connect to Redis, ms. A person waits. */
+/** The timeout for connecting to Redis. It is short because a user is waiting. */
 const CONNECT_MS = 5000;
-/** Longest time to disconnect, ms. A person waits. */
+/** The timeout for disconnecting from Redis. It is short because a user is waiting. */
 const DISCONNECT_MS = 2000;
 /** The default port of Redis. */
 const DEFAULT_PORT = 6379;
 /**
- * How long results wait in Redis for a campaign that does not return. Enough to reconnect, and
- * Redis does not fill up.
+ * How long Redis keeps results. The time is long enough for a campaign to reconnect, and the
+ * results of an abandoned campaign do not fill up Redis.
  */
 const KEEP_SECONDS = 3600;
 
@@ -49,13 +52,13 @@ interface QueuedSeed {
 export interface QueueOptions {
   readonly signal: AbortSignal;
   readonly onResult: () => void;
-  /** The warning while Redis is not reachable. */
+  /** Called with a warning while Redis is unreachable. */
   readonly onTrouble: (message: string) => void;
 }
 
 /**
- * Lets the workers of the queue run all jobs.
- * @returns the results in the order of the jobs; `undefined` for those that an abort has left out
+ * Runs all jobs on the workers of the queue.
+ * @returns the results in the order of the jobs; `undefined` for jobs that were skipped by an abort
  */
 export async function runOnQueue(
   url: string,
@@ -107,8 +110,8 @@ export async function runOnQueue(
 }
 
 /**
- * Disconnects, but not for long: Redis may be gone, and after Ctrl-C the user does not want to
- * wait.
+ * Waits at most `ms` for a cleanup step, because Redis may be unreachable and the user does not
+ * want to wait after Ctrl-C.
  */
 async function atMost(ms: number, work: Promise<unknown>): Promise<void> {
   const late = new AbortController();
@@ -117,7 +120,7 @@ async function atMost(ms: number, work: Promise<unknown>): Promise<void> {
   late.abort();
 }
 
-/** Removes jobs that no worker has begun. */
+/** Removes the jobs that no worker has started. */
 async function removeWaiting(
   queue: { remove(id: string): Promise<number> },
   count: number,
@@ -129,7 +132,7 @@ async function removeWaiting(
   }
 }
 
-/** Runs the seeds of all campaigns on the queue, until it is stopped. */
+/** Runs the seeds of all campaigns on the queue until `signal` is aborted. */
 export async function workOnQueue(
   url: string,
   threads: number,
@@ -139,7 +142,7 @@ export async function workOnQueue(
   const connection = connectionOf(url);
   await checkReachable(url);
   const filename = fileURLToPath(moduleBeside(import.meta.url, "seed-work"));
-  // A seed blocks its thread, and this one must renew locks.
+  // Seeds run on other threads, because a seed blocks its thread and this thread must renew locks.
   const pool = new Piscina<SeedJob, SeedResult>({ filename, maxThreads: threads });
   const worker = new Worker<QueuedSeed, SeedResult>(QUEUE, ({ data }) => pool.run(data.job), {
     connection,
@@ -160,7 +163,7 @@ export async function workOnQueue(
   }
 }
 
-/** A Redis client tries for ever. This reports a wrong address instead. */
+/** Reports a wrong address early, because a Redis client would retry forever. */
 async function checkReachable(url: string): Promise<void> {
   const { hostname, port } = urlOf(url);
   const host = hostname.replaceAll(/[[\]]/gu, "");
@@ -190,7 +193,7 @@ function connectionOf(text: string): ConnectionOptions {
 }
 
 /**
- * The address of a queue without its password, for messages.
+ * Returns the address of a queue without its password, for use in messages.
  * @throws UsageError
  */
 export function queueHostOf(text: string): string {

@@ -11,7 +11,10 @@ export interface SeedJob {
   readonly seed: number;
   readonly nodes: readonly [least: number, most: number];
   readonly wire?: StoryWire | undefined;
-  /** What nodes have beside membership. The seed decides about parts that are not given. */
+  /**
+   * The components that nodes run in addition to membership. The seed determines the components
+   * that are not specified.
+   */
   readonly parts?: Partial<Parts>;
   /** Whether a failing scenario is shrunk. */
   readonly shrinks: boolean;
@@ -19,10 +22,10 @@ export interface SeedJob {
 
 export type SeedResult = SeedReport;
 
-/** A try with 64 nodes takes about a second, so shrinking takes minutes at most. */
+/** One attempt with 64 nodes takes about a second, so shrinking takes minutes at most. */
 const MAX_TRIES = 150;
 
-/** In place of a checker's name if the run itself failed. */
+/** Reported in place of a checker's name if the run itself threw an error. */
 const BROKEN = "run";
 
 export default function runSeed(job: SeedJob): SeedResult {
@@ -42,7 +45,7 @@ export function attempt(
   }
 }
 
-/** A failed assertion, or a plan that cannot be carried out, is a failure of this seed only. */
+/** A failed assertion, or a plan that cannot be executed, fails only this seed. */
 function brokenSeed(seed: number, options: CampaignOptions, error: Error): SeedResult {
   const { text, nodes, faults, wire } = planSeed(seed, options);
   const violation = { checker: BROKEN, at: 0 as Instant, node: "somebody", message: error.message };

@@ -1,15 +1,15 @@
 /**
- * Loads that search hearsay's own maps, counters and state for faults.
+ * Workloads that search for bugs in hearsay's own maps, counters and node state.
  *
- *     mixed    values of all sizes, rewritten and deleted, with snapshots
- *     large    many values of 7 to 60 KB in bursts: none fits into a datagram, few into one message
- *     limits   more keys than the map takes
- *     churn    processes that write a little and end
- *     absence  nodes are away for longer than deletions are remembered
+ *     mixed    values of all sizes, overwritten and deleted, with snapshots
+ *     large    bursts of 7 to 60 KB values: none fits into a datagram, and few fit into one message
+ *     limits   more keys than the map allows
+ *     churn    processes that write a little and then exit
+ *     absence  nodes are absent for longer than deletions are remembered
  *
- * No acknowledged write may be lost while a process that has it runs. In the end all nodes have the
- * same values, and new nodes are ready only with all of them. Where there are snapshots, the values
- * also survive a power cut of all machines.
+ * No acknowledged write may be lost while a process that has the write is running. In the end, all
+ * nodes must have the same values, and new nodes may become ready only when they have all values.
+ * If snapshots are enabled, the values must also survive a power failure of all machines.
  * @module
  */
 import type { HearsayNode, NodeOptions, ReplicatedMap } from "hearsay";
@@ -27,7 +27,7 @@ interface Load {
   readonly maps: Exclude<NodeOptions["maps"], false | undefined>;
 }
 
-/** Each load presses on the limit or the timer that its name says. */
+/** Each workload stresses the limit or the timer that it is named after. */
 const LOADS: readonly Load[] = [
   {
     name: "mixed",
@@ -54,7 +54,7 @@ interface Written {
   readonly size: number;
 }
 
-/** Decodes a value in no time, whatever its size. */
+/** An encoding that decodes a value in constant time, whatever its size. */
 const encoding = {
   encode({ write, size }: Written): Uint8Array {
     const bytes = new Uint8Array(4 + size);
@@ -69,23 +69,28 @@ const encoding = {
 
 /** Error codes of a node that cannot accept or confirm a write now. */
 const REFUSALS: ReadonlySet<unknown> = new Set(["ERR_TIMEOUT", "ERR_STATE", "ERR_QUEUE_FULL"]);
-/** The share of deletions among the writes. */
+/** The fraction of writes that are deletions. */
 const DELETED = 0.15;
-/** For so long a node has another key in its state. It has room for eight keys. */
+/**
+ * The time to live of the extra key that each write adds to the node's state. It is short because
+ * the state holds at most eight keys.
+ */
 const BRIEF_MS = 100;
-/** A key that only changes so that another snapshot is written. */
+/** A key that is written only to trigger another snapshot. */
 const TOUCHED = "touched";
 const MAX_PAUSE_MS = 1000;
 const NEWCOMERS = ["newcomer", "newcomer2", "newcomer3"] as const;
 const COPIES = { copies: 1, timeoutMs: 5000 } as const;
 
-/** What is looked at after the faults, in this order. */
+/** The checks that run after the faults, in this order. */
 const CHECKS = ["maps", "counters", "state", "newcomer", "powerCut"] as const;
 export type SharedStateCheck = (typeof CHECKS)[number];
 
 /**
- * The trial of a seed. Each seed uses the next load, and after all loads the next kind of map.
- * @param chosen @default all
+ * Creates the trial for a seed. Consecutive seeds cycle through the workloads, and each full cycle
+ * switches to the next kind of map.
+ * @param chosen the checks to run
+ * @default all
  */
 export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = CHECKS): Trial {
   const load = LOADS[seed % LOADS.length] as Load;
@@ -134,7 +139,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
         const [has, all] = [mapOf(newcomer).size, mapOf(first).size];
         if (has !== all) throw new Error(`a newcomer is ready with ${has} of ${all} keys`);
       };
-      // Together, because one could take the other for a node that has the map.
+      // Join concurrently, because one new node could mistake another for a replica of the map.
       await Promise.all(NEWCOMERS.map(join));
     },
     powerCut: async (cluster) => {
@@ -154,12 +159,12 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
       try {
         await map.ready();
       } catch (error) {
-        // The node has left. If it still runs, the check of unfinished writes fails.
+        // The node has left. If it is still running, the check for unfinished writes will fail.
         return expectRefusal(error);
       }
       const run = `${node.name}.${draw(1e9)}`;
       for (let i = 0; i < load.writes; i++) {
-        // Of an earlier process of this node, if this one has its last write.
+        // Reuse a key of an earlier process of this node if this process has its last write.
         const inherited = `${node.name}/${draw(load.keys)}`;
         const isOurs = history.isUpToDate(node, inherited);
         const key = isOurs ? inherited : `${run}/${draw(load.keys)}`;
@@ -198,12 +203,12 @@ function writeState({ state }: HearsayNode, write: number): void {
   }
 }
 
-/** @throws any other error */
+/** @throws the error, unless its code is in `REFUSALS` */
 function expectRefusal(error: unknown): void {
   if (!REFUSALS.has((error as { code?: unknown }).code)) throw error;
 }
 
-/** Whether all nodes read the same state of each node. */
+/** Whether every node sees the last write in the state of every node. */
 function statesAreKnown(nodes: readonly HearsayNode[], last: number): boolean {
   return nodes.every((node) => {
     return nodes.every((other) => node.state.of(other.name).get("writes") === last);

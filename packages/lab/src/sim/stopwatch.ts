@@ -1,12 +1,15 @@
 /**
- * Measures the time of a command: real time, and CPU time.
+ * Measures the wall-clock time and the CPU time of a command.
  * @module
  */
 
 export interface Elapsed {
-  /** Real time. */
+  /** The wall-clock time. */
   readonly seconds: number;
-  /** CPU time of all threads of this process, if the work was done here. */
+  /**
+   * The CPU time of all threads of this process. It is present only if the work ran in this
+   * process.
+   */
   readonly cpuSeconds?: number;
 }
 

@@ -12,7 +12,10 @@ import { sharedState } from "./shared-state.ts";
 export interface TrialJob {
   readonly seed: number;
   readonly nodes: readonly [least: number, most: number];
-  /** A module whose default export makes the trial of a seed. @default hearsay's own shared state */
+  /**
+   * A module whose default export creates the trial for a seed.
+   * @default the trial of hearsay's own shared state
+   */
   readonly file?: string | undefined;
   readonly faults?: readonly string[] | undefined;
 }
@@ -20,9 +23,9 @@ export interface TrialJob {
 export interface TrialResult {
   readonly seed: number;
   readonly virtualMs: number;
-  /** How often each command was carried out. */
+  /** How often each fault command was executed. */
   readonly faults: Readonly<Record<string, number>>;
-  /** The error, and the fewest faults that cause it. */
+  /** The error, and the smallest set of faults that was found to cause it. */
   readonly failure?: { readonly message: string; readonly faults: string };
 }
 

@@ -1,5 +1,5 @@
 /**
- * `hearsay sim trials`: runs a program under random faults, seed after seed, over threads.
+ * `hearsay sim trials`: runs a program under random faults, once per seed, on several threads.
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
@@ -19,9 +19,9 @@ import type { TrialJob, TrialResult } from "./trial-work.ts";
 export interface TrialsFlags {
   readonly seeds: number;
   readonly seed: number;
-  /** `2..5` */
+  /** The range of cluster sizes, such as `2..5`. */
   readonly nodes: string;
-  /** Names, separated by commas. */
+  /** The names of the faults to inject, separated by commas. */
   readonly faults?: string;
   readonly workers?: number;
   readonly json?: boolean;
@@ -53,7 +53,7 @@ export async function runTrialsCommand(
 
 interface TrialsReport {
   readonly trials: number;
-  /** Trials that were not run because of Ctrl-C. */
+  /** The number of trials that were not run because of Ctrl-C. */
   readonly missing: number;
   readonly virtualHours: number;
   readonly faults: Readonly<Record<string, number>>;

@@ -1,5 +1,5 @@
 /**
- * Parses the option for how packets travel.
+ * Parses `--wire`, which selects whether simulated packets are objects, bytes or encrypted bytes.
  * @module
  */
 import type { StoryWire } from "hearsay/sim";

@@ -1,47 +1,55 @@
 /**
- * Remembers which writes of a map were acknowledged and which processes have them, and finds lost
- * ones.
+ * Detects lost writes of a map, by recording which writes were acknowledged and which processes
+ * have them.
  *
- *     begin ─▶ set or delete ─▶ acknowledged ─▶ look, look, … ─▶ a process that had it and has an older one: lost
- *                                                 └─ all processes that had it have ended: no guarantee applies
+ *     begin ─▶ set or delete ─▶ acknowledged ─▶ look, look, …
+ *                                  ├─ a process had the write and has an older value: write lost
+ *                                  └─ all processes that had it have exited: no guarantee applies
  *
- * Each key has one writer at a time, so its writes are numbered, and a map has the latest or an
- * older one.
+ * Each key has one writer at a time, so the writes of a key can be numbered, and a replica has
+ * either the latest write or an older write.
  * @module
  */
 
-/** A process: the node of one run. */
+/** A process, that is, one lifetime of a node. */
 interface NamedNode {
   readonly name: string;
 }
 
-/** Returns the number of the write that a node has of a key; `undefined` if it has none. */
+/**
+ * Returns the number of the write that a node has for a key, or `undefined` if the key is missing.
+ */
 export type ReadWrite<Node> = (node: Node, key: string) => number | undefined;
 
 interface Key<Node> {
   readonly kinds: ("set" | "delete")[];
-  /** The last acknowledged write, and the processes that have it or a later one. */
+  /** The last acknowledged write, and the processes that have this write or a later write. */
   claim: { readonly write: number; readonly replicas: ReadonlySet<Node> } | undefined;
 }
 
 export class WriteHistory<Node extends NamedNode> {
   readonly #keys = new Map<string, Key<Node>>();
   readonly #read: ReadWrite<Node>;
-  /** Number of comparisons. */
+  /** The number of comparisons made. */
   looks = 0;
 
   constructor(read: ReadWrite<Node>) {
     this.#read = read;
   }
 
-  /** A write begins. Returns its number, which the value must carry. */
+  /**
+   * Records the start of a write. Returns the number of the write, which the value must contain.
+   */
   begin(key: string, kind: "set" | "delete"): number {
     const known: Key<Node> = this.#keys.get(key) ?? { kinds: [], claim: undefined };
     this.#keys.set(key, known);
     return known.kinds.push(kind) - 1;
   }
 
-  /** Whether a process has the last write that has begun, so that its next write must replace all before. */
+  /**
+   * Whether a process has the most recently started write of a key. If so, its next write must
+   * replace all earlier writes.
+   */
   isUpToDate(node: Node, key: string): boolean {
     const last = (this.#keys.get(key)?.kinds.length ?? 0) - 1;
     return this.#read(node, key) === (last < 0 ? undefined : last);
@@ -66,7 +74,7 @@ export class WriteHistory<Node extends NamedNode> {
     }
   }
 
-  /** @throws Error if one of them lacks a write */
+  /** @throws Error if one of the running processes lacks an acknowledged write */
   check(running: readonly Node[]): void {
     this.look(running);
     for (const [name, key] of this.#keys) {

@@ -1,11 +1,13 @@
 /**
- * How far a running job is, so that the time left is known before the first long job ends.
+ * Reports the progress of a running job, so that the remaining time can be estimated before the
+ * first long job finishes.
  *
  *     job       for (…) { …; reportProgress((i + 1) / count); }      ends with reportProgress(0)
- *     thread    ─ message ─▶ pool ─▶ onPart(change)            the sum of all changes: the parts of jobs that run
+ *     thread    ─ message ─▶ pool ─▶ onPart(change)
  *
- * A simulation also reports the virtual time that has passed, without code of its own:
- * `withSimulationProgress`.
+ * The sum of all changes is the sum of the completed fractions of the running jobs. With
+ * `withSimulationProgress`, a simulation also reports the elapsed virtual time, and needs no
+ * reporting code of its own.
  * @module
  */
 import { hearPassage } from "hearsay/sim";
@@ -13,36 +15,40 @@ import type { Passage } from "hearsay/sim";
 import { parentPort } from "node:worker_threads";
 import { isWorkerThread } from "piscina";
 
-/** What simulations have done since the last message. */
+/** The progress of simulations since the last message. */
 export interface Simulated {
-  /** Virtual time. */
+  /** The elapsed virtual time. */
   readonly ms: number;
   readonly rounds: number;
-  /** Real ms that the job will take at least; 0 if that is not known. */
+  /** A lower bound for the remaining real time of the job, or 0 if it is unknown. */
   readonly leastLeftMs: number;
 }
 
 export type PartListener = (change: number, simulated?: Simulated) => void;
 
-/** What a thread sends to the first one. */
+/** The message that a worker thread sends to the main thread. */
 export interface PartMessage {
   readonly part: number;
   readonly simulated?: Simulated | undefined;
 }
 
-/** Time between two messages of a job, ms. As often as the progress line changes. */
+/**
+ * The interval between two messages of a job. It matches the update interval of the progress line.
+ */
 const EVERY_MS = 200;
 
 let reported = 0;
 let reportedAt = 0;
 let listener: PartListener | undefined;
 
-/** Listens to the jobs of this thread; `undefined` ends that. */
+/** Sets the listener for the progress of this thread's jobs. `undefined` removes the listener. */
 export function hearParts(next: PartListener | undefined): void {
   listener = next;
 }
 
-/** @param share of the running job that is done, in `0..1`; 0 when it has ended */
+/**
+ * @param share the completed fraction of the running job, in `0..1`; 0 when the job has finished
+ */
 export function reportProgress(share: number): void {
   const now = performance.now();
   const change = share - reported;
@@ -52,7 +58,7 @@ export function reportProgress(share: number): void {
   send(change);
 }
 
-/** Runs a job, and reports how far its simulations are. */
+/** Runs a job, and reports the progress of its simulations. */
 export function withSimulationProgress<T>(job: () => T): T {
   const stretch = new Stretch();
   let [ms, rounds] = [0, 0];
@@ -73,16 +79,19 @@ export function withSimulationProgress<T>(job: () => T): T {
   }
 }
 
-/** Real ms of a stretch before which there is no estimate. Earlier estimates jump. */
+/**
+ * No estimate is given until a `Stretch` has run for this much real time, because earlier estimates
+ * fluctuate.
+ */
 const FEW_MS = 2000;
 
-/** One call of `World.run`, whose end is known. */
+/** One call of `World.run`, for which the virtual end time is known. */
 class Stretch {
   #passedMs = 0;
   #endMs = -1;
   #from = { ms: 0, at: 0 };
 
-  /** The real time until its end, as fast as it went so far. */
+  /** Estimates the real time until the call ends, from its speed so far. */
   leftMs({ ms, aheadMs }: Passage, now: number): number {
     this.#passedMs += ms;
     const endMs = this.#passedMs + aheadMs;

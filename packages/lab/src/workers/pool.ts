@@ -2,12 +2,12 @@
  * Distributes jobs over worker threads.
  *
  *     jobs ──▶ thread 1  job ─▶ result ┐
- *              thread 2  job ─▶ result ├──▶ onResult, as they come; at the end all, in the order of the jobs
- *              …                       ┘
+ *              thread 2  job ─▶ result ├──▶ onResult, as each result arrives;
+ *              …                       ┘    finally all results, in the order of the jobs
  *
  * A job and its result are plain data. Each job is a pure function, so the results do not depend on
- * the number of threads. Threads need compiled modules: from TypeScript sources, as in tests, jobs
- * run one after the other in this thread.
+ * the number of threads. Threads need compiled modules, so when the code runs from TypeScript
+ * sources, as in tests, the jobs run sequentially in the calling thread.
  * @module
  */
 import { availableParallelism } from "node:os";
@@ -24,38 +24,40 @@ export interface Work<Job, Result> {
 }
 
 export interface PoolOptions<Job, Result> {
-  /** Number of threads; with 1, jobs run in this one. @default as many as the machine has cores */
+  /** The number of threads. With 1, jobs run in the calling thread. @default the number of cores */
   readonly workers?: number | undefined;
-  /** After an abort, no further job begins, and the running ones are given up. */
+  /** After an abort, no further job starts, and running jobs are abandoned. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * The cost of a job, in any unit. Of the last 256 jobs, expensive ones begin first, so that no
-   * thread is left alone with a long one at the end. @default all the same
+   * Returns the cost of a job, in any unit. Among the last 256 jobs, expensive jobs start first, so
+   * that the other threads are not idle while one thread finishes a long job.
+   * @default equal costs
    */
   readonly costOf?: ((job: Job) => number) | undefined;
   readonly onResult?: ((result: Result, job: Job, index: number) => void) | undefined;
-  /** The parts of running jobs that are done have changed by this. */
+  /** Called with each change in the completed fractions of the running jobs. */
   readonly onPart?: PartListener | undefined;
 }
 
 /**
- * The URL of the module that threads load: `name`, in the folder of the module that asks. In the published package all
- * modules are files of one folder, and each that threads load is an entry of the bundle.
- * @param url the `import.meta.url` of the module that asks
+ * Returns the URL of a module for threads to load: `name`, in the folder of the calling module. In
+ * the published package, all modules are in one folder, and each module that threads load is an
+ * entry point of the bundle.
+ * @param url the `import.meta.url` of the calling module
  */
 export function moduleBeside(url: string, name: string): string {
   return new URL(`./${name}${url.endsWith(".ts") ? ".ts" : ".js"}`, url).href;
 }
 
 /**
- * Number of last jobs that are sorted. Sorting all would take too long. Only the last jobs can
- * leave threads idle.
+ * The number of jobs at the end of the list that are sorted by cost. Sorting all jobs would take
+ * too long, and only the last jobs can leave threads idle.
  */
 const SORTED_JOBS = 256;
 
 /**
  * Runs all jobs.
- * @returns the results in the order of the jobs; `undefined` for those that an abort has left out
+ * @returns the results in the order of the jobs; `undefined` for jobs that were skipped by an abort
  * @throws the error of the first job that fails
  */
 export async function runJobs<Job, Result>(
@@ -93,12 +95,12 @@ async function runHere<Job, Result>(
   for (const [index, job] of jobs.entries()) {
     if (signal?.aborted === true) return;
     done(await work.run(job), index);
-    // Lets signals and output be handled.
+    // Yield to the event loop, so that signals and output are handled.
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
 
-/** Indices of the jobs, in the order in which they begin. */
+/** Returns the indices of the jobs, in the order in which the jobs start. */
 export function orderOf<Job>(
   jobs: readonly Job[],
   costOf: ((job: Job) => number) | undefined,
@@ -134,8 +136,8 @@ async function runOnThreads<Job, Result>(
   pool.on("message", ({ part, simulated }: PartMessage) => onPart?.(part, simulated));
   let next = 0;
   const isAborted = (): boolean => signal?.aborted === true;
-  // One loop for each thread, so that no more jobs are sent than run. An abort then has little to
-  // take back.
+  // Each thread is fed by its own loop, so that no jobs queue up in the pool and an abort has
+  // little to cancel.
   const feedThread = async (): Promise<void> => {
     while (next < jobs.length && !isAborted()) {
       const index = order[next++] as number;
@@ -149,7 +151,8 @@ async function runOnThreads<Job, Result>(
   let destroyed: Promise<void> | undefined;
   const abort = (): void => void (destroyed = pool.destroy());
   try {
-    // Node.js 20 aborts the process if a thread is ended while it starts. So each first answers a call that does nothing.
+    // Node.js 20 aborts the process if a thread is terminated while it is starting. So wait until
+    // each thread has answered a no-op call.
     const start = (): Promise<Result> => pool.run(undefined as Job, NO_WORK);
     await Promise.all(Array.from({ length: threads }, start));
     signal?.addEventListener("abort", abort);

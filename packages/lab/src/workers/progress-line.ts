@@ -1,11 +1,11 @@
 /**
- * One line of a terminal that shows how far a single long task is, and the time left.
+ * A terminal line that shows the progress and the remaining time of a single long task.
  * @module
  */
 import type { Terminal } from "@hearsay/terminal";
 import { bar, timeLeft } from "./progress.ts";
 
-/** Time between two changes of the line, ms. Chosen by eye. */
+/** The interval between two updates of the line, chosen by eye. */
 const EVERY_MS = 200;
 
 export class ProgressLine {
@@ -18,7 +18,8 @@ export class ProgressLine {
 
   /**
    * @param all the size of the task, in any unit
-   * @param what a word behind the bar @default none
+   * @param what a label after the bar
+   * @default none
    */
   constructor(terminal: Terminal, all: number, what = "") {
     this.#terminal = terminal;
@@ -27,8 +28,8 @@ export class ProgressLine {
   }
 
   /**
-   * So much of the task is done.
-   * @param more text at the end of the line
+   * Shows that `done` units of the task are complete.
+   * @param more text for the end of the line
    */
   reach(done: number, more = ""): void {
     const now = performance.now();
@@ -40,7 +41,7 @@ export class ProgressLine {
     this.#terminal.stderr.write(`\r${text}\u001b[K`);
   }
 
-  /** Makes room for other output. */
+  /** Erases the line, so that other output can be written. */
   clear(): void {
     if (!this.#isShown) return;
     this.#isShown = false;

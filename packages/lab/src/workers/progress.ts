@@ -8,14 +8,15 @@ import type { PartListener, Simulated } from "./parts.ts";
 
 export interface Progress {
   readonly signal: AbortSignal;
-  /** One more job is done. */
+  /** Records that one more job has finished. */
   step(): void;
   /**
    * Adds jobs that run after the jobs that were added before.
-   * @param cost their total duration in any unit, which weights the bar and the time left @default count
+   * @param cost their total duration in any unit, which weights the bar and the time left
+   * @default count
    */
   expect(count: number, cost?: number): void;
-  /** The parts of running jobs that are done have changed by this, or simulations have gone on. */
+  /** Called when the completed fraction of a running job changes, or a simulation advances. */
   readonly part: PartListener;
   /** Writes results to the standard output, above the progress. */
   print(text: string): void;
@@ -45,7 +46,7 @@ export async function withProgress<T>(
   let done = 0;
   let all = 0;
   const batches: Batch[] = [];
-  /** Of the jobs that run. */
+  /** The sum of the completed fractions of the running jobs. */
   let parts = 0;
   let simulated: Simulated = { ms: 0, rounds: 0, leastLeftMs: 0 };
   const began = performance.now();
@@ -112,13 +113,13 @@ function costOfFirst(jobs: number, batches: readonly Batch[]): number {
   return total;
 }
 
-/** Ms before which there is no estimate. Earlier estimates jump. */
+/** No estimate is given during this initial time, because earlier estimates fluctuate. */
 const FEW_MS = 2000;
 
 /**
- * `, about 3 min left`, estimated from the jobs that are done.
- * @param passedMs the time that they took
- * @param sinceMs the time since then
+ * Returns a string such as `, about 3 min left`, estimated from the finished jobs.
+ * @param passedMs the time that the finished jobs took
+ * @param sinceMs the time since the progress last changed
  */
 export function timeLeft(done: number, all: number, passedMs: number, sinceMs = 0): string {
   if (done === 0 || done >= all || passedMs < FEW_MS) return "";
@@ -127,8 +128,9 @@ export function timeLeft(done: number, all: number, passedMs: number, sinceMs = 
 }
 
 /**
- * `, 12.0 rounds simulated`, where the end is not known, or `, 90 s simulated, at least 20 s left`.
- * @param withLeft whether the least time left is said
+ * Returns a string such as `, 90 s simulated, at least 20 s left`, or `, 12.0 rounds simulated` if
+ * the end is unknown.
+ * @param withLeft whether to include the lower bound for the remaining time
  */
 export function simulatedText({ ms, rounds, leastLeftMs }: Simulated, withLeft: boolean): string {
   if (ms === 0 && rounds === 0) return "";
@@ -145,10 +147,10 @@ function timeText(ms: number): string {
   return minutes < 100 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
 }
 
-/** Columns of the bar, chosen by eye. */
+/** The width of the bar in columns, chosen by eye. */
 const BAR = 24;
 
-/** The share that is done, as a bar of signs. */
+/** Draws the completed fraction as a bar of characters. */
 export function bar(done: number, all: number): string {
   const full = all === 0 ? 0 : Math.min(BAR, Math.floor((BAR * done) / all));
   return "#".repeat(full) + "-".repeat(BAR - full);

@@ -1,5 +1,5 @@
 /**
- * Compares the results of sockets with those of the simulator.
+ * Compares the results of a run on real sockets with the results of the simulator.
  * @module
  */
 import { summary } from "../figures/statistics.ts";
@@ -9,9 +9,9 @@ import type { Scenario, RunCounts } from "./scenario.ts";
 export interface Comparison {
   readonly n: number;
   readonly seconds: number;
-  /** Runs of the simulator, each with a seed of its own. */
+  /** The number of simulator runs, each with its own seed. */
   readonly runs: number;
-  /** Lateness of the process with the sockets, at the 99th percentile. */
+  /** The 99th percentile of the event-loop delay during the run on sockets. */
   readonly lateMs: number;
   readonly rows: readonly ComparisonRow[];
 }
@@ -21,7 +21,7 @@ export interface ComparisonRow {
   /** Counters are compared by their ratio. The times of a single crash depend on chance. */
   readonly kind: "count" | "bytes" | "seconds";
   readonly real: number;
-  /** Mean of the simulator's runs, and their standard deviation. */
+  /** The mean of the simulator's runs. `deviation` is their standard deviation. */
   readonly simulated: number;
   readonly deviation: number;
 }

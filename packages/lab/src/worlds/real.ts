@@ -1,5 +1,6 @@
 /**
- * The scenario on sockets of this machine: nodes of `createNode` in one process, on loopback.
+ * Runs the scenario on real loopback sockets, with all nodes created by `createNode` in one
+ * process.
  * @module
  */
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";
@@ -20,15 +21,17 @@ import { DetectionTimes } from "./scenario.ts";
 import type { Step, Scenario, RunCounts } from "./scenario.ts";
 
 const BIND = "127.0.0.1:0";
-/** Ms between two measurements of the event loop's lateness. It adds little load. */
+/** The sampling interval for the event-loop delay. Sampling at this rate adds little load. */
 const LATENESS_RESOLUTION_MS = 20;
-/** The percentile of the lateness that is reported. */
+/** The percentile of the event-loop delay that is reported. */
 const HIGH_PERCENTILE = 99;
 const NS_PER_MS = 1e6;
 
-/** The results, and how late the process was. On a busy machine, nothing can be compared. */
+/**
+ * The results, with the event-loop delay, because results from a busy machine are not comparable.
+ */
 export interface SocketRunCounts extends RunCounts {
-  /** The event loop's lateness at the 99th percentile. */
+  /** The 99th percentile of the event-loop delay. */
   readonly lateMs: number;
 }
 
@@ -51,7 +54,8 @@ export async function runOnSockets(
       name: step.node,
       bind: BIND,
       transport: new MeteredTransport(meter, step.node),
-      // Protocols that the simulated nodes lack. Each `alive` message would list their channel ids.
+      // Disable the protocols that the simulated nodes lack, because each `alive` message would
+      // list their channel ids.
       topics: false,
       maps: false,
       state: false,

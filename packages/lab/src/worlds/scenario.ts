@@ -1,8 +1,9 @@
 /**
- * One scenario for sockets and for the simulator: when nodes start, join, crash and leave.
+ * The scenario that runs both on sockets and in the simulator. It defines when nodes start, join,
+ * crash and leave.
  *
- *     0 s      n0 starts; the others follow it, four in a second
- *     20 %     a member crashes; a second one at 45 %
+ *     0 s      n0 starts; the other nodes join it, four per second
+ *     20 %     a member crashes; a second member crashes at 45 %
  *     70 %     a member leaves
  *     100 %    the end
  *
@@ -17,25 +18,28 @@ export interface Scenario {
 
 export interface Step {
   readonly atMs: number;
-  /** `join` starts a node and lets it join n0. */
+  /** `join` starts a node and makes it join n0. */
   readonly act: "start" | "join" | "crash" | "leave";
   readonly node: string;
 }
 
 /** Counters of one run of the scenario. */
 export interface RunCounts {
-  /** Messages in packets, by type. */
+  /** The number of messages sent in packets, by message type. */
   readonly messages: Readonly<Record<string, number>>;
   readonly packets: number;
   readonly packetBytes: number;
   readonly streamBytes: number;
-  /** Ms from each crash to the first and to the last `fail`, and from the leave to the last `leave`. */
+  /**
+   * The times from each crash to the first `fail` event. `fullMs` has the times to the last `fail`
+   * event, and `leftMs` the time from the leave to the last `leave` event.
+   */
   readonly firstMs: readonly number[];
   readonly fullMs: readonly number[];
   readonly leftMs: readonly number[];
 }
 
-/** Joins do not overlap. */
+/** The interval is long enough that joins do not overlap. */
 const JOIN_EVERY_MS = 250;
 
 export function scenarioOf(n: number, seconds: number): Scenario {
@@ -52,7 +56,7 @@ export function scenarioOf(n: number, seconds: number): Scenario {
   return { n, seconds, steps: steps.toSorted((a, b) => a.atMs - b.atMs) };
 }
 
-/** Receives all events, and finds the times. */
+/** Computes the detection times from the events of all nodes. */
 export class DetectionTimes {
   readonly #crashes = new Map<string, { at: number; noticedAt: number[] }>();
   readonly #leaves = new Map<string, { at: number; noticedAt: number[] }>();

@@ -1,5 +1,5 @@
 /**
- * The scenario in the simulator.
+ * Runs the scenario in the simulator.
  * @module
  */
 import type { MembershipEvent } from "hearsay/membership";
@@ -9,7 +9,7 @@ import { Meter } from "../experiments/meter.ts";
 import { DetectionTimes } from "./scenario.ts";
 import type { Scenario, RunCounts } from "./scenario.ts";
 
-/** Latency between two sockets of one machine. Our estimate. */
+/** The estimated latency between two sockets of one machine. */
 const LOOPBACK_MS = [0.05, 0.5] as const;
 
 export function runSimulated(scenario: Scenario, seed: number): RunCounts {
@@ -21,7 +21,8 @@ export function runSimulated(scenario: Scenario, seed: number): RunCounts {
     peers: "each",
     keepEvents: false,
     envelopes: (node) => meter.envelopes(node),
-    // The other protocols of a `createNode` node. Each `alive` message lists their channel ids.
+    // Add the other protocols that a node from `createNode` runs, because each `alive` message
+    // lists their channel ids.
     tenants: ({ name, epochSeconds, peers }) => [
       new Messaging({ name, epoch: epochSeconds, peers }),
     ],

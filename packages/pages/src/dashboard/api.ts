@@ -1,7 +1,9 @@
 /**
- * The agent's HTTP API from the page that it serves. Addresses are relative, so that the page works below a path.
+ * The dashboard's client for the HTTP API of the agent that serves it. URLs are relative, so that
+ * the page works under a path prefix.
  *
- * If the API requires a token, the page asks for it and keeps it until the tab is closed, never in an address.
+ * If the API requires a token, the page prompts for the token and keeps it until the tab is closed.
+ * The token never appears in a URL.
  * @module
  */
 
@@ -12,7 +14,7 @@ export class TokenNeeded extends Error {
   override readonly name = "TokenNeeded";
 }
 
-/** The path before `v1/`. In the demo, each agent has its own. */
+/** The path before `v1/`. In the demo, each agent has its own path. */
 let agentPath = "";
 
 /** Sends all further requests to another agent of the demo. */
@@ -48,7 +50,7 @@ async function complaint(response: Response): Promise<string> {
   try {
     return (JSON.parse(text) as { error: { message: string } }).error.message;
   } catch {
-    // The answer is not JSON: it comes from a proxy, which mostly sends a page.
+    // The response is not JSON, so it comes from a proxy, which usually sends an HTML page.
     return `the response has status ${response.status}`;
   }
 }

@@ -1,5 +1,6 @@
 /**
- * The cluster as the agent of this page sees it: the members as they are, and what has happened.
+ * The cluster as seen by the agent that serves this page: the current members and the recent
+ * events.
  * @module
  */
 import type { EventJson } from "../../../agent/src/answers/events.ts";
@@ -7,23 +8,31 @@ import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { HistoryJson } from "../../../agent/src/http/dashboard/history-routes.ts";
 import { isShown } from "./event-entry.ts";
 
-/** Events that the page keeps: enough for a suspicion and a death of 1,000 members. */
+/**
+ * The number of events that the page keeps. It is enough for a suspicion and a death of each of
+ * 1,000 members.
+ */
 const LATEST = 2000;
-/** The agent's history has no more events. */
+/** The maximum number of events in the agent's history. */
 const AGENTS_EVENTS = 50;
 
 type MemberEvent = Extract<EventJson, { readonly member: unknown }>;
 
 export class Cluster {
   readonly members: Map<string, MemberJson> = new Map();
-  /** Newest first. */
+  /** The latest events, newest first. */
   latest: readonly EventJson[] = [];
   /** Whether `latest` goes back to the start of the agent. */
   hasAllEvents = true;
   history: HistoryJson | undefined;
-  /** Whether events may have been missed, so that `latest` must come from the agent. */
+  /**
+   * Whether events may have been missed, so that `latest` must be filled from the agent's history.
+   */
   #hasGap = true;
-  /** The agent's clock minus the browser's. Times of the agent are compared with the agent's clock. */
+  /**
+   * The agent's clock minus the browser's clock. Timestamps from the agent must be compared with
+   * the agent's clock.
+   */
   #skewMs = 0;
 
   get now(): number {
@@ -32,7 +41,7 @@ export class Cluster {
 
   take(event: EventJson): void {
     if (event.type === "members") {
-      // The agent has just made this event, so its time is the agent's present time.
+      // The agent has just created this event, so its timestamp is the agent's current time.
       this.#skewMs = Date.parse(event.at) - Date.now();
       this.#hasGap = true;
       this.latest = [];
@@ -48,8 +57,9 @@ export class Cluster {
   }
 
   /**
-   * All members, including dead members and those that left.
-   * @param before `members` at the time of the request: what events have changed since is newer than the answer
+   * Replaces the members with a full list, which includes members that died or left.
+   * @param before a copy of `members` from the time of the request. Members that events have
+   * changed since then are kept, because they are newer than the response.
    */
   takeMembers(members: readonly MemberJson[], before: ReadonlyMap<string, MemberJson>): void {
     const changed = [...this.members.values()].filter((one) => before.get(one.name) !== one);
@@ -62,7 +72,7 @@ export class Cluster {
     if (!this.#hasGap) return;
     this.#hasGap = false;
     const known = history.events.filter(isShown).toReversed();
-    // The stream may have been faster than this answer.
+    // The event stream may already have delivered events that are newer than this response.
     const until = known[0]?.at ?? history.since;
     this.latest = [...this.latest.filter(({ at }) => at > until), ...known];
     this.hasAllEvents = history.events.length < AGENTS_EVENTS;

@@ -1,9 +1,9 @@
 /**
- * The dashboard: the state of the cluster in one line, and below it one of its parts.
+ * The dashboard: a headline with the state of the cluster, and the selected tab below it.
  *
- *     LiveCluster ──▶ headline, strip, table of members, latest events
- *     the doctor ──▶ headline, what to do
- *     the agent, while a part is shown ──▶ jobs and rings, shared data, traffic, Serf
+ *     LiveCluster ──▶ headline, 24-hour chart, table of members, latest events
+ *     the doctor ──▶ headline, remedies
+ *     the agent, while a tab is shown ──▶ jobs and rings, shared data, traffic, Serf
  *
  * @module
  */
@@ -39,7 +39,8 @@ export function Dashboard() {
   const { now } = cluster;
   const members = [...cluster.members.values()];
   const isLive = state === "live";
-  // No event reports that a member is degraded, or that the agent's own database is failing.
+  // Poll the stats, because no event reports that a member is degraded or that the agent's own
+  // database is failing.
   const stats = useAnswer<HearsayStats>(observer === undefined ? undefined : "v1/stats").value;
   const { degraded = [], isDatabaseFailing = false } = stats ?? {};
   const trouble = members
@@ -154,7 +155,10 @@ function titleOf(state: FeedState, { main }: ClusterSentence, observer?: string)
   return state === "live" ? `${main} · ${observer}` : `No answer from ${observer}`;
 }
 
-/** Renders again for new data, at most once a frame, and every second, because times change. */
+/**
+ * Re-renders when data changes, at most once per frame, and also every second to update the
+ * displayed times.
+ */
 function useCluster(): LiveCluster {
   const [live] = useState(() => new LiveCluster());
   const [, setFrame] = useState(0);

@@ -1,5 +1,5 @@
 /**
- * The number of members in the last 24 hours. Deaths are marked.
+ * A chart of the number of members over the last 24 hours, with a mark for each death.
  * @module
  */
 import type { HistoryJson } from "../../../agent/src/http/dashboard/history-routes.ts";
@@ -9,21 +9,24 @@ import { Plot } from "../parts/plot.tsx";
 
 const DAY_MS = 24 * 3_600_000;
 /**
- * The shortest time that the strip shows, for an agent that has just started. This and the next two
- * are chosen by eye.
+ * The shortest time span that the chart shows, for an agent that has just started. This constant
+ * and the next two were chosen by eye.
  */
 const MIN_SPAN_MS = 5000;
-/** With more members than this, the axis does not begin at 0, so that one member more or less is seen. */
+/**
+ * With more members than this, the axis does not start at 0, so that a change of one member is
+ * visible.
+ */
 const FEW = 20;
 
-/** For a shorter time than this, the scale shows seconds. */
+/** If the chart spans less time than this, the time axis shows seconds. */
 const SHORT_MS = 600_000;
 const minutes = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
 const seconds = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
 export interface DayStripProps {
   readonly history: HistoryJson;
-  /** Number of members that are alive or suspect. */
+  /** The number of members that are alive or suspect. */
   readonly members: number;
   readonly now: number;
 }
@@ -79,7 +82,10 @@ export function DayStrip({ history, members, now }: DayStripProps) {
   );
 }
 
-/** From 0 for few members; otherwise the values with as much again below them. */
+/**
+ * Returns the range of the vertical axis. It starts at 0 for a small cluster. Otherwise it leaves
+ * as much space below the values as the values span.
+ */
 function rangeOf(values: readonly number[]): [least: number, most: number] {
   const [least, most] = [Math.min(...values), Math.max(...values)];
   const margin = Math.max(1, Math.ceil((most - least) / 8));

@@ -1,5 +1,6 @@
 /**
- * Buttons that break the cluster. Only the page of `hearsay demo` has them: its processes are there to be killed.
+ * Buttons that inject faults into the cluster. Only the page of `hearsay demo` has these buttons,
+ * because the demo's processes are meant to be killed.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
@@ -10,7 +11,7 @@ import { HOST } from "./host.ts";
 /** Whether this page comes from the demo. */
 export const isDemo: boolean = HOST === "demo";
 
-/** Fresh enough for a person, and little load for the agent. */
+/** The polling interval. It is short enough for a user, and puts little load on the agent. */
 const EVERY_MS = 1000;
 
 export interface Demo {
@@ -22,7 +23,7 @@ export interface Demo {
 export function useDemo(): Demo | undefined {
   const [state, setState] = useState<DemoJson>();
   const read = (path: string, method: string): void => {
-    // Without an answer, the demo has ended. The event feed shows that.
+    // A failed request means that the demo has exited, which the event feed already shows.
     askJson<DemoJson>(path, { method }).then(setState, () => {});
   };
   useEffect(() => {

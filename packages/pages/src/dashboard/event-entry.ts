@@ -1,5 +1,5 @@
 /**
- * An event of the agent as a line of the time line.
+ * Converts the agent's events to entries of the timeline.
  * @module
  */
 import type { EventJson } from "../../../agent/src/answers/events.ts";
@@ -17,7 +17,7 @@ type ShownType =
   | "udpBlocked"
   | "udpRestored";
 
-/** What happened to a member, and how serious that is. */
+/** The label and the severity of each type of member event. */
 const LABELS: Readonly<Record<ShownType, readonly [label: string, tone: Tone]>> = {
   join: ["joined", "well"],
   suspect: ["is under suspicion", "suspect"],
@@ -30,12 +30,15 @@ const LABELS: Readonly<Record<ShownType, readonly [label: string, tone: Tone]>> 
   udpRestored: ["answers over UDP again", "well"],
 };
 
-/** Whether the event is shown among the latest. */
+/** Whether the event appears in the list of latest events. */
 export function isShown(event: EventJson): boolean {
   return event.type === "trouble" || (event.type !== "update" && event.type in LABELS);
 }
 
-/** A line for the latest events. The page of a member shows how the agent learned of it. */
+/**
+ * Creates an entry for the list of latest events. How the agent learned of the event is left to the
+ * member's details.
+ */
 export function eventEntry(event: EventJson): TimeLineEntry {
   const at = Date.parse(event.at);
   if (event.type === "trouble") return { at, tone: "dead", text: event.message };
@@ -47,14 +50,17 @@ export function eventEntry(event: EventJson): TimeLineEntry {
   return { at, tone, text: `${event.member.name} ${label}`, ...detail };
 }
 
-/** Lines for the changes of one member, without its name, and for the probes and confirmations before them. */
+/**
+ * Creates entries for the state changes of one member, and for the probes and confirmations that
+ * preceded them. The entries omit the member's name.
+ */
 export function changeEntries(history: ExplanationJson["history"]): TimeLineEntry[] {
   return history.flatMap(({ type, at, reason, steps }, i): TimeLineEntry[] => {
     const [label, tone] = labelOf(type, reason.type);
     const own = type === "join" && i > 0 ? "came back" : label.replace(/^is /u, "");
     const text = own.charAt(0).toUpperCase() + own.slice(1);
     const change = { at: Date.parse(at), tone, text };
-    // The steps have all that the reason says.
+    // If the steps include a probe, omit the reason, because it would only repeat the steps.
     const hasProbe = steps.some((step) => step.type === "probe");
     return [
       ...steps.map((step): TimeLineEntry => {

@@ -1,8 +1,9 @@
 /**
- * The agent's events, over `fetch`, since an `EventSource` sends no token. Connects again by itself.
+ * Streams the agent's events and reconnects automatically. It uses `fetch`, because an
+ * `EventSource` cannot send a token.
  *
- *     connecting ──▶ live ──▶ stale ──▶ connecting …       nothing has come for 20 s, or the stream has ended
- *          └──▶ locked                                     the token is missing or wrong
+ *     connecting ──▶ live ──▶ stale ──▶ connecting …    no data for 20 s, or the stream has ended
+ *          └──▶ locked                                  the token is missing or wrong
  *
  * @module
  */
@@ -14,13 +15,16 @@ export type FeedState = "connecting" | "live" | "stale" | "locked";
 export interface FeedNeeds {
   onEvent(event: EventJson): void;
   onState(state: FeedState): void;
-  /** Data has arrived, or a comment which only shows that the connection lives. */
+  /** Called when an event or a keep-alive comment arrives. */
   onSign(): void;
 }
 
-/** The agent sends a comment every 15 s. The other 5 s are our margin. */
+/** The agent sends a keep-alive comment every 15 s. The other 5 s are a safety margin. */
 const SILENCE_MS = 20_000;
-/** The back-off between reconnections. A restarted agent shows within seconds. */
+/**
+ * The backoff between reconnection attempts. It is short so that a restarted agent appears within
+ * seconds.
+ */
 const FIRST_WAIT_MS = 500;
 const MAX_WAIT_MS = 5000;
 
@@ -40,7 +44,7 @@ export class EventFeed {
     this.#request = undefined;
   }
 
-  /** Connects, and closes an earlier connection. */
+  /** Connects, after closing any earlier connection. */
   open(): void {
     this.close();
     const request = new AbortController();

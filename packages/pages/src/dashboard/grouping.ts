@@ -1,5 +1,5 @@
 /**
- * Members in groups by the value of a tag, in the order of the table, and found by a search.
+ * Groups members by the value of a tag, sorts them for the table, and filters them by a search.
  * @module
  */
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
@@ -10,9 +10,9 @@ export interface Group {
   readonly members: readonly MemberJson[];
 }
 
-/** Tags that most people group by, the most usual one first. */
+/** The tags that users most often group by, the most common first. */
 const USUAL = ["role", "service", "app", "zone", "az", "dc", "region", "env"];
-/** They fit on one screen. */
+/** This many groups fit on one screen. */
 const MAX_GROUPS = 12;
 
 const STATES: readonly MemberJson["state"][] = ["suspect", "dead", "alive", "left"];
@@ -55,7 +55,10 @@ export function groupBy(members: readonly MemberJson[], tag: string): Group[] {
     });
 }
 
-/** The members that have every word in their name, address, state or tags, those in trouble first. */
+/**
+ * Returns the members whose name, address, state or tags contain every word of the search. Suspect
+ * and dead members come first.
+ */
 export function findMembers(members: readonly MemberJson[], search: string): MemberJson[] {
   const words = search.toLowerCase().match(/\S+/gu) ?? [];
   return members

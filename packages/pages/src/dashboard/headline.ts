@@ -1,5 +1,6 @@
 /**
- * The dashboard's headline: the worst of what the members' states and the doctor's findings say.
+ * The dashboard's headline, which names the worst problem among the members' states and the
+ * doctor's findings.
  * @module
  */
 import type { Finding, FindingCode } from "hearsay";
@@ -7,7 +8,10 @@ import type { ClusterSentence } from "../parts/cluster-sentence.ts";
 
 const NETWORK = "The network between members is faulty";
 
-/** `undefined` if the members' states say the same more promptly, or if the finding is about the past. */
+/**
+ * The headline for each finding. It is `undefined` if the members' states show the same problem
+ * sooner, or if the finding is about the past.
+ */
 const HEADLINES: Readonly<Record<FindingCode, string | undefined>> = {
   "database-failing": "The database is failing",
   "ring-halted": "A ring has halted",
@@ -44,7 +48,7 @@ const HEADLINES: Readonly<Record<FindingCode, string | undefined>> = {
   "duplicate-name": undefined,
 };
 
-/** These stop the application's work, which is worse than a dead member. */
+/** These findings stop the application's work, which is worse than a dead member. */
 const OUTAGES: ReadonlySet<FindingCode> = new Set([
   "database-failing",
   "ring-halted",
@@ -57,7 +61,10 @@ export function isOutage({ code, isNote }: Pick<Finding, "code" | "isNote">): bo
   return isNote !== true && OUTAGES.has(code);
 }
 
-/** @param findings the worst first, and a cause before the outage that it explains */
+/**
+ * @param findings the findings, sorted worst first, with each cause before the outage that it
+ * explains
+ */
 export function headline(
   members: ClusterSentence,
   findings: readonly Pick<Finding, "code" | "isNote">[],

@@ -1,5 +1,6 @@
 /**
- * What serves this page, as its HTML says. The page requests only what that server has.
+ * The kind of server that serves this page, read from a meta tag. The page requests only the
+ * endpoints that this server has.
  * @module
  */
 import type { PageHost } from "../../../agent/src/page/page-host.ts";

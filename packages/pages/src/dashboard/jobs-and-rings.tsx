@@ -12,7 +12,7 @@ import { withCode } from "./warnings.tsx";
 type Halt = RingJson["halt"];
 type Job = WorkJson["jobs"][number];
 
-/** Each refresh asks every member. */
+/** The interval is long because each refresh queries every member. */
 const REFRESH_MS = 5000;
 
 export function JobsAndRings() {

@@ -1,5 +1,6 @@
 /**
- * The latest events as a few lines: what happens to many members at about one time is one line.
+ * Summarizes the latest events in a few lines. Events of one type that affect many members at about
+ * the same time share a line.
  * @module
  */
 import type { EventJson } from "../../../agent/src/answers/events.ts";
@@ -7,9 +8,9 @@ import { figure, nameList } from "../parts/amounts.ts";
 import type { TimeLineEntry } from "../parts/time-line.tsx";
 import { eventEntry } from "./event-entry.ts";
 
-/** Lines of the list. This and the next are chosen by eye. */
+/** The number of lines in the list. This constant and the next were chosen by eye. */
 const MAX_LINES = 5;
-/** A longer pause between two events of one kind begins a new line. */
+/** A longer pause between two events of the same type starts a new line. */
 const TOGETHER_MS = 30_000;
 
 const OF_MANY: Readonly<Partial<Record<EventJson["type"], string>>> = {
@@ -29,8 +30,8 @@ interface Line {
 }
 
 /**
- * @param events newest first
- * @param isWhole whether no older events were forgotten
+ * @param events the events, newest first
+ * @param isWhole whether the list is complete, that is, no older events were dropped
  */
 export function latestEntries(events: readonly EventJson[], isWhole: boolean): TimeLineEntry[] {
   const lines: Line[] = [];

@@ -1,9 +1,9 @@
 /**
- * Keeps a `Cluster` as the agent sees it at present, and reports when the page must be drawn again.
+ * Keeps a `Cluster` synchronized with the agent's view, and reports when the page must be redrawn.
  *
- *     v1/events ────────────────────────────────▶ Cluster ──▶ draw, at most once a frame
- *     v1/self, v1/members, v1/history ────────────┘           and every second, since times pass
- *       when events begin, and every minute
+ *     v1/events ────────────────────────────────▶ Cluster ──▶ draw, at most once per frame,
+ *     v1/self, v1/members, v1/history ────────────┘           and every second, to update times
+ *       when the event stream starts, and every minute
  *
  * @module
  */
@@ -15,13 +15,13 @@ import { Cluster } from "./cluster.ts";
 import { EventFeed } from "./event-feed.ts";
 import type { FeedState } from "./event-feed.ts";
 
-/** Only a fallback, since events bring the changes. */
+/** The periodic refresh is only a fallback, because events deliver the changes. */
 const REFRESH_MS = 60_000;
 /** The page shows times in seconds. */
 const TICK_MS = 1000;
-/** Wait before the history is read, because many members often join or leave at once. */
+/** The delay before the history is read, because many members often join or leave at once. */
 const SOON_MS = 500;
-/** Events that change the history of the day. */
+/** The events that change the 24-hour history. */
 const CHANGES: Readonly<Partial<Record<EventJson["type"], true>>> = {
   join: true,
   leave: true,
@@ -46,9 +46,9 @@ export class LiveCluster {
     },
   });
   state: FeedState = "connecting";
-  /** The name of the agent's node; `undefined` before the first answer. */
+  /** The name of the agent's node, or `undefined` before the first response. */
   observer: string | undefined;
-  /** When the agent last sent something, by its own clock. */
+  /** The time at which the agent last sent data, by the agent's clock. */
   seenAt: number = this.cluster.now;
   #isDrawing = false;
   #soon: ReturnType<typeof setTimeout> | undefined;
@@ -80,7 +80,7 @@ export class LiveCluster {
   #refreshSoon(): void {
     this.#soon ??= setTimeout(() => {
       this.#soon = undefined;
-      // The events keep the members, whose list is the largest answer.
+      // Skip the member list, because it is the largest response and the events keep it up to date.
       this.#readHistory().catch(() => {});
     }, SOON_MS);
   }
@@ -91,7 +91,7 @@ export class LiveCluster {
   }
 
   async #read(): Promise<void> {
-    // One after the other, so that the agent has a turn for its peers between the answers.
+    // Send the requests sequentially, so that the agent can serve its peers between the responses.
     const self = await askJson<MemberJson>("v1/self");
     const before = new Map(this.cluster.members);
     const { members } = await askJson<{ members: MemberJson[] }>("v1/members");

@@ -1,5 +1,6 @@
 /**
- * The content of one map, set or counter. The page asks for one page of keys at a time, never for all.
+ * Shows the contents of one map, set or counter. The browser requests one page of keys at a time,
+ * never all keys.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -9,11 +10,11 @@ import { HOST } from "./host.ts";
 import { PagedTable, Pager, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
-/** Fresh enough for a person, and little load for the agent. */
+/** The polling interval. It is short enough for a user, and puts little load on the agent. */
 const EVERY_MS = 5000;
-/** The page asks when typing has paused for this time. About the time between two keys. */
+/** The debounce delay of the filter, which is about the time between two keystrokes. */
 const TYPING_MS = 200;
-/** A longer value is folded. Chosen by eye. */
+/** A value with more characters is shown collapsed. The limit was chosen by eye. */
 const VALUE_CHARACTERS = 100;
 
 interface MapBrowserProps {
@@ -49,7 +50,7 @@ function HiddenValues({ map, onBack }: MapBrowserProps) {
 function Entries({ map, onBack }: MapBrowserProps) {
   const { name, kind, keys } = map;
   const [typed, type] = useState("");
-  /** `afters` has the last key before each page but the first. */
+  /** `afters` holds a cursor for each page after the first: the last key of the preceding page. */
   const [{ prefix, afters }, go] = useState({ prefix: "", afters: [] as readonly string[] });
   const back = useRef<HTMLButtonElement>(null);
   useEffect(() => back.current?.focus({ preventScroll: true }), []);

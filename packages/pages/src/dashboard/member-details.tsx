@@ -1,5 +1,5 @@
 /**
- * The state of one member and its reasons: `hearsay explain` as a page.
+ * Shows the state of one member and the reasons for that state, like `hearsay explain`.
  * @module
  */
 import type { ComponentChildren } from "preact";
@@ -15,11 +15,11 @@ import { changeEntries } from "./event-entry.ts";
 
 export interface MemberDetailsProps {
   readonly name: string;
-  /** From the events; when it changes, the page requests the history again. */
+  /** The member as the events report it. When it changes, the page requests its history again. */
   readonly member: MemberJson | undefined;
   readonly now: number;
   onClose(): void;
-  /** Shown below the facts. */
+  /** Content to show below the member's state, address and tags. */
   readonly children?: ComponentChildren;
 }
 
@@ -109,7 +109,8 @@ function Suspicion({ details, now }: { details: ExplanationJson; now: number }) 
 function quoted(name: string): string {
   if (/^[\w.@:-]+$/u.test(name) && !name.startsWith("-")) return name;
   if (visible(name) === name) return `-- '${name.replaceAll("'", `'\\''`)}'`;
-  // The page shows control characters as escapes, so the shell must read them as such.
+  // The page shows control characters as escape sequences, so use quotes in which the shell decodes
+  // them.
   const escaped = Array.from(name, (character) => {
     if (visible(character) === character) return character.replace(/['\\]/u, "\\$&");
     return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;

@@ -1,5 +1,6 @@
 /**
- * The first part of the dashboard: the last 24 hours, the members, what to do, and the latest events.
+ * The first tab of the dashboard: the last 24 hours, the members, the remedies and the latest
+ * events.
  * @module
  */
 import { useRef, useState } from "preact/hooks";
@@ -20,14 +21,16 @@ import { Warnings } from "./warnings.tsx";
 export interface MembersPartProps {
   readonly cluster: Cluster;
   readonly observer: string;
-  /** The members in the view of another one, if that is shown. */
+  /** The members as seen by another member, if that member's view is shown. */
   readonly seen: readonly MemberJson[] | undefined;
   readonly demo: Demo | undefined;
   readonly degraded: NonNullable<HearsayStats["degraded"]>;
-  /** A line with name and state for each member that is suspect, dead or degraded. */
+  /** One line, with the name and the state, for each member that is suspect, dead or degraded. */
   readonly trouble: string;
   readonly examination: Examination;
-  /** It keeps its search and its results while another part is shown. */
+  /**
+   * Whether another tab is shown. This tab stays mounted, so that it keeps its search and results.
+   */
   readonly isHidden: boolean;
   onView(name: string): void;
 }

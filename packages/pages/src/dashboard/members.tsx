@@ -1,5 +1,5 @@
 /**
- * The members as a table with a search, below a summary for each value of a tag.
+ * A searchable table of the members, below a summary for each value of a tag.
  * @module
  */
 import { useState } from "preact/hooks";
@@ -12,7 +12,9 @@ import { findMembers, groupBy, groupingTags, tagsOf } from "./grouping.ts";
 import type { Group } from "./grouping.ts";
 import { PagedTable } from "./paged-table.tsx";
 
-/** Characters of tags in a row. The details of a member show all tags. Chosen by eye. */
+/**
+ * The number of characters of tags in a row, chosen by eye. The details of a member show all tags.
+ */
 const TAG_CHARACTERS = 26;
 
 const DEGRADED_LABELS = { network: "degraded: network", eventLoop: "degraded: event loop" };
@@ -22,7 +24,7 @@ export interface MembersProps {
   readonly degraded: readonly DegradedMember[];
   readonly now: number;
   readonly open: string | undefined;
-  /** Whether the states come from another member, which does not report since when. */
+  /** Whether the states come from another member, which does not report when they last changed. */
   readonly isOtherView: boolean;
   onOpen(name: string): void;
 }
@@ -137,12 +139,15 @@ function stateLabel({ state, since }: MemberJson, now: number): string {
   return state === "left" ? `left ${time} ago` : `${state} for ${time}`;
 }
 
-/** The list of another member has only those that are alive. */
+/** Another member's view lists only the members that are alive, so no other state is known. */
 function otherLabel({ state }: MemberJson): string {
   return state === "alive" ? "alive" : "not alive";
 }
 
-/** Whole tags that fit, the one of the groups first, and the number of the others. */
+/**
+ * Lists the tags that fit completely, with the grouping tag first, followed by the number of
+ * omitted tags.
+ */
 function tagLabel(member: MemberJson, first: string | undefined): string {
   const isFirst = (text: string): number => Number(text.startsWith(`${first}=`));
   const all = tagsOf(member).toSorted((a, b) => isFirst(b) - isFirst(a));

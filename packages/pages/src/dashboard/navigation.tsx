@@ -1,5 +1,6 @@
 /**
- * The parts of the dashboard, of which one is shown. The address has it, so links and the back button work.
+ * The tabs of the dashboard. The URL holds the selected tab, so that links and the back button
+ * work.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
@@ -13,7 +14,10 @@ const PARTS = [
   ["serf", "Serf"],
 ] as const;
 
-/** A program has no event handlers. */
+/**
+ * Only agents have the Serf tab, because an application that embeds hearsay has no Serf event
+ * handlers.
+ */
 const SERVED = PARTS.filter(([part]) => part !== "serf" || HOST === "agent" || HOST === "demo");
 
 export type PagePart = (typeof PARTS)[number][0];

@@ -1,5 +1,6 @@
 /**
- * The cluster as another member sees it. The agent asks that member for its list, which changes nothing.
+ * The cluster as another member sees it. The agent requests that member's list of members, which
+ * has no side effects.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
@@ -7,20 +8,26 @@ import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
 import { askJson } from "./api.ts";
 
-/** Fresh enough for a person, and little load for the agent. */
+/** The polling interval. It is short enough for a user, and puts little load on the agent. */
 const EVERY_MS = 10_000;
 
 export interface OtherView {
   /** The member whose view is shown. */
   readonly name: string;
-  /** Names of the members that it sees alive; `undefined` before its first answer. */
+  /**
+   * The names of the members that this member sees as alive, or `undefined` before its first
+   * response.
+   */
   readonly alive: ReadonlySet<string> | undefined;
   readonly seenAt: number;
-  /** Why there is no newer list. */
+  /** The reason why the latest request failed. */
   readonly failure?: string;
 }
 
-/** @returns the view, and a function that shows that of a member, or of the agent itself again */
+/**
+ * @returns the view, and a function that selects a member's view, or the agent's own view if called
+ * with `undefined`
+ */
 export function useOtherView(): [OtherView | undefined, (name: string | undefined) => void] {
   const [name, show] = useState<string>();
   const [view, setView] = useState<OtherView>();
@@ -46,7 +53,10 @@ export function useOtherView(): [OtherView | undefined, (name: string | undefine
   return [name === undefined ? undefined : view, show];
 }
 
-/** All members that the agent or the other member knows, with the state in the other's view. */
+/**
+ * Returns all members that the agent or the other member knows, each with its state in the other
+ * member's view.
+ */
 export function membersIn(
   alive: ReadonlySet<string>,
   members: readonly MemberJson[],

@@ -1,8 +1,8 @@
 /**
- * Shows in sentences where other members see another cluster than this agent.
+ * Describes, in sentences, how other members' views of the cluster differ from this agent's view.
  *
- * The page asks other members if a member is suspect or dead, and on demand. Each request reads one
- * list of members, and changes nothing.
+ * The page queries other members when a member is suspect or dead, and on demand. Each request
+ * reads one list of members and has no side effects.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -13,17 +13,20 @@ import { askJson } from "./api.ts";
 import { differences } from "./view-differences.ts";
 
 /**
- * Number of members that the page asks. In larger clusters, these are spread evenly over the list.
- * The cost must not grow with the cluster.
+ * The maximum number of members that the page queries, because the cost must not grow with the
+ * cluster. In a larger cluster, the queried members are spread evenly over the list.
  */
 const MAX_ASKED = 12;
-/** Two long lists at once would hold up the agent. So a second request begins only if the first takes this long. */
+/**
+ * A second request starts only if the first has taken this long, because two long lists at once
+ * would slow down the agent.
+ */
 const SLOW_MS = 500;
-/** Further ones are folded. Chosen by eye. */
+/** Further sentences are collapsed. The limit was chosen by eye. */
 const MAX_SENTENCES = 2;
 /**
- * The page waits this long before it compares, because an update needs a moment to reach all nodes. Many
- * rounds of gossip.
+ * The page waits this long, which is many gossip rounds, before it compares the views, because an
+ * update takes time to reach all nodes.
  */
 const SETTLE_MS = 5000;
 
@@ -36,7 +39,7 @@ interface Comparison {
 export interface OtherViewsProps {
   readonly observer: string;
   readonly members: readonly MemberJson[];
-  /** This text changes when the state of a member gets worse. */
+  /** A string that changes when the state of a member gets worse. */
   readonly trouble: string;
 }
 
@@ -69,7 +72,7 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
     setResult({ asked: views.length, silent, sentences: differences(alive, views) });
   };
   useEffect(() => {
-    // The result was about another state of the cluster.
+    // Discard the result, because it describes an earlier state of the cluster.
     round.current++;
     setResult(undefined);
     if (trouble === "") return undefined;

@@ -1,5 +1,6 @@
 /**
- * A table that shows one page of its rows, so that the dashboard stays short however many there are.
+ * A table that shows one page of rows at a time, so that the dashboard stays short however many
+ * rows there are.
  * @module
  */
 import type { ComponentChildren } from "preact";
@@ -7,7 +8,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { figure } from "../parts/amounts.ts";
 import type { Answer } from "./use-answer.ts";
 
-/** They fit on one screen. */
+/** The number of rows per page. This many rows fit on one screen. */
 export const PAGE_ROWS = 12;
 
 export interface PagedTableProps<Row> {
@@ -15,7 +16,7 @@ export interface PagedTableProps<Row> {
   readonly what: string;
   readonly heads: readonly string[];
   readonly rows: readonly Row[];
-  /** The `tr` of a row. */
+  /** Renders the `tr` element of a row. */
   row(row: Row): ComponentChildren;
 }
 
@@ -26,7 +27,8 @@ export function PagedTable<Row>({ what, heads, rows, row }: PagedTableProps<Row>
   const from = page * PAGE_ROWS;
   const shown = rows.slice(from, from + PAGE_ROWS);
   const body = useRef<HTMLTableSectionElement>(null);
-  // A phone has no room for columns, so the style sheet shows each cell's head beside the cell.
+  // A phone is too narrow for columns, so the style sheet shows the column header next to each
+  // cell.
   useLayoutEffect(() => {
     for (const cell of body.current?.querySelectorAll("td") ?? []) {
       cell.dataset["label"] = heads[cell.cellIndex];
@@ -67,7 +69,7 @@ export interface PagerProps {
 }
 
 export function Pager({ what, label, onPrevious, onNext }: PagerProps) {
-  // A button that is `disabled` would lose the focus on the last page.
+  // Use `aria-disabled`, because a `disabled` button would lose the focus on the last page.
   const button = (text: string, act: (() => void) | undefined) => (
     <button type="button" aria-label={`${text} ${what}`} aria-disabled={!act} onClick={act}>
       {text}
@@ -85,12 +87,12 @@ export function Pager({ what, label, onPrevious, onNext }: PagerProps) {
 export interface SectionProps {
   readonly title: string;
   readonly answer: Answer<unknown>;
-  /** Shown if the answer has come and has no rows. */
+  /** The message to show if the response has arrived and has no rows. */
   readonly none?: string | false;
   readonly children?: ComponentChildren;
 }
 
-/** A part of the page with its own request, which may be under way or have failed. */
+/** A section of the page with its own request, which may be in flight or may have failed. */
 export function Section({ title, answer: { value, failure }, none, children }: SectionProps) {
   return (
     <section class="part">

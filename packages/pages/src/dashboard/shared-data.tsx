@@ -1,5 +1,6 @@
 /**
- * The maps, sets, counters and topics that this node has open. Only these can be browsed, so looking opens none.
+ * Lists the maps, sets, counters and topics that this node has open. Only these can be browsed, so
+ * that browsing never opens anything.
  * @module
  */
 import { useState } from "preact/hooks";
@@ -10,7 +11,7 @@ import { MapBrowser } from "./map-browser.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
-/** Fresh enough for a person, and little load for the agent. */
+/** The polling interval. It is short enough for a user, and puts little load on the agent. */
 const EVERY_MS = 5000;
 
 export function SharedData() {

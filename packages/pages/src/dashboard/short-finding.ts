@@ -1,11 +1,12 @@
 /**
- * The sentence of a finding for a narrow column: five long names would fill it, and the table beside it has them all.
+ * Shortens the sentence of a finding for a narrow column. Five long names would fill the column,
+ * and the adjacent table lists all names anyway.
  * @module
  */
 import type { Finding } from "hearsay";
 import { nameList } from "../parts/amounts.ts";
 
-/** A finding lists the first few members that it is about. Chosen by eye. */
+/** The number of members that the full sentence of a finding names, chosen by eye. */
 const MAX_LISTED = 5;
 
 export function shortSentence({ sentence, about }: Pick<Finding, "sentence" | "about">): string {

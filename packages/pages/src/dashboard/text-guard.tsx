@@ -1,8 +1,9 @@
 /**
- * Passes every text of the page through `visible-text.ts`, so that no name turns a sentence around.
+ * Passes every string on the page through `visible-text.ts`, so that a name with right-to-left
+ * characters cannot reorder a sentence.
  *
- * Names are also inside the sentences that the agent writes. A hook of Preact sees all of them, and
- * a new part of the page cannot forget it.
+ * Names also occur inside the sentences that the agent writes. A Preact hook sees all strings, so a
+ * new component cannot forget this step.
  * @module
  */
 import { Fragment, options } from "preact";
@@ -10,7 +11,7 @@ import { directionParts, isolated } from "../parts/visible-text.ts";
 
 export function guardTexts(): void {
   options.vnode = ({ type, props }) => {
-    // The children of a `bdi` come from here.
+    // Skip `bdi` elements, because this hook has created them and their children.
     if ((typeof type !== "string" && type !== Fragment) || type === "bdi") return;
     const given = props as Record<string, unknown>;
     for (const name of ["title", "aria-label", ...(type === "option" ? ["children"] : [])]) {

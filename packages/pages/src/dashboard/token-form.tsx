@@ -1,5 +1,5 @@
 /**
- * Asks for the token of the API.
+ * The form that prompts for the API token.
  * @module
  */
 import { useState } from "preact/hooks";

@@ -1,5 +1,6 @@
 /**
- * What this node sends, receives and drops. Rates come from the counters, while this part is shown.
+ * Shows what this node sends, receives and drops. The rates are computed from counters that are
+ * sampled while this tab is shown.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
@@ -10,11 +11,11 @@ import { Plot } from "../parts/plot.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
-/** Fresh enough for a person, and little load for the agent. */
+/** The polling interval. It is short enough for a user, and puts little load on the agent. */
 const EVERY_MS = 1000;
-/** Five minutes of samples. */
+/** This many samples cover five minutes. */
 const MAX_SAMPLES = 300;
-/** The table has the mean of so many samples, because gossip comes in bursts. */
+/** The table shows the mean of this many samples, because gossip is sent in bursts. */
 const MEAN_OF = 10;
 
 const COUNTERS = [
@@ -29,7 +30,7 @@ const COUNTERS = [
 type Counter = (typeof COUNTERS)[number][1];
 
 interface Sample {
-  /** In seconds. */
+  /** The time of the sample, in seconds. */
   readonly at: number;
   readonly stats: HearsayStats;
 }
@@ -41,7 +42,7 @@ export function Traffic() {
   useEffect(() => {
     if (stats === undefined) return;
     setSamples((old) => {
-      // Counters begin anew when the agent restarts.
+      // The counters are reset when the agent restarts.
       const isNew = stats.totalBytesSent < (old.at(-1)?.stats.totalBytesSent ?? 0);
       return [...(isNew ? [] : old.slice(1 - MAX_SAMPLES)), { at: Date.now() / 1000, stats }];
     });

@@ -1,19 +1,22 @@
 /**
- * An answer of the agent that is renewed while its part of the page is shown.
+ * A hook that polls an endpoint of the agent while a component is shown.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
 import { askJson } from "./api.ts";
 
 export interface Answer<T> {
-  /** The latest one; `undefined` before the first. */
+  /** The latest response, or `undefined` before the first response. */
   readonly value?: T;
-  /** Why the latest request has failed. */
+  /** The reason why the latest request failed. */
   readonly failure?: string;
 }
 
-// 3 s looks up to date, and puts little load on the agent.
-/** The next request waits for the answer before it, so a slow agent gets no pile of them. Without a path, nothing is asked. */
+// The default interval of 3 s keeps the page current and puts little load on the agent.
+/**
+ * Polls `path`. Each request waits for the previous response, so that requests do not pile up at a
+ * slow agent. Without a path, no request is sent.
+ */
 export function useAnswer<T>(path: string | undefined, everyMs = 3000): Answer<T> {
   const [state, setState] = useState<Answer<T> & { readonly path?: string }>({});
   useEffect(() => {

@@ -1,8 +1,9 @@
 /**
  * The findings of `hearsay doctor`, run by this agent.
  *
- * The agent sends packets to up to 64 members, which takes some seconds. So the page asks every
- * 30 s, sooner after a change, and on demand; never from a page in the background.
+ * The agent sends packets to up to 64 members, which takes several seconds. So the page requests an
+ * examination only every 30 s, sooner after a change, and on demand. A page in the background
+ * requests none.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -10,13 +11,19 @@ import { diagnose } from "hearsay";
 import type { Finding, NodeReport } from "hearsay";
 import { askJson } from "./api.ts";
 
-/** No event tells the agent that another member's database or job is failing. */
+/**
+ * The page must poll, because no event tells the agent that another member's database or job is
+ * failing.
+ */
 const REFRESH_MS = 30_000;
-/** Least time between two checks that changes cause. A check costs the cluster requests. */
+/**
+ * The minimum time between two examinations that are triggered by changes, because each examination
+ * sends requests to the cluster.
+ */
 const PAUSE_MS = 20_000;
 /**
- * The page waits this long, because a suspect member may still refute the suspicion. Three probe
- * intervals in a LAN.
+ * The page waits this long, which is three probe intervals in a LAN, because a suspect member may
+ * still refute the suspicion.
  */
 const SETTLE_MS = 3000;
 
@@ -27,14 +34,14 @@ interface Result {
 }
 
 export interface Examination {
-  /** The latest result, also while the next examination runs. */
+  /** The latest result. It stays available while the next examination runs. */
   readonly result: Result | undefined;
   readonly isAsking: boolean;
   examine(): void;
 }
 
 /**
- * @param observer `undefined` while no agent answers
+ * @param observer the agent's name, or `undefined` while no agent responds
  * @param trouble the problems that the page knows without an examination; empty if there are none
  */
 export function useExamination(observer: string | undefined, trouble: string): Examination {
@@ -56,7 +63,8 @@ export function useExamination(observer: string | undefined, trouble: string): E
       .catch((error: Error) => finish({ findings: [], failure: error.message }));
   };
   useEffect(() => {
-    // Advice about members that are back, or from another agent, would mislead.
+    // Discard the advice, because it would mislead if the members have recovered or another agent
+    // is selected.
     latest.current++;
     setResult(undefined);
     setAsking(false);

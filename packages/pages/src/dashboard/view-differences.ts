@@ -1,6 +1,6 @@
 /**
- * Describes where the views of other members differ from that of this agent.
- * Members with the same view share a sentence.
+ * Describes how the views of other members differ from this agent's view. Members with the same
+ * view share a sentence.
  * @module
  */
 import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
@@ -8,7 +8,10 @@ import { nameList } from "../parts/amounts.ts";
 
 export function differences(alive: readonly string[], views: readonly ViewJson[]): string[] {
   const own = new Set(alive);
-  /** Members by what they see. The key is the sentence about one member, `several` the one about several. */
+  /**
+   * The members, grouped by their view. The key is the singular form of the sentence, and `several`
+   * is the plural form.
+   */
   const groups = new Map<string, { readonly several: string; readonly who: string[] }>();
   for (const view of views) {
     const theirs = new Set(view.alive);

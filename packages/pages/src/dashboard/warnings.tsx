@@ -9,7 +9,10 @@ import { isOutage } from "./headline.ts";
 import { shortSentence } from "./short-finding.ts";
 import type { Examination } from "./use-examination.ts";
 
-/** `trouble` has a line with name and state for each member that is suspect, dead or degraded. */
+/**
+ * `trouble` has one line, with the name and the state, for each member that is suspect, dead or
+ * degraded.
+ */
 export function Warnings({ examination, trouble }: { examination: Examination; trouble: string }) {
   const { result, isAsking, examine } = examination;
   const findings = headlineFirst(result?.findings ?? [], trouble);
@@ -33,7 +36,9 @@ export function Warnings({ examination, trouble }: { examination: Examination; t
   );
 }
 
-/** Only the first finding is unfolded, so it should be the one that explains the headline. */
+/**
+ * Only the first finding is expanded, so the finding that explains the headline should come first.
+ */
 function headlineFirst(findings: readonly Finding[], trouble: string): Finding[] {
   const lines = new Set(trouble.split("\n"));
   const rank = (finding: Finding): number => {
@@ -64,7 +69,7 @@ function resultLabel({ result, isAsking }: Examination): string {
     : `Last checked at ${at}.`;
 }
 
-/** Shows the text between backticks as code: advice contains commands. */
+/** Renders text between backticks as code, because advice contains commands. */
 export function withCode(text: string) {
   return text.split("`").map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>));
 }

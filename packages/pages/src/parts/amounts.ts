@@ -1,5 +1,5 @@
 /**
- * Numbers and lists for people: `1,000 keys`, `1.5 MB`, `a, b and 18 more`.
+ * Formats numbers and lists for display: `1,000 keys`, `1.5 MB`, `a, b and 18 more`.
  * @module
  */
 
@@ -21,13 +21,15 @@ export function byteSize(bytes: number): string {
 }
 
 /**
- * Characters that the names of a list may take. The first name is always whole. Both limits are
- * chosen to fit one line.
+ * The maximum number of characters of the names in a list. The first name is always shown in full.
+ * This limit and the next were chosen to fit one line.
  */
 const LIST_CHARACTERS = 60;
 const LIST_NAMES = 5;
 
-/** As many whole names as fit into about a line, and the number of the others. */
+/**
+ * Lists as many complete names as fit on about one line, followed by the number of omitted names.
+ */
 export function nameList(names: readonly string[]): string {
   let length = 0;
   const shown = names

@@ -1,5 +1,6 @@
 /**
- * Describes the state of a cluster: a headline without names, which fits one line, and a detail below it.
+ * Describes the state of a cluster in a one-line headline, which contains no names, and a line of
+ * details.
  * @module
  */
 import { figure, nameList } from "./amounts.ts";
@@ -11,15 +12,17 @@ export interface SentenceMember {
   readonly name: string;
   readonly state: MemberState;
   readonly tags: Readonly<Record<string, string>>;
-  /** When this state began, in ms on the clock of `now`. */
+  /** The time at which this state began, in milliseconds on the same clock as `now`. */
   readonly since: number;
 }
 
 export interface ClusterSentence {
   readonly tone: "well" | "suspect" | "dead";
-  /** Such as `1 of 14 members is dead`. It changes only with a state. */
+  /**
+   * The headline, such as `1 of 14 members is dead`. It changes only when a member's state changes.
+   */
   readonly main: string;
-  /** Such as `db-2 died 4 min ago.`; empty if all members are alive. */
+  /** The details, such as `db-2 died 4 min ago.`, or an empty string if all members are alive. */
   readonly detail: string;
 }
 
@@ -51,7 +54,10 @@ export function clusterSentence(members: readonly SentenceMember[], now: number)
   return { tone, main, detail: sentences.join(" ") };
 }
 
-/** The same for the view of another member, which only reports which members are alive. */
+/**
+ * Like `clusterSentence`, but for the view of another member, which reports only which members are
+ * alive.
+ */
 export function viewSentence(members: readonly Tagged[]): ClusterSentence {
   const missing = members.filter(({ state }) => state !== "alive");
   const all = figure(members.length);
@@ -64,7 +70,11 @@ export function viewSentence(members: readonly Tagged[]): ClusterSentence {
   return { tone: "dead", main, detail };
 }
 
-/** A tag that all of `some` have, and few live members: less than half as many, and not all. */
+/**
+ * Finds a tag that all members in `some` share and that is rare among the live members. The live
+ * members with the tag must number less than half of `some`, and at least one live member must lack
+ * the tag.
+ */
 export function sharedTag(
   some: readonly Tagged[],
   all: readonly Tagged[],

@@ -1,5 +1,5 @@
 /**
- * Durations for people: `3 s`, `4 min`, `2 hours`, `12 days`.
+ * Formats durations for display: `3 s`, `4 min`, `2 hours`, `12 days`.
  * @module
  */
 
@@ -22,7 +22,7 @@ export function duration(ms: number): string {
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 
-/** Such as `14:03:07`, with the date if it is not the day of `now`. */
+/** Formats a time such as `14:03:07`. The date is added if it differs from the date of `now`. */
 export function clockTime(at: number, now: number): string {
   const isToday = new Date(at).toDateString() === new Date(now).toDateString();
   return isToday ? time.format(at) : `${day.format(at)}, ${time.format(at)}`;

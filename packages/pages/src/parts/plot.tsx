@@ -1,7 +1,9 @@
 /**
- * Values over time, drawn by uPlot. The values at the pointer stand above the plot.
+ * A plot of values over time, drawn by uPlot. The values under the pointer are shown above the
+ * plot.
  *
- * uPlot draws on a canvas, so a plot has a label for screen readers. Its colours are those of the style sheet, and change with it.
+ * uPlot draws on a canvas, so each plot has a label for screen readers. The colours come from the
+ * style sheet and follow its colour scheme.
  * @module
  */
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -9,16 +11,16 @@ import uPlot from "uplot";
 
 export interface PlotLine {
   readonly name: string;
-  /** One for each `x`. */
+  /** The values, one for each element of `x`. */
   readonly values: readonly number[];
   /** A colour of the style sheet, such as `soft`. */
   readonly colour: string;
-  /** The colour below the line. */
+  /** The fill colour of the area below the line. */
   readonly fill?: string;
   readonly shape?: "line" | "steps" | "bars";
-  /** Lines with a scale of their own do not count for the axis. */
+  /** Whether the line has its own scale instead of using the vertical axis. */
   readonly hasOwnScale?: boolean;
-  /** The formatted value, for the pointer. */
+  /** Formats the value under the pointer. */
   text(value: number): string;
 }
 
@@ -26,29 +28,38 @@ export interface PlotProps {
   /** What the plot shows, in a sentence. */
   readonly label: string;
   readonly x: readonly number[];
-  /** Their number and order must not change. */
+  /** The lines to draw. Their number and order must not change. */
   readonly lines: readonly PlotLine[];
-  /** The least and the largest value of the axis. */
+  /** The minimum and the maximum of the vertical axis. */
   readonly range: readonly [least: number, most: number];
   readonly from: number;
   readonly to: number;
   readonly height: number;
-  /** Whether `x` is the time of day, in seconds. Then the plot has a scale of round times. */
+  /**
+   * Whether `x` is the time of day, in seconds. If so, the plot has a time axis with labels at
+   * round times.
+   */
   readonly hasTimes?: boolean;
-  /** Vertical lines in the colour `dead`. */
+  /** The positions of vertical lines, which are drawn in the colour `dead`. */
   readonly marks?: readonly number[];
-  /** A vertical line for the present time of a scenario. */
+  /** The position of a vertical line that marks the current time of a scenario. */
   readonly now?: number;
   xText(x: number): string;
-  /** Called with the place that the pointer has selected. */
+  /** Called with the x value that the user has selected with the pointer. */
   onPick?(x: number): void;
 }
 
-/** Width of the axis at the right, in px. Sliders below a plot leave it free. This and the next are chosen by eye. */
+/**
+ * The width of the axis on the right, in pixels. Sliders below a plot leave this width free. This
+ * constant and the next were chosen by eye.
+ */
 const AXIS = 42;
-/** Half the width of a time of day, in px. */
+/** Half the width of a time label, in pixels. */
 const EDGE = 26;
-/** Seconds between two times of day on the axis; never less than the shortest time that is written. */
+/**
+ * The possible intervals between labels on the time axis, in seconds. None is shorter than the
+ * resolution of the labels.
+ */
 const TIME_STEPS = [1, 2, 5, 10, 30, 60, 300, 900, 3600, 7200, 14_400, 21_600];
 const FONT = "12px system-ui, sans-serif";
 const PATHS = {
@@ -89,7 +100,8 @@ export function Plot(props: PlotProps) {
     };
   }, []);
 
-  // Times pass while the page is open, but most of the time nothing else changes.
+  // Redraw only when the data changes, because most renders of the page only update the displayed
+  // times.
   const drawn = JSON.stringify([from, to, range, marks, x.length]);
   useEffect(() => {
     plot.current?.setData(dataOf(latest.current));
@@ -112,7 +124,10 @@ export function Plot(props: PlotProps) {
   );
 }
 
-/** A line at this part of the width. The canvas below need not be drawn again. */
+/**
+ * A vertical line at the fraction `part` of the width. It is a separate element, so that moving it
+ * does not redraw the canvas.
+ */
 function Now({ part }: { part: number }) {
   const line = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
@@ -132,7 +147,7 @@ function optionsOf(
 ): uPlot.Options {
   const { lines, height, hasTimes = false } = latest.current;
   const colour = (name: string): string => {
-    // The browser makes one colour of a variable with a light and a dark one.
+    // Let the browser resolve the variable, which holds both a light and a dark colour.
     place.style.color = `var(--${name})`;
     return getComputedStyle(place).color;
   };
@@ -164,7 +179,7 @@ function optionsOf(
         ticks: { show: false },
         values: (plot, splits) =>
           splits.map((value) => {
-            // A text at an edge would be cut off.
+            // A label at an edge would be clipped.
             const [at, width] = [plot.valToPos(value, "x"), plot.width - AXIS];
             return at < EDGE || at > width - EDGE ? null : latest.current.xText(value);
           }),
@@ -174,7 +189,7 @@ function optionsOf(
         size: AXIS,
         gap: 6,
         font: FONT,
-        // The smallest plot has a second value at this space, whatever its range is.
+        // With this spacing, even the smallest plot has a second label, whatever its range.
         space: 17,
         incrs: [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 50_000],
         stroke: () => colour("soft"),

@@ -8,10 +8,10 @@ import { Unbroken } from "./unbroken.tsx";
 export type Tone = "well" | "suspect" | "dead" | "calm";
 
 export interface TimeLineEntry {
-  /** `undefined` if the time is not known. */
+  /** The time of the event, or `undefined` if it is unknown. */
   readonly at: number | undefined;
   readonly tone: Tone;
-  /** Left out for a small step, which has only details. */
+  /** The main text. It is omitted for a minor step, which has only details. */
   readonly text?: string;
   readonly detail?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * Text with short names that are never split: a browser would break `db-2` after its hyphen.
- * A long name may break, because it would leave half a line empty.
+ * Renders text without line breaks inside short names, because a browser would break `db-2` after
+ * its hyphen. A long name may still break, because it would otherwise leave half a line empty.
  * @module
  */
 

@@ -1,5 +1,6 @@
 /**
- * Text that others have written, made harmless for the sentence around it.
+ * Escapes and isolates untrusted text, so that it cannot change how the surrounding sentence is
+ * displayed.
  * @module
  */
 
@@ -14,12 +15,18 @@ export function visible(text: string): string {
   });
 }
 
-/** The visible text in parts. Those at odd places run from right to left, and would pull numbers and commas along. */
+/**
+ * Splits the escaped text into parts. The parts at odd indices are right-to-left text, which would
+ * reorder adjacent numbers and commas unless it is isolated.
+ */
 export function directionParts(text: string): string[] {
   return visible(text).split(RUN);
 }
 
-/** For places that take no elements, such as the title of the tab: invisible marks enclose those parts. */
+/**
+ * Encloses the right-to-left parts in Unicode isolate characters, for places that cannot contain
+ * elements, such as the document title.
+ */
 export function isolated(text: string): string {
   return directionParts(text)
     .map((part, i) => (i % 2 === 0 ? part : `\u2067${part}\u2069`))

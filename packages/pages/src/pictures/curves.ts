@@ -1,5 +1,5 @@
 /**
- * Plots of a crowd's progress over the rounds.
+ * Plots of how a message spreads through a crowd of simulated nodes, round by round.
  * @module
  */
 import { countOf } from "../playground/crowd-counts.ts";
@@ -65,7 +65,7 @@ export function growth(): Picture {
   };
 }
 
-/** A logarithmic scale that has room for zero. */
+/** A logarithmic scale that can also represent zero. */
 function heightOf(nodes: number): number {
   return Math.log1p(nodes) / Math.log1p(400);
 }

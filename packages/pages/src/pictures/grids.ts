@@ -1,5 +1,5 @@
 /**
- * Pictures of crowds as grids, with a dot for each node.
+ * Pictures that show a crowd of simulated nodes as a grid, with a dot for each node.
  * @module
  */
 import type { CrowdMoment } from "@hearsay/lab/crowds";
@@ -10,7 +10,10 @@ import type { Picture, Point } from "./svg.ts";
 
 const PITCH = 5;
 
-/** The places of the nodes that have and that lack the message, in a square below its top centre. */
+/**
+ * Returns the positions of the nodes that have the message and of the nodes that lack it. The nodes
+ * form a square whose top centre is `[x, y]`.
+ */
 function grid({ states }: CrowdMoment, [x, y]: Point): Record<"have" | "lack", Point[]> {
   const side = Math.sqrt(states.length);
   const left = x - ((side - 1) * PITCH) / 2;

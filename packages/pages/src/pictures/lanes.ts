@@ -1,5 +1,5 @@
 /**
- * Pictures of membership: a lane for each node shows what it believes about one member over time.
+ * Pictures of membership. Each node has a lane that shows its view of one member over time.
  * @module
  */
 import type { MemberState } from "hearsay/membership";

@@ -7,7 +7,10 @@ import type { CrowdMoment } from "@hearsay/lab/crowds";
 import { reached } from "../playground/crowd-counts.ts";
 import { CHAPTERS } from "../playground/tour.ts";
 
-/** A changed run must fail, instead of leaving a gap in a picture. */
+/**
+ * Asserts that a value exists, so that a changed run fails instead of producing an incomplete
+ * picture.
+ */
 export function found<T>(value: T | undefined): T {
   if (value === undefined) throw new Error("BUG: the run lacks something that its picture shows");
   return value;
@@ -19,7 +22,10 @@ export function scenarioOf(chapter: string, setting: string = ""): string {
   return found(choices.find(({ scenario }) => scenario.includes(setting))).scenario;
 }
 
-/** The crowd after each round. Unlike the playground, this function has no limit on the size. */
+/**
+ * Returns the state of the crowd after each round. Unlike the playground, this function does not
+ * limit the number of nodes.
+ */
 export function roundsOf(scenario: string): readonly CrowdMoment[] {
   const rounds: CrowdMoment[] = [];
   runCrowdScenario(scenario, (moment) => {
@@ -32,7 +38,7 @@ export function shareOf(moment: CrowdMoment): number {
   return reached(moment) / moment.states.length;
 }
 
-/** The rounds up to the first one after which all nodes have the message. */
+/** Returns the rounds up to and including the round in which the last node receives the message. */
 export function untilAll(rounds: readonly CrowdMoment[]): readonly CrowdMoment[] {
   return rounds.slice(0, roundOfShare(rounds, 1) + 1);
 }
@@ -41,7 +47,7 @@ export function roundOfShare(rounds: readonly CrowdMoment[], share: number): num
   return found(rounds.find((moment) => shareOf(moment) >= share)).round;
 }
 
-/** `3, 9 and 10` */
+/** Formats a list such as `3, 9 and 10`. */
 export function listed(values: readonly number[]): string {
   return new Intl.ListFormat("en-GB").format(values.map(String));
 }

@@ -1,18 +1,22 @@
 /**
- * The frame and the colours of the manual's pictures. A picture is laid out at the width of a phone,
- * and has its own background, so it stays legible if a page and the browser disagree on the theme.
+ * The frame and the colours of the manual's pictures. A picture is laid out at the width of a
+ * phone, and has its own background, so it stays legible if a page and the browser disagree on the
+ * theme.
  * @module
  */
 
 export interface Picture {
   readonly svg: string;
-  /** Phrases with the figures of the run. The page that shows the picture must contain them. */
+  /**
+   * Phrases that state the results of the run. The page that shows the picture must contain these
+   * phrases.
+   */
   readonly facts: readonly string[];
 }
 
 export const WIDTH = 360;
 export const MARGIN = 14;
-/** How much a picture is enlarged where there is room. */
+/** The factor by which a picture is enlarged if the page is wide enough. */
 const ZOOM = 1.3;
 
 const COLOURS = {
@@ -35,7 +39,7 @@ export const CENTRED = { "text-anchor": "middle" };
 export const RIGHT_ALIGNED = { "text-anchor": "end" };
 export const STRONG = { class: "ink", "font-weight": 600 };
 
-/** Rounding keeps the files small, and equal in all engines. */
+/** Rounding keeps the files small, and identical in all JavaScript engines. */
 function short(value: string | number): string | number {
   return typeof value === "number" ? Number(value.toFixed(1)) : value;
 }
@@ -55,7 +59,7 @@ export function lines(all: readonly (readonly Point[])[], colour: Colour, width:
   return d === "" ? "" : element("path", { class: colour, "stroke-width": width, d });
 }
 
-/** A line without a length is a dot, and takes fewer bytes than a circle. */
+/** Draws each dot as a zero-length line, which takes fewer bytes than a circle. */
 export function dots(points: readonly Point[], colour: Colour, size: number): string {
   const ends = points.map((point) => [point, point]);
   return lines(ends, colour, size);

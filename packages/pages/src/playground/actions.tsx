@@ -1,5 +1,5 @@
 /**
- * Buttons that do something to the nodes or the network at the present time of a scenario.
+ * Buttons that apply a command to a node or to the network at the current time of a scenario.
  * @module
  */
 import { explainNode } from "./crowd-node.ts";

@@ -1,19 +1,20 @@
 /**
- * A chapter of the guided tour: a scenario, and frames, moments of it that each show one fact.
+ * A chapter of the guided tour. It consists of a scenario and of frames, which are moments of the
+ * scenario that each illustrate one fact.
  *
- * Each frame finds its moment in the run itself, so that its text fits the picture.
+ * The time of each frame is computed from the run, so that the frame's text matches the picture.
  * @module
  */
 import type { Run } from "./run.ts";
 
 export interface Frame {
-  /** Time in ms, or the round of a crowd. */
+  /** The time in milliseconds, or the round if the scenario is a crowd. */
   readonly at: number;
   readonly title: string;
   readonly text: string;
 }
 
-/** A scenario of a chapter. Some chapters compare several. */
+/** A scenario of a chapter. Some chapters compare several scenarios. */
 export interface Choice {
   readonly name: string;
   readonly scenario: string;
@@ -22,9 +23,9 @@ export interface Choice {
 export interface Chapter {
   readonly id: string;
   readonly name: string;
-  /** The scenarios of the chapter. It opens with the first one. */
+  /** The scenarios of the chapter. The chapter opens with the first scenario. */
   readonly choices: readonly Choice[];
   frames(run: Run): readonly Frame[];
-  /** The result of a scenario in a few words, to compare several. */
+  /** Summarizes the result of a scenario in a few words, so that scenarios can be compared. */
   outcome(run: Run): string;
 }

@@ -1,5 +1,6 @@
 /**
- * A plot with its labels: a legend above that names each line and its unit, and the time axis below.
+ * A plot with its labels: a legend above that names each line and its unit, and the time axis
+ * below.
  * @module
  */
 import { Plot } from "../parts/plot.tsx";
@@ -9,7 +10,10 @@ import { ticksUpTo } from "./ticks.ts";
 export interface ChartProps extends PlotProps {
   /** The unit of the vertical axis, such as `nodes`. */
   readonly unit: string;
-  /** The horizontal axis: its name and unit, and how much of `x` is one unit. Of charts above each other, only the last has it. */
+  /**
+   * The horizontal axis: its label, and how much of `x` makes one unit. If charts are stacked, only
+   * the bottom chart has this axis.
+   */
   readonly axis?: { readonly name: string; readonly unit: number };
 }
 

@@ -13,10 +13,16 @@ interface ClusterChapter {
 }
 
 const VICTIM = "n4";
-/** Ms. The reader first sees some probes that succeed. */
+/**
+ * The time of the fault, in milliseconds. The delay lets the reader first see some successful
+ * probes.
+ */
 const DOWN_AT = 2000;
 
-/** Reports by other nodes that a node has this state, from a time on. */
+/**
+ * Returns the reports, from time `from` onwards, in which other nodes see the node `about` in this
+ * state.
+ */
 function reportsOf(
   run: ClusterRun,
   state: ScenarioView["state"],
@@ -29,7 +35,7 @@ function reportsOf(
   );
 }
 
-/** `n2, n3 and n5` */
+/** Formats a list such as `n2, n3 and n5`. */
 function listed(names: readonly string[]): string {
   return new Intl.ListFormat("en-GB").format(names);
 }
@@ -119,7 +125,7 @@ run 6s`,
         text: "From outside, a paused node looks the same as a dead node.",
       },
       {
-        // The update has not reached the others yet.
+        // At this time, the refutation has not yet reached the other nodes.
         at: (refuted?.at ?? 5500) + 5,
         title: `${VICTIM} resumes, receives the suspicion, and refutes it.`,
         text: "The node raises its incarnation number. Only the node itself may do that, so the other nodes can tell that this update is newer than the suspicion.",

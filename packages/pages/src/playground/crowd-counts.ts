@@ -1,5 +1,5 @@
 /**
- * Numbers of a crowd in one round, for its pictures and for the captions of the tour.
+ * Statistics of a crowd in one round, for the pictures and for the captions of the tour.
  * @module
  */
 import type { CrowdMoment, NodeState } from "@hearsay/lab/crowds";
@@ -8,12 +8,12 @@ export function countOf({ states }: CrowdMoment, ...wanted: readonly NodeState[]
   return states.filter((state) => wanted.includes(state)).length;
 }
 
-/** Number of nodes that have the update. */
+/** Returns the number of nodes that have the update. */
 export function reached(moment: CrowdMoment): number {
   return countOf(moment, "infective", "removed");
 }
 
-/** The estimates of the average at all live nodes. */
+/** Returns each live node's estimate of the average. */
 function valuesOf({ values = [], states }: CrowdMoment): readonly number[] {
   return values.filter((_, node) => states[node] !== "dead");
 }

@@ -1,5 +1,6 @@
 /**
- * A crowd over its rounds, above the slider that sets the round: the states or values of its nodes, and what they send.
+ * Charts of a crowd by round: the states or values of the nodes, and their traffic. The charts
+ * appear above the slider that selects the round.
  * @module
  */
 import type { CrowdMoment, NodeState } from "@hearsay/lab/crowds";
@@ -60,7 +61,8 @@ export function CrowdCurves({ run, at, onTime }: ScenarioPlotProps<CrowdRun>) {
 
 function stateLines(moments: readonly CrowdMoment[]): PlotLine[] {
   const [first] = moments;
-  // The picture of the tree shows the states, and each message begins anew.
+  // Plumtree has no chart of states, because the picture of the tree shows them and each message
+  // resets them.
   if (first === undefined || first.links !== undefined) return [];
   if (first.values !== undefined) {
     const line = (name: string, colour: string, of: (moment: CrowdMoment) => number): PlotLine => {

@@ -6,7 +6,7 @@ import type { CrowdMoment, NodeState } from "@hearsay/lab/crowds";
 import { meanOf } from "./crowd-counts.ts";
 import type { CrowdRun } from "./run-crowd.ts";
 
-/** @param node counted from 0 */
+/** @param node the index of the node, counted from 0 */
 export function explainNode({ moments }: CrowdRun, round: number, node: number): string[] {
   const moment = moments[round];
   const state = moment?.states[node];
@@ -35,7 +35,10 @@ interface Change {
   readonly to: NodeState;
 }
 
-/** The node's states until a round, since it last lacked the update. */
+/**
+ * Returns the node's state changes from the last time that it lacked the update up to round
+ * `until`.
+ */
 function changesOf(moments: readonly CrowdMoment[], until: number, node: number): Change[] {
   let changes: Change[] = [];
   for (const { round, states } of moments.slice(0, until + 1)) {

@@ -1,5 +1,6 @@
 /**
- * A crowd in one round: a square for each node, or the tree that messages travel on.
+ * The picture of a crowd in one round: a square for each node, or the tree along which messages
+ * travel.
  * @module
  */
 import type { CrowdMoment, CrowdProtocolName, NodeState } from "@hearsay/lab/crowds";
@@ -7,16 +8,18 @@ import { countOf, meanOf, rangeOf } from "./crowd-counts.ts";
 import type { CrowdRun } from "./run-crowd.ts";
 import { treePlaces } from "./tree-places.ts";
 
-// Sizes are px of the picture.
+// All sizes are in pixels of the picture.
 const WIDTH = 600;
 /** Sizes in the picture of a tree. */
 const [HEIGHT, MARGIN, NODE] = [524, 24, 17];
-/** While the time stands still, a message is drawn at this part of its way. */
+/** While playback is paused, a message is drawn at this fraction of its path. */
 const REST = 0.4;
 
 type Labels = readonly (readonly [state: NodeState, label: string])[];
 
-/** Names of the states in the picture of each protocol. Protocols without names show numbers. */
+/**
+ * The labels of the node states for each protocol. A protocol without labels shows numbers instead.
+ */
 const LABELS: Partial<Record<CrowdProtocolName, Labels>> = {
   rumor: [
     ["susceptible", "without it"],
@@ -94,7 +97,7 @@ function Legend({ moment }: { moment: CrowdMoment }) {
 
 interface SquaresProps {
   readonly moment: CrowdMoment;
-  /** The largest value at the beginning. */
+  /** The largest initial value. */
   readonly most: number;
   readonly chosen: string | undefined;
 }
@@ -126,7 +129,7 @@ function Squares({ moment, most, chosen }: SquaresProps) {
 interface TreeProps {
   readonly run: CrowdRun;
   readonly moment: CrowdMoment;
-  /** The part of the round that has passed, from 0 to 1. */
+  /** The fraction of the round that has elapsed, from 0 to 1. */
   readonly passed: number;
   readonly chosen: string | undefined;
 }

@@ -1,5 +1,6 @@
 /**
- * The chapters on crowds: fanout, cluster size, a rumor, comparisons, a tree for messages, an average.
+ * The chapters on crowds: fanout, cluster size, a rumor, comparisons, a tree for messages, an
+ * average.
  * @module
  */
 import type { CrowdMoment } from "@hearsay/lab/crowds";
@@ -15,7 +16,7 @@ interface CrowdChapter {
   outcome(run: CrowdRun): string;
 }
 
-/** `280 of 400` */
+/** Returns how many nodes have the update in this round, such as `280 of 400`. */
 function reachedAt({ moments }: CrowdRun, round: number): string {
   const moment = moments[round];
   return moment === undefined ? "" : `${reached(moment)} of ${moment.states.length}`;
@@ -40,13 +41,13 @@ function roundsText(rounds: number): string {
   return rounds === 1 ? "1 round" : `${rounds} rounds`;
 }
 
-/** Messages that each node has sent, on average. */
+/** Returns the average number of messages that a node has sent. */
 function load(run: CrowdRun): string {
   const { sent, states } = last(run);
   return (sent / states.length).toFixed(1);
 }
 
-/** The first round after which this share of the nodes has the update. */
+/** Returns the first round after which this fraction of the nodes has the update. */
 function roundsToReach(run: CrowdRun, share: number): number {
   return firstRound(run, (moment) => reached(moment) >= share * moment.states.length);
 }
@@ -182,7 +183,9 @@ const compare: CrowdChapter = {
   outcome: ({ endsAt }) => `${endsAt} rounds until all have it`,
 };
 
-/** Chosen by eye: a tree of several levels whose links can still be told apart. */
+/**
+ * The size was chosen by eye: the tree has several levels, and its links are still distinguishable.
+ */
 const TREE_NODES = 24;
 
 const tree: CrowdChapter = {
@@ -252,7 +255,7 @@ const tree: CrowdChapter = {
   outcome: () => "",
 };
 
-/** Number of payload copies that were sent in these rounds. */
+/** Returns the number of payload copies that were sent in these rounds. */
 export function payloadsBetween({ moments }: CrowdRun, from: number, to: number): number {
   return moments
     .slice(from, to + 1)

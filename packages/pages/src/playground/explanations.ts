@@ -1,10 +1,11 @@
 /**
- * What each node could explain at any time of a scenario, without running it again.
+ * Records a run so that the output of `explain` can be reconstructed for any node at any time,
+ * without running the scenario again.
  *
  *     events of the nodes ──▶ the history of a member
- *     steps of the nodes  ──▶ its running suspicion, with the confirmations so far
+ *     steps of the nodes  ──▶ the active suspicion of a member, with its confirmations so far
  *
- * All times are those of the world: the clocks of nodes may differ.
+ * All times are in the simulator's global time, because the clocks of nodes may differ.
  * @module
  */
 import type { Instant } from "hearsay/kernel";
@@ -12,24 +13,24 @@ import { explainInWords } from "hearsay/membership";
 import type { Explanation, HistoryEntry, MembershipEvent } from "hearsay/membership";
 import type { Cluster, WorldEvent } from "hearsay/sim";
 
-/** A suspicion after it has changed, or its end. */
+/** A record of a suspicion, taken when the suspicion changes or ends. */
 interface Note extends Pick<Explanation, "suspicion" | "lost" | "localHealth"> {
   readonly at: number;
 }
 
 /**
- * Bounds the work of a run: a node's suspicions beyond this number have a history,
- * but no confirmations.
+ * The number of concurrent suspicions that are tracked per node, which bounds the cost of a run.
+ * Further suspicions appear in the history, but without confirmations.
  */
 const MAX_FOLLOWED = 8;
-/** As many changes of a member as a node remembers. */
+/** The number of changes per member that a real node remembers. */
 const MAX_ENTRIES = 16;
 
 export class Explanations {
   readonly #cluster: () => Cluster | undefined;
-  /** The suspects of each node. */
+  /** The tracked suspects of each node. */
   readonly #followed = new Map<string, Set<string>>();
-  /** By observer and suspect. */
+  /** The records of suspicions, keyed by observer and suspect. */
   readonly #notes = new Map<string, Note[]>();
 
   constructor(cluster: () => Cluster | undefined) {
@@ -43,7 +44,7 @@ export class Explanations {
     this.#followed.set(node, suspects);
   }
 
-  /** A node has handled an input, which may have confirmed or ended a suspicion. */
+  /** Called after a node has handled an input, which may have confirmed or ended a suspicion. */
   step(node: string): void {
     const suspects = this.#followed.get(node);
     const cluster = this.#cluster();
@@ -76,7 +77,10 @@ export class Explanations {
     }
   }
 
-  /** Sentences of `observer` on `about`, at a time of the world. */
+  /**
+   * Returns the sentences in which `observer` explains the state of `about` at the global time
+   * `at`.
+   */
   explain(at: number, observer: string, about: string): string[] {
     const history: HistoryEntry[] = [];
     let member: Explanation["member"];
@@ -84,7 +88,7 @@ export class Explanations {
       if (time > at) break;
       if (node !== observer || !("member" in event)) continue;
       const { type, member: seen, reason, at: clock, ...more } = event as MembershipEvent;
-      // A node that starts again has forgotten what it saw.
+      // A restarted node has lost its history.
       if (type === "join" && "isSelf" in more) {
         history.length = 0;
         member = undefined;

@@ -1,5 +1,5 @@
 /**
- * The text of one frame of the tour, and the buttons to the next and the previous one.
+ * The text of one frame of the tour, and the buttons for the next and the previous frame.
  * @module
  */
 import type { Frame } from "./chapter.ts";

@@ -1,5 +1,6 @@
 /**
- * A scenario that the user makes: with settings, with buttons for the present time, or as text.
+ * Lets the user build a scenario: with settings, with buttons that add a command at the current
+ * time, or as text.
  * @module
  */
 import type { ComponentChildren } from "preact";
@@ -13,14 +14,14 @@ import { editTime, withCommand } from "./scenario-edit.ts";
 
 export interface FreePlayProps {
   readonly scenario: string;
-  /** `undefined` before it has run. */
+  /** The result of the scenario, or `undefined` before the scenario has run. */
   readonly run: Run | undefined;
   readonly at: number;
   readonly chosen: string;
   onChoose(node: string): void;
   /** Runs a scenario, and plays it from this time. */
   onRun(scenario: string, at: number): void;
-  /** Shown above the text of the scenario. */
+  /** Content to show above the text of the scenario. */
   readonly children?: ComponentChildren;
 }
 
@@ -33,7 +34,10 @@ export function FreePlay(props: FreePlayProps) {
     setText(scenario);
     setComplaint("");
   }, [scenario]);
-  /** The picture stays until the changed scenario has run. If it cannot run, the old one goes on. */
+  /**
+   * Keep the current picture until the changed scenario has run. If that run fails, the old
+   * scenario continues.
+   */
   const change = (changed: string, time = 0): void => {
     setRunning(true);
     runText(changed)

@@ -1,19 +1,21 @@
 /**
- * The load of one node in clusters of several sizes. The clusters run when the chapter opens.
+ * The chapter that shows the load on one node in clusters of several sizes. The clusters are
+ * simulated when the chapter opens.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
 import type { Load } from "./run-cluster.ts";
 import { openWorker } from "./scenario-worker.ts";
 
-/** Round sizes up to the limit of the page. */
+/** The cluster sizes: round numbers up to the playground's limit. */
 const SIZES = [5, 10, 20, 50, 100, 200, 500];
 
 export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
   const [loads, setLoads] = useState<readonly Load[]>([]);
   const [failure, setFailure] = useState("");
   useEffect(() => {
-    // Large clusters take some seconds. With their own worker, other chapters need not wait.
+    // Large clusters take several seconds, so use a separate worker that does not block other
+    // chapters.
     const worker = openWorker();
     const measure = async (): Promise<void> => {
       for (const nodes of SIZES) {
@@ -59,7 +61,7 @@ export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
                   )}
                 </td>
                 <td>{load === undefined ? "" : Math.round(load.bytes)}</td>
-                {/* A ping to each other node, and an answer to each of theirs. */}
+                {/* One ping to each other node, and one ack for each node's ping. */}
                 <td class="soft">{2 * (nodes - 1)}</td>
               </tr>
             );

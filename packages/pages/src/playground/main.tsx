@@ -10,5 +10,6 @@ render(
   document.body,
 );
 
-// A link that is opened in this tab changes only the part of the address that loads no page.
+// Opening a playground link in this tab changes only the URL fragment, which does not reload the
+// page.
 addEventListener("hashchange", () => location.reload());

@@ -1,14 +1,14 @@
 /**
- * A run at one time: which nodes run, the packets on their way, and which state each node sees of
- * another.
+ * The state of a run at one point in time: which nodes are running, which packets are in flight,
+ * and how the nodes see each other.
  * @module
  */
 import type { MemberState } from "../parts/cluster-sentence.ts";
 import type { ScenarioPacket, ClusterRun, ScenarioView } from "./run-cluster.ts";
 
 /**
- * So that the eye can follow, a packet is drawn for this time, much longer than it
- * really travels.
+ * How long a packet is drawn in flight. This is much longer than its real latency, so that the eye
+ * can follow it.
  */
 export const FLIGHT_MS = 300;
 
@@ -17,14 +17,14 @@ export interface Moment {
   readonly paused: ReadonlySet<string>;
   readonly degraded: ReadonlySet<string>;
   readonly packets: readonly ScenarioPacket[];
-  /** Datagrams and bytes since the beginning. */
+  /** The number of datagrams sent since the start. `bytes` is their total size. */
   readonly sent: number;
   readonly bytes: number;
   /** The latest reports of nodes, newest first. */
   readonly reports: readonly ScenarioView[];
 }
 
-/** So many reports fit below the plot. */
+/** This many reports fit below the plot. */
 const MAX_REPORTS = 6;
 
 export function momentOf(run: ClusterRun, at: number): Moment {
@@ -43,7 +43,9 @@ export function momentOf(run: ClusterRun, at: number): Moment {
   };
 }
 
-/** The state that each node sees of `about`. Nodes that do not know it are left out. */
+/**
+ * Returns the state in which each node sees `about`. Nodes that do not know `about` are omitted.
+ */
 export function viewsOf(
   run: ClusterRun,
   about: string,
@@ -57,7 +59,7 @@ export function viewsOf(
     if (time > at) break;
     startedAt.set(node, time);
     if (time === 0 && isFounder) states.set(node, "alive");
-    // A node that starts again has forgotten what it saw.
+    // A restarted node has lost its view.
     else states.delete(node);
   }
   for (const view of viewsByMember(run).get(about) ?? []) {
@@ -67,7 +69,7 @@ export function viewsOf(
   return states;
 }
 
-/** How many of the entries, which are in order of time, are not later than `at`. */
+/** Counts the entries that are not later than `at`. The entries must be sorted by time. */
 function countUntil(entries: readonly { readonly at: number }[], at: number): number {
   let [from, to] = [0, entries.length];
   while (from < to) {
@@ -87,7 +89,7 @@ function reportsBefore(views: readonly ScenarioView[], end: number): ScenarioVie
   return reports;
 }
 
-/** Computes something once for each run: a picture is drawn 60 times a second. */
+/** Caches a result for each run, because the picture is drawn 60 times per second. */
 function oncePerRun<T>(compute: (run: ClusterRun) => T): (run: ClusterRun) => T {
   const known = new WeakMap<ClusterRun, { readonly value: T }>();
   return (run) => {
@@ -97,7 +99,7 @@ function oncePerRun<T>(compute: (run: ClusterRun) => T): (run: ClusterRun) => T 
   };
 }
 
-/** The bytes of the first packets, by their number. */
+/** Prefix sums: element `i` is the total size of the first `i` packets. */
 const bytesOf = oncePerRun(({ packets }) => {
   const sums = new Float64Array(packets.length + 1);
   for (const [i, { bytes }] of packets.entries()) sums[i + 1] = (sums[i] ?? 0) + bytes;

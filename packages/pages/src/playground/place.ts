@@ -1,16 +1,17 @@
 /**
- * Reads and writes the address of the page: a frame of the tour, or a whole scenario and its time.
+ * Reads and writes the URL of the page, which holds either a frame of the tour or a whole scenario
+ * and a time.
  *
  *     #crash/3                          the third frame
- *     #rumor/3/2                        of the chapter's second scenario
+ *     #rumor/3/2                        the third frame of the chapter's second scenario
  *     #at=2600&story=cluster+a+b+…
  *
- * The scenario is in the part of the address that browsers do not send to servers.
+ * The scenario is in the URL fragment, which browsers do not send to servers.
  * @module
  */
 
 export type Place =
-  /** Frame and choice are counted from 0 here, and from 1 in the address. */
+  /** `frame` and `choice` are counted from 0 here, and from 1 in the URL. */
   | { readonly chapter: string; readonly frame: number; readonly choice: number }
   | { readonly scenario: string; readonly at: number };
 

@@ -1,5 +1,6 @@
 /**
- * The playground: a guided tour through scenarios of the simulator, and scenarios that the user writes.
+ * The playground: a guided tour through scenarios of the simulator, and scenarios that the user
+ * writes.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -21,8 +22,8 @@ import type { Travel } from "./use-travel.ts";
 import { MAX_ROWS, Views } from "./views.tsx";
 
 /**
- * Slow enough to follow a packet: the duration of the step to the next frame, whatever
- * time passes in the scenario.
+ * The duration of the animation to the next frame, however much time passes in the scenario. It is
+ * slow enough to follow a packet.
  */
 const STEP_MS = 1800;
 /**
@@ -47,9 +48,10 @@ export function Playground() {
   const [done, setDone] = useState<{ readonly scenario: string; readonly run: Run }>();
   const [failure, setFailure] = useState("");
   const [travel, setTravel] = useState<Travel>();
-  // A scenario that the user started plays after its run. One from a link stays at the time in the link.
+  // Whether playback starts when the run is ready. A scenario that the user started plays, but a
+  // scenario from a link stays at the link's time.
   const plays = useRef(false);
-  /** The node that the buttons of free play are about. */
+  /** The node to which the buttons of free play apply. */
   const [chosen, setChosen] = useState("n1");
   const chapter = CHAPTERS.find(({ id }) => id === chapterId);
   const isFree = chapter === undefined && chapterId !== LOAD;
@@ -166,7 +168,7 @@ export function Playground() {
         <div
           class={isFree ? "picture choosing" : "picture"}
           onClick={({ target }) => {
-            // A list has the same nodes for the keyboard.
+            // Keyboard users select the same nodes from a list.
             const node = (target as Element).closest<SVGElement>("[data-node]")?.dataset["node"];
             if (isFree && node !== undefined) setChosen(node);
           }}
@@ -187,7 +189,7 @@ export function Playground() {
           )}
         </div>
       )}
-      {/* In a narrow window, the buttons of free play are below the time that they are about. */}
+      {/* A narrow window shows the time bar above the free-play buttons, which act at that time. */}
       {isFree && time}
       {chapterId !== LOAD && (
         <div class="words">

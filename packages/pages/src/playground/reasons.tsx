@@ -1,5 +1,5 @@
 /**
- * The reasons of one node for the state in which it sees another.
+ * Shows why one node sees another node in its current state.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
@@ -12,7 +12,7 @@ export interface ReasonsProps {
   readonly scenario: string;
 }
 
-/** Explains the state at the current time, once the time has stood still for a moment. */
+/** Explains the state at the current time, after the time has stopped changing for a moment. */
 export function Reasons({ observer, about, at, scenario }: ReasonsProps) {
   const [lines, setLines] = useState<readonly string[]>([]);
   useEffect(() => {

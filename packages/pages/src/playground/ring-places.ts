@@ -1,11 +1,12 @@
 /**
- * Where the nodes of a cluster are drawn: in a ring, or, if there are many, in a disc.
+ * The positions at which the nodes of a cluster are drawn: on a ring, or in a disc if there are
+ * many nodes.
  * @module
  */
 
 export interface RingPlaces {
   readonly places: ReadonlyMap<string, readonly [x: number, y: number]>;
-  /** Radius of a node. */
+  /** The radius of a node. */
   readonly size: number;
 }
 
@@ -16,7 +17,7 @@ const MAX_NAMED = 24;
 const MAX_IN_RING = 80;
 /** The angle between two seeds of a sunflower, which fills a disc evenly. */
 const GOLDEN = Math.PI * (3 - Math.sqrt(5));
-/** The disc is a little wider than high, like the picture. */
+/** The disc is slightly wider than it is high, like the picture. */
 const WIDER = 1.1;
 
 export function ringPlaces(

@@ -1,10 +1,11 @@
 /**
- * Runs a scenario in the simulator and keeps the data of its picture: the packets, and the member
- * lists at each time.
+ * Runs a scenario in the simulator and records the data for its picture: the packets, and the
+ * member lists at each time.
  *
- *     scenario text ──▶ ScenarioRunner ──▶ packets, events, marks       times in ms since the scenario began
+ *     scenario text ──▶ ScenarioRunner ──▶ packets, events, marks
  *
- * The same text gives the same run in each browser and in `hearsay sim run`.
+ * Times are in milliseconds since the start of the scenario. The same text produces the same run in
+ * every browser and in `hearsay sim run`.
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
@@ -19,13 +20,16 @@ export interface ScenarioPacket {
   readonly at: number;
   readonly from: string;
   readonly to: string;
-  /** Type of its first message, such as `ping`; `stream` for a dialed stream. */
+  /**
+   * The type of the packet's first message, such as `ping`, or `stream` for the opening of a
+   * stream.
+   */
   readonly kind: string;
   readonly bytes: number;
   lost: boolean;
 }
 
-/** A node has changed its view of another one. */
+/** A change in one node's view of another node. */
 export interface ScenarioView {
   readonly at: number;
   readonly node: string;
@@ -35,9 +39,12 @@ export interface ScenarioView {
   readonly text: string;
 }
 
-/** A node starts. */
+/** The start of a node. */
 export interface ScenarioStart {
-  /** 0 for the nodes of the first line, which know each other then. */
+  /**
+   * The start time. It is 0 for the nodes of the scenario's first line, which already know each
+   * other at that time.
+   */
   readonly at: number;
   readonly node: string;
 }
@@ -46,7 +53,7 @@ export interface ScenarioStart {
 export interface ScenarioMark {
   readonly at: number;
   readonly text: string;
-  /** Nodes that are down after the command. */
+  /** The nodes that are down after the command. */
   readonly down: readonly string[];
   readonly paused: readonly string[];
 }
@@ -62,7 +69,7 @@ export interface ClusterRun {
   readonly type: "cluster";
   readonly names: readonly string[];
   readonly packets: readonly ScenarioPacket[];
-  /** Changes since the scenario began. */
+  /** The changes of views since the scenario started. */
   readonly views: readonly ScenarioView[];
   readonly starts: readonly ScenarioStart[];
   readonly marks: readonly ScenarioMark[];
@@ -70,22 +77,30 @@ export interface ClusterRun {
   /** When each `run` command ran. */
   readonly spans: readonly RunSpan[];
   readonly endsAt: number;
-  /** The scenario with the results below each block: a file for `hearsay sim run`. */
+  /** The scenario with the results below each block, as a file for `hearsay sim run`. */
   readonly file: string;
 }
 
-/** The page keeps each packet in memory. Use the command line for larger runs. */
+/**
+ * The maximum number of nodes in a cluster of the playground, which keeps every packet in memory.
+ * Larger scenarios are rejected and must be run on the command line.
+ */
 export const MAX_NODES = 500;
 export const MAX_RUN_MS = 300_000;
 const MAX_PACKETS = 400_000;
 
-/** Counters of the network that grow if the last datagram will not arrive. */
+/** The network counters that increase when a datagram will not be delivered. */
 const LOSSES = ["lost", "cut", "blocked", "overflowed", "oversized"];
 
-/** Explains in sentences which state `observer` sees of `about` at a time of the scenario, and why. */
+/**
+ * Explains, in sentences, in which state `observer` sees `about` at a time of the scenario, and
+ * why.
+ */
 export type Explain = (at: number, observer: string, about: string) => string[];
 
-/** @throws HearsayError for a line that cannot be read or carried out, or is beyond the limits of a page */
+/**
+ * @throws HearsayError if a line cannot be parsed or executed, or exceeds the playground's limits
+ */
 export function runCluster(text: string): readonly [run: ClusterRun, explain: Explain] {
   const packets: ScenarioPacket[] = [];
   const marks: ScenarioMark[] = [];
@@ -93,7 +108,10 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
   const spans: RunSpan[] = [];
   const names = new Map<string, string>();
   let losses = 0;
-  /** Nodes of the first line, and the number of events until they have found each other. */
+  /**
+   * The nodes of the first line. `earlier` counts the events that occurred until they had all
+   * joined.
+   */
   let founders: readonly string[] = [];
   let earlier = 0;
   const explanations = new Explanations(() => runner.cluster);
@@ -196,7 +214,7 @@ function viewsIn(
   names: ReadonlyMap<string, string>,
 ): readonly ScenarioView[] {
   const { event, at, node } = entry;
-  // The event of a broken link has a `member` too, which is only a name.
+  // The event for a broken link also has a `member` field, but that field holds only a name.
   if (!("member" in event) || typeof event.member !== "object") return [];
   const { name: about, state } = event.member as { name: string; state: MemberState };
   const text = sentence(entry, (address) => names.get(address) ?? address) ?? "";
@@ -217,7 +235,7 @@ function checkLimits(text: string): void {
 
 export interface Load {
   readonly nodes: number;
-  /** Datagrams that one node sends in a second. */
+  /** The number of datagrams that one node sends per second. */
   readonly packets: number;
   readonly bytes: number;
 }
@@ -229,7 +247,7 @@ export function loadOf(nodes: number): Load {
   runner.run({ number: 1, text });
   const world = runner.cluster?.world;
   if (world === undefined) throw new Error("BUG: no cluster");
-  // Waits until the updates about the joins have spread.
+  // Wait until the updates about the joins have spread.
   world.run(10_000);
   const { datagrams, datagramBytes } = world.counts;
   const seconds = 10;

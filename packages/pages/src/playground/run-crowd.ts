@@ -1,5 +1,6 @@
 /**
- * Runs the scenario of a crowd and keeps what its pictures need: the state of each node after each round.
+ * Runs the scenario of a crowd and keeps what its pictures need: the state of each node after each
+ * round.
  * @module
  */
 import { CrowdScenario } from "@hearsay/lab/crowds";
@@ -23,17 +24,20 @@ export interface CrowdRun {
   readonly spans: readonly RunSpan[];
   /** The last round. */
   readonly endsAt: number;
-  /** The scenario with the results below each block: a file for `hearsay sim run`. */
+  /** The scenario with the results below each block, as a file for `hearsay sim run`. */
   readonly file: string;
 }
 
 /**
- * The page keeps each node's state of each round in memory. Use the command line for larger runs.
+ * The maximum number of nodes in a crowd of the playground, which keeps every node's state for
+ * every round in memory. Larger scenarios are rejected and must be run on the command line.
  */
 const MAX_NODES = 1000;
 const MAX_ROUNDS = 500;
 
-/** @throws HearsayError for a line that cannot be read or carried out, or is beyond the limits of a page */
+/**
+ * @throws HearsayError if a line cannot be parsed or executed, or exceeds the playground's limits
+ */
 export function runCrowd(text: string): CrowdRun {
   const moments: CrowdMoment[] = [];
   const marks: CrowdMark[] = [];

@@ -1,5 +1,6 @@
 /**
- * Runs any scenario: of a cluster, in ms, or of a crowd, in rounds.
+ * Runs either kind of scenario: a cluster, which is timed in milliseconds, or a crowd, which is
+ * timed in rounds.
  * @module
  */
 import { isCrowdScenario } from "@hearsay/lab/crowds";

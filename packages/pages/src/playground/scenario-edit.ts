@@ -1,9 +1,10 @@
 /**
- * Changes the text of a scenario by buttons: a command at a time, or an option of the first command.
+ * Edits the text of a scenario for the playground's controls. An edit inserts a command at a given
+ * time, or changes an option of the first command.
  *
  *     run 10s      with "kill n2" at 4 s:      run 4s · kill n2 · run 6s
  *
- * Everything before that time stays as it was, because the same commands give the same run.
+ * The run is unchanged up to that time, because the same commands produce the same run.
  * @module
  */
 import type { Run } from "./run.ts";
@@ -11,16 +12,19 @@ import { scenarioLines } from "./scenario-lines.ts";
 
 /** Commands take effect at multiples of this time, so that the text has short numbers. */
 const STEP_MS = 100;
-/** After a command the scenario goes on for this many ms or rounds, so that users see its effect. */
+/**
+ * After a command, the scenario continues for at least this many milliseconds or rounds, so that
+ * users see the command's effect.
+ */
 const MIN_REMAINING = { cluster: 10_000, crowd: 10 };
 
-/** The time at which a command is added that is chosen at `at`. */
+/** Rounds `at` to the time at which a new command is inserted. */
 export function editTime({ type, endsAt }: Run, at: number): number {
   const step = type === "crowd" ? 1 : STEP_MS;
   return Math.min(endsAt, Math.round(at / step) * step);
 }
 
-/** @param time from `editTime` */
+/** @param time a time returned by `editTime` */
 export function withCommand(scenario: string, run: Run, time: number, command: string): string {
   const passes = (length: number): string =>
     run.type === "crowd" ? `run ${length} rounds` : `run ${timeText(length)}`;
@@ -36,7 +40,7 @@ export function withCommand(scenario: string, run: Run, time: number, command: s
     isAdded = true;
     if (span.from < time) lines.push(passes(time - span.from));
     lines.push(command);
-    // A wait until something has happened stays as it is.
+    // Keep a `run until` command unchanged.
     if (/\buntil\b/u.test(text)) lines.push(text);
     else {
       const isLast = span === run.spans.at(-1);
@@ -53,7 +57,10 @@ function timeText(ms: number): string {
   return ms % 1000 === 0 ? `${ms / 1000}s` : `${Math.round(ms)}ms`;
 }
 
-/** `6` for `cluster n1..n6`, `400` for `crowd 400 rumor`; `undefined` if the nodes have other names. */
+/**
+ * Returns the number of nodes: 6 for `cluster n1..n6`, 400 for `crowd 400 rumor`, and `undefined`
+ * if the nodes have other names.
+ */
 export function sizeOf(scenario: string): number | undefined {
   const [, crowd, cluster] =
     /^\s*(?:crowd (\d+)|cluster n1\.\.n(\d+)(?: [a-zA-Z]+=|$))/mu.exec(scenario) ?? [];
@@ -65,7 +72,7 @@ export function withSize(scenario: string, size: number): string {
   return scenario.replace(/^(\s*crowd |\s*cluster n1\.\.n)\d+/mu, `$1${size}`);
 }
 
-/** An option of the first command, as it is written. */
+/** Returns the value of an option of the first command, as it is written. */
 export function optionOf(scenario: string, name: string): string | undefined {
   return optionIn(name).exec(scenario)?.[2];
 }

@@ -5,15 +5,15 @@
 import { HearsayError } from "hearsay/kernel";
 import type { ScenarioLine } from "hearsay/sim";
 
-/** The time of a `run` command, in ms or rounds. */
+/** The time span of a `run` command, in milliseconds or rounds. */
 export interface RunSpan {
-  /** Counted from 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** With comments and empty lines. */
+/** Returns the lines of a scenario without its results. Comments and empty lines are included. */
 export function scenarioLines(text: string): ScenarioLine[] {
   const lines: ScenarioLine[] = [];
   let isOutput = false;

@@ -1,5 +1,5 @@
 /**
- * The page's side of the worker.
+ * The page's client for the web worker that runs scenarios.
  * @module
  */
 import type { Run } from "./run.ts";
@@ -21,7 +21,7 @@ export type Answer =
 
 export interface ScenarioWorker {
   ask<T>(question: Question): Promise<T>;
-  /** Ends the worker at once. Open questions get no answer. */
+  /** Terminates the worker immediately. Pending requests never settle. */
   close(): void;
 }
 
@@ -50,12 +50,12 @@ export function openWorker(): ScenarioWorker {
   };
 }
 
-/** The worker for all scenarios. Long measurements open their own. */
+/** The worker that runs all scenarios. Long measurements start a separate worker. */
 const { ask } = openWorker();
 
-/** The latest runs: users who compare scenarios switch between them. */
+/** A cache of the latest runs, because users who compare scenarios switch between them. */
 const runs = new Map<string, Promise<Run>>();
-/** More than the scenarios of one chapter. */
+/** The cache holds more runs than any chapter has scenarios. */
 const MAX_RUNS = 12;
 
 export function runText(text: string): Promise<Run> {

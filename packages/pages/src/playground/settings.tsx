@@ -10,17 +10,17 @@ interface NumberField {
   readonly label: string;
   readonly least: number;
   readonly most: number;
-  /** Written behind the number, such as `ms`. */
+  /** The unit that follows the number in the scenario, such as `ms`. */
   readonly unit?: string;
-  /** The value if the scenario has none. */
+  /** The default value, if the scenario does not set the option. */
   readonly usual: number;
 }
 
-/** The ranges of all fields are what a browser can run and draw without a long wait. */
+/** The ranges of all fields are limited to what a browser can run and draw without a long wait. */
 const LOSS = { name: "loss", label: "Loss, %", least: 0, most: 90, unit: "%", usual: 0 };
 const SEED = { name: "seed", label: "Seed", least: 0, most: 9999, usual: 1 };
 
-/** By the protocol's name in `STARTS`. */
+/** The fields of each protocol, keyed by its name in `STARTS`. */
 const FIELDS: Readonly<Record<string, readonly NumberField[]>> = {
   Membership: [
     LOSS,
@@ -78,7 +78,7 @@ export function Settings({ scenario, protocol, onScenario }: SettingsProps) {
         const value = written.endsWith(unit)
           ? Number(written.slice(0, -unit.length || undefined))
           : NaN;
-        // Other forms, such as `latency=1..10ms`, are changed in the text.
+        // Other forms, such as `latency=1..10ms`, can be edited only in the text.
         if (Number.isNaN(value)) return null;
         return (
           <Field
@@ -101,7 +101,8 @@ interface FieldProps {
 }
 
 function Field({ label, least, most, value, onValue }: FieldProps) {
-  // While a scenario plays, the page is drawn all the time, and must leave what the user types.
+  // Keep the user's input in state, because the page re-renders constantly during playback and
+  // would overwrite it.
   const [typed, type] = useState<string>();
   return (
     <label>
@@ -114,7 +115,7 @@ function Field({ label, least, most, value, onValue }: FieldProps) {
         onInput={({ currentTarget }) => type(currentTarget.value)}
         onChange={({ currentTarget: { valueAsNumber } }) => {
           type(undefined);
-          // An empty field has no number; the old one comes back.
+          // If the field is empty, it reverts to the previous value.
           if (Number.isNaN(valueAsNumber)) return;
           onValue(Math.round(Math.min(most, Math.max(least, valueAsNumber))));
         }}

@@ -9,18 +9,21 @@ import { FLIGHT_MS } from "./moment.ts";
 import { ringPlaces } from "./ring-places.ts";
 import type { ScenarioPacket } from "./run-cluster.ts";
 
-// Sizes are px of the picture.
+// All sizes are in pixels of the picture.
 const [WIDTH, HEIGHT] = [600, 470];
 const RADIUS = 205;
 /** Circles smaller than this have no names in them. */
 const MIN_NAMED = 16;
-/** At most so many packets are drawn, the latest ones. */
+/** Only this many of the latest packets are drawn. */
 const MAX_PACKETS = 1000;
 
-/** With more packets than this, each is drawn smaller. Chosen by eye. */
+/** With more packets than this, the packets are drawn smaller. The limit was chosen by eye. */
 const MAX_LARGE = 100;
 
-/** Messages that only occur in indirect probes. Updates travel in all packets. */
+/**
+ * The messages that occur only in indirect probes. Updates are not distinguished, because all
+ * packets carry them.
+ */
 const ASKS = new Set(["indirectPing", "nack"]);
 
 /** The kinds of packets that the picture distinguishes. */
@@ -100,7 +103,7 @@ interface PacketsProps {
   readonly places: ReadonlyMap<string, readonly [x: number, y: number]>;
 }
 
-/** One path for all packets of a kind, because there may be hundreds in each frame. */
+/** Draws all packets of a kind as one path, because a frame may contain hundreds of packets. */
 function Packets({ moment: { packets, down }, at, places }: PacketsProps) {
   const ways: Record<LineType, string> = { packet: "", ask: "", lost: "" };
   const dots: Record<LineType, string> = { packet: "", ask: "", lost: "" };
@@ -111,7 +114,7 @@ function Packets({ moment: { packets, down }, at, places }: PacketsProps) {
     const part = Math.min((at - packet.at) / FLIGHT_MS, type === "lost" ? 0.75 : 1);
     const [x, y] = [start[0] + part * (end[0] - start[0]), start[1] + part * (end[1] - start[1])];
     ways[type] += `M${start.join(" ")}L${end.join(" ")}`;
-    // A line without length has round ends: a dot.
+    // A zero-length line with round caps is drawn as a dot.
     dots[type] += `M${x} ${y}h0`;
   }
   return (

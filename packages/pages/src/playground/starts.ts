@@ -1,5 +1,5 @@
 /**
- * Scenarios to begin with, one for each protocol.
+ * The initial scenarios of free play, one for each protocol.
  * @module
  */
 

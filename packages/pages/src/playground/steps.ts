@@ -1,12 +1,13 @@
 /**
- * The steps from one event to the next: a round of a crowd; in a cluster, a message or a fault.
+ * Steps from one event of a run to the next. In a crowd, a step is one round. In a cluster, a step
+ * leads to the next report of a node or the next fault.
  * @module
  */
 import type { Run } from "./run.ts";
 
-/** The step of the slider: events within this time are one step. */
+/** The resolution of the slider. Events within this time count as one step. */
 const SAME_MS = 10;
-/** The pictures show an event this long after it has happened. */
+/** A step lands this long after an event, so that the pictures show the event. */
 const SHOWN_MS = 1;
 
 export function stepFrom(run: Run, at: number, direction: -1 | 1): number {

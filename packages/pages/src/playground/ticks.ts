@@ -3,10 +3,10 @@
  * @module
  */
 
-/** So many steps stay apart on a phone. */
+/** The labels of this many steps do not overlap on a phone. */
 const MAX_STEPS = 8;
 
-/** Whole, round numbers from 0 to `last`. */
+/** Returns evenly spaced round integers from 0 to `last`. */
 export function ticksUpTo(last: number): number[] {
   const power = 10 ** Math.max(0, Math.floor(Math.log10(last / MAX_STEPS)));
   const step = power * ([1, 2, 5].find((factor) => last / (factor * power) <= MAX_STEPS) ?? 10);

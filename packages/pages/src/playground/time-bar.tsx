@@ -1,5 +1,5 @@
 /**
- * The time of a scenario: a plot of the traffic, a slider, and the latest events.
+ * The time controls of a scenario: a plot of the traffic, a slider, and the latest events.
  * @module
  */
 import { useState } from "preact/hooks";
@@ -69,11 +69,14 @@ export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
   );
 }
 
-/** What was sent until now. The number of bytes has the colour of its line in the plot. */
+/**
+ * Shows the traffic up to the current time. The number of bytes has the colour of its line in the
+ * plot.
+ */
 function Traffic({ run, at }: { run: Run; at: number }) {
   if (run.type === "crowd") {
     const { sent = 0, bytes = 0, links } = run.moments[Math.floor(at)] ?? {};
-    // There, the colour is that of the copies.
+    // For a crowd with links, the plot uses that colour for the payload copies instead.
     const hasLinks = links !== undefined;
     return (
       <>
@@ -102,7 +105,7 @@ function Reports({ run, at }: { run: ClusterRun; at: number }) {
   );
 }
 
-/** Copies the address of the page, which contains the whole scenario. */
+/** Copies the URL of the page, which contains the whole scenario. */
 function CopyLink() {
   const [isCopied, setCopied] = useState(false);
   const copy = (): void => {

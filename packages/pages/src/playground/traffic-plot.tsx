@@ -1,12 +1,13 @@
 /**
- * Packets and bytes in each part of a cluster's scenario, above the slider that sets the time.
+ * A chart of the packets and bytes in each time interval of a cluster's scenario. It appears above
+ * the time slider.
  * @module
  */
 import { useMemo } from "preact/hooks";
 import { Chart } from "./chart.tsx";
 import type { ClusterRun } from "./run-cluster.ts";
 
-/** Bars of about 4 px in a wide window. */
+/** The number of intervals, which makes each bar about 4 px wide in a wide window. */
 const PARTS = 120;
 
 export interface ScenarioPlotProps<R> {
@@ -62,7 +63,7 @@ function packetsText(count: number): string {
   return `${count} ${count === 1 ? "packet" : "packets"}`;
 }
 
-/** `840 bytes`, `12.3 KB` */
+/** Formats a size such as `840 bytes` or `12.3 KB`. */
 export function bytesText(bytes: number): string {
   return bytes < 1000 ? `${bytes} bytes` : `${(bytes / 1000).toFixed(1)} KB`;
 }

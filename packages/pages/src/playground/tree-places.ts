@@ -1,12 +1,12 @@
 /**
- * Positions of the nodes of a crowd with links. They come from the first complete tree and do not
- * change, so that users see when a link replaces another one.
+ * Computes the positions of the nodes in a crowd that has links. The positions come from the first
+ * complete tree and then stay fixed, so that users can see when one link replaces another.
  * @module
  */
 import { treeLayout } from "@hearsay/lab/crowds";
 import type { CrowdLink, CrowdMoment, TreePlace } from "@hearsay/lab/crowds";
 
-/** Positions from 0 to 1 in both directions. */
+/** Returns the positions, with both coordinates between 0 and 1. */
 export function treePlaces(moments: readonly CrowdMoment[]): readonly TreePlace[] {
   return spreadOut(placesOf(moments));
 }

@@ -6,7 +6,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 
 export interface Travel {
   readonly to: number;
-  /** Time of the scenario that passes in each real ms. */
+  /** The scenario time that passes per millisecond of real time. */
   readonly speed: number;
 }
 
@@ -18,7 +18,8 @@ export function useTravel(
 ): void {
   const time = useRef(at);
   time.current = at;
-  // An effect after the next frame would move the time once more after the user has set it.
+  // Use a layout effect, because a normal effect runs after the next frame, which would advance the
+  // time once more after the user has set it.
   useLayoutEffect(() => {
     if (travel === undefined) return undefined;
     let before = performance.now();

@@ -1,5 +1,6 @@
 /**
- * The state that each node sees of each other: a row for each observer. A click on a cell shows the reasons.
+ * A table of how each node sees each other node, with a row for each observer. Clicking a cell
+ * shows the reasons.
  * @module
  */
 import { useState } from "preact/hooks";
@@ -8,11 +9,11 @@ import { Reasons } from "./reasons.tsx";
 import type { ClusterRun } from "./run-cluster.ts";
 
 /**
- * Set by the width of the page: with more nodes than this, the views of one member are
- * shown, not of all.
+ * The largest table that fits the width of the page. With more nodes, the page shows only how the
+ * nodes see one selected member.
  */
 export const MAX_ROWS = 16;
-/** Likewise: with this number of rows or fewer, cells are larger. */
+/** With this many rows or fewer, the page is wide enough for larger cells. */
 const FEW_ROWS = 6;
 
 const STATES = ["alive", "suspect", "dead"] as const;
@@ -94,7 +95,10 @@ export function Views(props: ViewsProps) {
   );
 }
 
-/** In a large cluster, the views of one node are counted, and one observer explains its own. */
+/**
+ * For a large cluster: counts how many nodes see one member in each state, and shows the reasons of
+ * one observer.
+ */
 function ViewsOfOne({ run, at, scenario, about: selected }: ViewsProps) {
   const { names } = run;
   const [chosen, choose] = useState("");

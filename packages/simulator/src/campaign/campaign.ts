@@ -1,5 +1,5 @@
 /**
- * One seed of a campaign: planned, run under all checkers, and summed up in a report.
+ * Plans one seed of a campaign, runs it with all checkers, and summarizes the result in a report.
  * @module
  */
 import { optionNames, pickOptions } from "../option-names.ts";
@@ -52,7 +52,7 @@ export interface SeedReport extends StoryReport {
   readonly shrunk?: string;
 }
 
-/** One seed in so many encodes its packets as bytes. That is about twice as slow. */
+/** One in this many seeds encodes its packets as bytes, which is about twice as slow. */
 const BYTES_EVERY = 8;
 
 /** A plan, together with the way its packets are transported. */

@@ -1,5 +1,5 @@
 /**
- * The contract of a class of faults.
+ * The interface that each class of faults implements.
  * @module
  */
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
@@ -10,9 +10,12 @@ export interface Fault {
   readonly name: string;
   /** Whether the fault needs keys and labels. */
   readonly isOfSecrets?: boolean;
-  /** Returns the next commands, or nothing if the fault is not possible now. */
+  /**
+   * Returns the scenario commands of the next fault, or an empty array if the fault is not possible
+   * now.
+   */
   commands(planned: PlannedNodes, rng: Rng): string[];
 }
 
-/** Live nodes that must be left: the smallest cluster. */
+/** The number of live nodes that a fault must leave, which is the size of the smallest cluster. */
 export const MIN_LIVE = 2;

@@ -1,5 +1,5 @@
 /**
- * Classes of faults. Each returns the next fault as commands of scenarios.
+ * The classes of faults. Each class returns its next fault as scenario commands.
  * @module
  */
 import { LATEST_PROTOCOL } from "../../../hearsay/src/gossip/swim/index.ts";
@@ -7,9 +7,15 @@ import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 import { SECRET_FAULTS } from "./secret-faults.ts";
 
-/** The oldest version of memberlist's protocol. Older ones cannot answer half of the messages. */
+/**
+ * The oldest version of memberlist's protocol that is tested. Older versions cannot answer half of
+ * the messages.
+ */
 const OLDEST_PROTOCOL = 2;
-/** Far above the usual plans, so that a storm of joins cannot grow without end. */
+/**
+ * The limit keeps join storms from growing the cluster without bound. It is far above the size of
+ * usual plans.
+ */
 const MAX_RUNNING = 300;
 
 const crash: Fault = {
@@ -26,13 +32,13 @@ const crash: Fault = {
   },
 };
 
-/** The memory with which a node restarts. */
+/** The kinds of saved state with which a node restarts. */
 const MEMORIES = ["", "", " with memory", " with memory", " with old-memory", " with torn-memory"];
 
 const restart: Fault = {
   name: "restart",
   commands: (planned, rng) => {
-    // A node that has been dead for a while, or a running one that restarts at once.
+    // Restart a dead node if there is one. Otherwise kill a live node and restart it immediately.
     const wasDead = planned.dead.length > 0;
     if (!wasDead && planned.live.length === 0) return [];
     const name = planned.one(wasDead ? planned.dead : planned.live);
@@ -48,7 +54,7 @@ const newcomer: Fault = {
   name: "newcomer",
   commands: (planned, rng) => {
     if (planned.running.length >= MAX_RUNNING) return [];
-    // Several at once are a storm of joins.
+    // Sometimes add several nodes at once, to cause a join storm.
     const names = Array.from({ length: rng.below(4) === 0 ? 8 : 1 }, () => planned.newcomer());
     for (const name of names) planned.set(name, "live");
     const joins = names.flatMap((name) => planned.joinOf(name));
@@ -56,7 +62,7 @@ const newcomer: Fault = {
   },
 };
 
-/** A new node takes the address of a dead one, with a name of its own. */
+/** A new node with a new name takes over the address of a dead node. */
 const successor: Fault = {
   name: "successor",
   commands: (planned, rng) => {
@@ -65,7 +71,8 @@ const successor: Fault = {
     const previous = planned.one(vacant);
     const home = planned.home(previous);
     const name = planned.newcomer();
-    // The old node has moved for a moment, or no other node knew it.
+    // Either the old node briefly runs at another address first, or it loses its address without
+    // any node being informed.
     const isSeen = rng.below(2) === 0;
     const move = isSeen
       ? [`restart ${previous} at ${planned.move(previous)}`, `kill ${previous}`]
@@ -167,7 +174,7 @@ const firewall: Fault = {
   },
 };
 
-/** A fault of all links, with a random share. */
+/** Creates a fault that affects a random percentage of the packets on all links. */
 function share(name: string, command: string, mostPercent: number): Fault {
   return { name, commands: (_, rng) => [`${command} ${rng.below(mostPercent + 1)}%`] };
 }
@@ -188,8 +195,8 @@ const jitter: Fault = {
 };
 
 /**
- * Little bandwidth, or an MTU far below any real one: probes get through, but packets with some
- * updates do not.
+ * Limits the bandwidth, or sets an MTU far below any real MTU, so that probes get through but
+ * packets with several updates do not.
  */
 const narrow: Fault = {
   name: "narrow",
@@ -205,7 +212,7 @@ const translation: Fault = {
   commands: (planned) => (planned.live.length === 0 ? [] : [`nat ${planned.one(planned.live)}`]),
 };
 
-/** A node runs an older or newer program: an upgrade, or a return to the old version. */
+/** A node restarts with a newer or older protocol version, as in an upgrade or a rollback. */
 const program: Fault = {
   name: "program",
   commands: (planned, rng) => {
@@ -231,8 +238,8 @@ const leave: Fault = {
 };
 
 /**
- * A node that has left starts again, perhaps at another address. Old updates about it must not count as
- * new, and new updates must not count as old.
+ * A node that has left starts again, possibly at another address. Other nodes must not mistake old
+ * updates about it for new updates, or the reverse.
  */
 const comeback: Fault = {
   name: "comeback",

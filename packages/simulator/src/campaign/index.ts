@@ -1,5 +1,6 @@
 /**
- * Campaigns: many seeds of many faults under all checkers, and the small scenario behind a failure.
+ * Campaigns run many seeds with random faults under all checkers, and shrink a failure to a small
+ * scenario.
  * @module
  */
 export { planSeed, runCampaignSeed } from "./campaign.ts";

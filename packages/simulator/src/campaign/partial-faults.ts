@@ -1,6 +1,6 @@
 /**
- * Classes of faults that leave a member half-broken. Plans insert them afterwards, from a separate
- * random source, so that a seed has the same other faults with and without them.
+ * Classes of faults that leave a member partially working. They are inserted into a finished plan
+ * and use a separate random stream, so that they do not change the other faults of a seed.
  * @module
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -9,14 +9,14 @@ import type { Fault } from "./fault.ts";
 import { PlannedNodes } from "./planned-nodes.ts";
 import { pickOne } from "./planning.ts";
 
-/** One seed in so many has partial faults. */
+/** One in this many seeds has partial faults. */
 const ONE_IN = 3;
-/** Another number would change the plans of known seeds. */
+/** The id of the random stream. Changing it would change the plans of known seeds. */
 const STREAM = 75;
-/** From less than a lease to enough time for a member to become degraded. */
+/** The waits range from less than a lease to enough time for a member to become degraded. */
 const WAITS_MS = [2000, 10_000, 45_000] as const;
 
-/** The incoming links of one node, its outgoing links, or both. */
+/** Selects the incoming links of one node, its outgoing links, or both. */
 function linksOfOne(planned: PlannedNodes, rng: Rng): string {
   const name = planned.one(planned.all);
   const others = planned.all.filter((other) => other !== name).join(" ");
@@ -34,7 +34,8 @@ export const PARTIAL_FAULTS: readonly Fault[] = [
   { name: "silence", commands: (planned, rng) => [`silence ${linksOfOne(planned, rng)}`] },
   {
     name: "blackhole",
-    // Most messages of campaigns are far smaller than a real MTU.
+    // Include small size limits, because most messages in campaigns are far smaller than a real
+    // MTU.
     commands: (planned, rng) => [
       `blackhole ${linksOfOne(planned, rng)} ${pickOne([200, 536, 1400], rng)}`,
     ],
@@ -62,7 +63,10 @@ export function hasPartialFaults(seed: number): boolean {
   return seed % ONE_IN === 0;
 }
 
-/** Inserts one or two partial faults of the first `nodes` nodes after waits of a plan, and returns their names. */
+/**
+ * Inserts one or two partial faults into a plan, each after a wait, and returns their names. The
+ * faults affect only the first `nodes` nodes.
+ */
 export function insertPartialFaults(lines: string[], seed: number, nodes: number): string[] {
   const rng = new Sfc32(seed, STREAM);
   const planned = new PlannedNodes(nodes, rng);

@@ -1,8 +1,8 @@
 /**
- * Plans the faults of one seed, as a scenario that a person can read.
+ * Plans the faults of one seed, as a human-readable scenario.
  *
- *     swarm    half of all classes of faults are off, at random, so that unusual mixtures happen
- *     faults   a fault, some time, another fault …
+ *     swarm    a random half of the fault classes is disabled, so that unusual combinations occur
+ *     faults   a fault, a wait, another fault …
  *     end      all faults stop; the cluster must agree within its bound, without a manual join
  *
  * @module
@@ -63,21 +63,27 @@ export interface Plan {
   readonly faults: readonly string[];
 }
 
-/** As many as a range of names in a scenario can have. */
+/** The largest number of nodes that a range of names in a scenario can contain. */
 const MAX_NODES = 1024;
 const PRESETS: readonly MembershipPreset[] = ["local", "local", "local", "lan"];
-/** Half of the seeds with topics run what `createNode` runs. The others test the toolkit protocols. */
+/**
+ * Half of the seeds with topics use the same protocol as `createNode`. The other half test the
+ * toolkit protocols.
+ */
 const TOPICS: readonly TopicProtocol[] = ["randomLinks", "pubsub", "pubsub", "hyparview"];
 /**
- * One seed of so many has keys, one has topics, and so on for each part and each rare fault. Most
- * seeds stay fast, and 64 seeds have each of them.
+ * One in this many seeds has encryption keys, and the same holds for each optional component and
+ * each rare fault. This keeps most seeds fast, while 64 seeds are enough to cover every case.
  */
 const ONE_IN = 8;
-/** With keys, at least one fault of so many is about them. There are many other classes. */
+/**
+ * If keys are enabled, at least one in this many faults concerns keys or labels. The many other
+ * fault classes would otherwise make these faults rare.
+ */
 const SECRETS_ONE_IN = 3;
 /**
- * Each part draws from a random stream of its own, so that a seed has the same faults with the part
- * and without. The numbers are arbitrary, but other numbers would change the plans of known seeds.
+ * Each optional component has its own random stream, so that enabling it does not change the faults
+ * of a seed. The numbers are arbitrary, but changing them would change the plans of known seeds.
  */
 const STREAMS = {
   parts: 8,
@@ -89,20 +95,24 @@ const STREAMS = {
   rare: 25,
 } as const;
 /**
- * Faults after which a node can number its publications from the beginning again. It then publishes
- * nothing more.
+ * The faults after which a node may restart the sequence numbers of its publications. An affected
+ * node is no longer chosen to publish.
  */
 const RESETS_NUMBERS = /^(?:kill|restart|clock|drift|add|leave|renew|keys|label|version) /;
-/** Few keys, so that several nodes write the same ones. */
+/** The number of keys is small, so that several nodes write the same keys. */
 const MAP_KEYS = 5;
-/** Jumps of a wall clock. Such a node writes with times so far in the future that others refuse them. */
+/**
+ * The commands that make a wall clock jump. An affected node would write timestamps so far in the
+ * future that other nodes reject them.
+ */
 const SETS_CLOCK = /^(?:clock) /;
 /**
- * Time from the end of the faults until all nodes have the same data. After packet loss, a stream
- * can stall this long: ten retransmissions from 200 ms on, each twice as late, take about 200 s.
+ * The time allowed from the end of the faults until all nodes have the same data. After packet
+ * loss, a stream can stall this long: ten retransmissions, with a timeout that starts at 200 ms and
+ * doubles each time, take about 200 s.
  */
 const CATCH_UP_MS = 200_000;
-/** Waits from less than a probe to longer than a suspicion. */
+/** The waits range from less than a probe interval to more than a suspicion timeout. */
 const PACE: Pace = {
   minFaults: 4,
   maxFaults: 17,
@@ -151,7 +161,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const nextFault = (): string[] => {
     const isOfSecrets = secretFaults.length > 0 && rng.below(SECRETS_ONE_IN) === 0;
     const fault = pickOne(isOfSecrets ? secretFaults : swarm, rng);
-    // Before the fault is planned: nodes that it adds do not exist yet.
+    // Choose the writers before planning the fault, because nodes that the fault adds do not exist
+    // yet when the writes run.
     const writes = maps === "" ? [] : writing(planned, lines, mapsRng);
     const stateChanges = state === "" ? [] : changingState(planned, stateRng);
     const commands = fault.commands(planned, rng);
@@ -161,7 +172,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   };
   if (swarm.length > 0) appendFaults(lines, PACE, rng, nextFault);
   lines.push(...ending(planned, preset, rng));
-  // If one part stays broken, the connected part may lack its data.
+  // If the network stays partitioned, the connected nodes may lack the data of the isolated nodes.
   const isWhole = !lines.some((line) => line.startsWith("run until agreed among"));
   if (parts !== "" && isWhole) lines.push(`run ${CATCH_UP_MS}ms`);
   if (aggregates !== "" && isWhole) lines.push("aggregates");
@@ -176,7 +187,9 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   return { text: `${lines.join("\n")}\n`, nodes, isSealed, carried, faults: [...played] };
 }
 
-/** A node that no fault has affected publishes something, if there is one. */
+/**
+ * Returns a command that publishes from a node that no fault has affected, if such a node exists.
+ */
 function publishing(planned: PlannedNodes, lines: readonly string[], rng: Rng): string[] {
   const unsettled = new Set(
     lines.filter((line) => RESETS_NUMBERS.test(line)).flatMap((line) => line.split(" ")),
@@ -185,7 +198,7 @@ function publishing(planned: PlannedNodes, lines: readonly string[], rng: Rng): 
   return settled.length === 0 ? [] : [`publish ${settled[rng.below(settled.length)]}`];
 }
 
-/** Some live nodes change their state. */
+/** Returns a command with which some live nodes change their state. */
 function changingState({ live }: PlannedNodes, rng: Rng): string[] {
   if (live.length === 0) return [];
   const writers = new Set(
@@ -194,7 +207,7 @@ function changingState({ live }: PlannedNodes, rng: Rng): string[] {
   return writers.size === 0 ? [] : [`tell ${[...writers].join(" ")}`];
 }
 
-/** Whether enough clocks are right for the other nodes to notice that theirs are wrong. */
+/** Whether enough clocks are correct for the nodes with wrong clocks to detect their error. */
 function haveEnoughRightClocks(planned: PlannedNodes, lines: readonly string[]): boolean {
   const wrong = planned.running.filter((name) => withWrongClocks(lines).has(name)).length;
   return wrong === 0 || planned.running.length - wrong >= wrong + 2;
@@ -204,7 +217,9 @@ function withWrongClocks(lines: readonly string[]): ReadonlySet<string> {
   return new Set(lines.filter((line) => SETS_CLOCK.test(line)).flatMap((line) => line.split(" ")));
 }
 
-/** A node with a correct clock sets one or two keys, or deletes one. */
+/**
+ * Returns up to three commands, in each of which a node with a correct clock sets or deletes a key.
+ */
 function writing(planned: PlannedNodes, lines: readonly string[], rng: Rng): string[] {
   const wrong = withWrongClocks(lines);
   const writers = planned.live.filter((name) => !wrong.has(name));
@@ -219,9 +234,9 @@ function writing(planned: PlannedNodes, lines: readonly string[], rng: Rng): str
 }
 
 /**
- * All faults stop and all nodes agree, or some faults go on and a connected part agrees all the
- * same. One seed node always lives, because parts that never knew of each other could not meet
- * without it.
+ * Plans the end of the scenario. Either all faults stop and all nodes must agree, or a partition
+ * remains and the connected nodes must agree anyway. At least one seed node is kept alive, because
+ * groups of nodes that never knew each other could not meet without it.
  */
 function ending(planned: PlannedNodes, preset: MembershipPreset, rng: Rng): string[] {
   const lines: string[] = [];
@@ -241,7 +256,10 @@ function ending(planned: PlannedNodes, preset: MembershipPreset, rng: Rng): stri
   return [...lines, broken, `run until agreed among ${core.join(" ")} max ${boundMs}ms`];
 }
 
-/** Small clusters more often than large ones: a power of two at random, then a number below it. */
+/**
+ * Draws a cluster size that favours small clusters: first a random power of two, then a number
+ * below it.
+ */
 function nodesOf(least: number, most: number, rng: Rng): number {
   const bits = 33 - Math.clz32(most - least);
   const span = Math.min(most - least, (1 << rng.below(bits)) - 1);

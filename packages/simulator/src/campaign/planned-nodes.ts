@@ -1,5 +1,5 @@
 /**
- * The nodes of a plan while it is made, and what was done to them.
+ * Tracks the nodes, and the faults applied to them, while a plan is being built.
  * @module
  */
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
@@ -10,13 +10,16 @@ import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
  */
 type Condition = "live" | "paused" | "dead" | "left" | "outsider";
 
-/** The first key and the label of all nodes. */
+/** The initial encryption key of all nodes. `LABEL` is their label. */
 export const FIRST_KEY = "k1";
 export const LABEL = "dc1";
-/** Time between the two halves of a cluster in a step of a key rotation. A few rounds of gossip. */
+/**
+ * The delay between the two halves of the cluster in each step of a key rotation. It lasts a few
+ * gossip rounds.
+ */
 const HALF_STEP = "run 300ms";
 
-/** This many of the first nodes are seeds of all nodes. Two of them can fail. */
+/** The first nodes, up to this number, are the seed nodes of the cluster. Two of them can fail. */
 const SEEDS = 3;
 
 export class PlannedNodes {
@@ -25,16 +28,16 @@ export class PlannedNodes {
   /** The seed nodes, which never leave. */
   readonly seeds: readonly string[];
   readonly #conditions = new Map<string, Condition>();
-  /** Nodes with an address that the scenario has set. */
+  /** The nodes whose address the scenario has set. */
   readonly #moved = new Set<string>();
-  /** Dead nodes whose address another node has. */
+  /** The dead nodes whose address another node has taken. */
   readonly #evicted = new Set<string>();
   readonly #rng: Rng;
   /** Whether the nodes use encryption keys and labels. */
   readonly isSealed: boolean;
-  /** Nodes with a wrong key or label, by a mistake of their operator. */
+  /** The nodes that have a wrong key or label because of an operator's mistake. */
   readonly #mistaken = new Set<string>();
-  /** Keys of all nodes without such a mistake. The first one encrypts. */
+  /** The keyring of all correctly configured nodes. The first key is used for encryption. */
   #ring: readonly string[] = [FIRST_KEY];
   #keys = 1;
   #added = 0;
@@ -88,7 +91,7 @@ export class PlannedNodes {
     return this.#in("outsider");
   }
 
-  /** The name of a node that is not a member. */
+  /** Returns a new name for a node that will not become a member. */
   outsider(): string {
     return `s${++this.#outsiders}`;
   }
@@ -121,19 +124,19 @@ export class PlannedNodes {
       : [firstStep, HALF_STEP, `keys ${second.join(" ")} ${step}`];
   }
 
-  /** Notes that the key or label of a node is wrong. */
+  /** Records that the key or label of a node is wrong. */
   mistake(name: string): void {
     this.#mistaken.add(name);
   }
 
-  /** Gives a new node its keys. */
+  /** Returns the command that gives new nodes the current keyring, if they need it. */
   keysOf(names: readonly string[]): string[] {
     const isFirst = this.#ring.length === 1 && this.#ring[0] === FIRST_KEY;
     if (!this.isSealed || isFirst) return [];
     return [`keys ${names.join(" ")} only ${this.#ring.join(" ")}`];
   }
 
-  /** Stops the nodes that are not members, and corrects wrong keys and labels. */
+  /** Returns the commands that stop the outsiders and correct wrong keys and labels. */
   putRight(): string[] {
     const { outsiders } = this;
     for (const name of outsiders) this.#conditions.delete(name);
@@ -188,7 +191,7 @@ export class PlannedNodes {
     });
   }
 
-  /** A random direction between two nodes. */
+  /** Returns a random directed link, such as `n1 -> n3`. */
   way(): string {
     const { all } = this;
     const from = this.one(all);
@@ -201,7 +204,7 @@ export class PlannedNodes {
     return others.length === 0 ? [] : [`join ${name} ${this.one(others)}`];
   }
 
-  /** An address that no node has had. */
+  /** Returns an address that no node has used. */
   #address(): string {
     this.#addresses++;
     return `10.99.${this.#addresses >> 8}.${this.#addresses & 255}:7946`;

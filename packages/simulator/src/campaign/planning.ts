@@ -1,5 +1,5 @@
 /**
- * What the plans of scenarios and of programs have in common.
+ * The helpers that the planners of scenarios and of program trials share.
  * @see Groce and others 2012, Swarm testing
  * @module
  */
@@ -13,7 +13,7 @@ export interface Pace {
   readonly waitsMs: readonly number[];
 }
 
-/** Appends faults to a plan, each with a wait. `next` returns the commands of one fault. */
+/** Appends faults to a plan, each followed by a wait. `next` returns the commands of one fault. */
 export function appendFaults(lines: string[], pace: Pace, rng: Rng, next: () => string[]): void {
   const { minFaults, maxFaults, waitsMs } = pace;
   for (let left = minFaults + rng.below(maxFaults - minFaults + 1); left > 0; left--) {
@@ -21,7 +21,7 @@ export function appendFaults(lines: string[], pace: Pace, rng: Rng, next: () => 
   }
 }
 
-/** About half of all faults, at random, so that unusual mixtures happen. */
+/** Selects a random half of the faults, on average, so that unusual combinations occur. */
 export function swarmOf<T>(faults: readonly T[], rng: Rng): T[] {
   return faults.filter(() => rng.below(2) === 0);
 }

@@ -1,5 +1,5 @@
 /**
- * Many trials of a program, and the fewest faults that make it fail.
+ * Runs many trials of a program, and shrinks a failure to the fewest faults that still cause it.
  *
  *     await runCampaign(() => ({ program, check }), { seeds: 200 });
  *
@@ -93,7 +93,8 @@ export async function runCampaign(
   options: ProgramCampaignOptions = {},
 ): Promise<ProgramCampaignReport> {
   PROGRAM_CAMPAIGN_OPTIONS.resolve(options);
-  // More seeds find rarer faults, and more tries a smaller scenario, but each is a whole run.
+  // More seeds find rarer bugs, and more tries find a smaller scenario, but each seed and each try
+  // costs a whole run.
   const { seeds = 100, firstSeed = 1, maxTries = 100 } = options;
   checkInteger("seeds", seeds, 1, 0xffff_ffff);
   checkInteger("firstSeed", firstSeed, 0, 0xffff_ffff - seeds);

@@ -1,9 +1,10 @@
 /**
- * Classes of faults that happen in few seeds. They have a random source of their own, so all other
- * seeds stay the same.
+ * Classes of faults that occur in few seeds. They use a separate random stream, so that the plans
+ * of all other seeds are unaffected.
  *
- *     swizzle    clog a · clog b · clog c ─▶ unclog b · unclog c · unclog a      in another order, stale updates all at once
- *     namesake   n3 lives, and another node starts with the name n3
+ *     swizzle    clog a · clog b · clog c ─▶ unclog b · unclog c · unclog a
+ *                the nodes are unclogged in another order, and stale updates arrive in bursts
+ *     namesake   n3 is alive, and another node starts with the name n3
  *
  * @see FoundationDB, Simulation and Testing: swizzle-clogging
  * @module
@@ -12,11 +13,11 @@ import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
-/** Enough for mixtures, and plans stay short. */
+/** The limits allow combinations of faults, but keep the plans short. */
 const MAX_SWIZZLED = 6;
 const MAX_NAMESAKES = 2;
 /**
- * Time between two clogs and between two unclogs. All together take seconds, and some are shorter
+ * The possible waits between two clogs or two unclogs. They add up to seconds, and some are shorter
  * than a probe.
  */
 const STEPS_MS = [100, 300, 1000, 2000] as const;
@@ -34,8 +35,8 @@ const swizzle: Fault = {
 };
 
 /**
- * Two nodes with one name, as after a machine was copied. The second one stays until the faults
- * stop.
+ * Starts a second node with the name of a live node, as happens when a machine is cloned. The
+ * second node runs until the faults stop.
  */
 const namesake: Fault = {
   name: "namesake",

@@ -1,5 +1,6 @@
 /**
- * The runner of all campaigns: of scenarios (`campaign.ts`) and of programs (`program-campaign.ts`).
+ * The runner that campaigns of scenarios (`campaign.ts`) and campaigns of programs
+ * (`program-campaign.ts`) share.
  *
  *     seed ──▶ plan ──▶ run ──▶ passed: the next seed
  *                        └────▶ failed: shrink the plan while it fails in the same way ──▶ report
@@ -13,27 +14,29 @@ import type { Steps } from "./steps.ts";
 
 /** What a campaign tests. */
 export interface CampaignSubject<Report> {
-  /** The faults of a seed, as a scenario. */
+  /** Returns the faults of a seed, as a scenario. */
   plan(seed: number): string;
   run(plan: string, seed: number): Report | Promise<Report>;
-  /** The kind of a failure, such as the name of a checker; `undefined` if the run has passed. */
+  /**
+   * Returns the kind of failure, such as the name of a checker, or `undefined` if the run passed.
+   */
   failureOf(report: Report): string | undefined;
   onPassed?(report: Report, plan: string): void;
 }
 
 export interface CampaignRange {
   readonly firstSeed: number;
-  /** One or more. */
+  /** The number of seeds, at least 1. */
   readonly seeds: number;
-  /** Runs that look for a smaller plan after a failure. */
+  /** The maximum number of runs that search for a smaller plan after a failure. */
   readonly maxTries: number;
 }
 
-/** The first seed that has failed, or else the last one. */
+/** The outcome of the first seed that failed, or of the last seed if none failed. */
 export interface SeedOutcome<Report> {
   readonly seed: number;
   readonly report: Report;
-  /** After a failure: the smallest plan that was found, and its report. */
+  /** The smallest failing plan that was found, and its report. Set only after a failure. */
   readonly smallest?: { readonly plan: string; readonly report: Report };
 }
 

@@ -5,7 +5,7 @@
 import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
-/** Enough that outsiders meet each other. */
+/** The limit is high enough for outsiders to meet each other. */
 const MAX_OUTSIDERS = 3;
 
 const rotation: Fault = {
@@ -14,7 +14,7 @@ const rotation: Fault = {
   commands: (planned) => planned.rotate(),
 };
 
-/** An operator gives a node a key that no other node has, or none. */
+/** An operator gives a node a key that no other node has, or removes all of its keys. */
 const wrongKey: Fault = {
   name: "wrongKey",
   isOfSecrets: true,
@@ -37,7 +37,9 @@ const wrongLabel: Fault = {
   },
 };
 
-/** A node without the key, or of another cluster, which knows the address of a member. */
+/**
+ * Adds a node that lacks the key or belongs to another cluster, but knows the address of a member.
+ */
 const outsider: Fault = {
   name: "stranger",
   isOfSecrets: true,

@@ -1,10 +1,10 @@
 /**
- * Makes a failing scenario small: fewer commands, fewer nodes, shorter waits, as long as it still
+ * Shrinks a failing scenario to fewer commands, fewer nodes and shorter waits, as long as it still
  * fails.
  *
- *     commands   halves, then quarters … then one by one are left out      (delta debugging)
- *     waits      halved
- *     nodes      from the end, those that only the first command names are left out
+ *     commands   removes halves, then quarters … then single commands      (delta debugging)
+ *     waits      halves each wait
+ *     nodes      removes the last nodes, if only the first command names them
  *
  * @see Zeller and Hildebrandt 2002, Simplifying and isolating failure-inducing input
  * @module
@@ -40,7 +40,7 @@ export function shrinkScenario(
   options: ShrinkOptions = {},
 ): string {
   SHRINK_OPTIONS.resolve(options);
-  // More tries may find a smaller scenario, but each is a whole run.
+  // More tries may find a smaller scenario, but each try costs a whole run.
   const { maxTries = 300 } = options;
   return runSync(shrink(text, maxTries, (tried) => awaited(stillFails(tried))));
 }
@@ -75,14 +75,17 @@ class Shrinker {
     return `${this.#lines.join("\n")}\n`;
   }
 
-  /** If the scenario fails before the faults stop, the commands after that do not matter. */
+  /**
+   * Tries to remove the commands from `calm` onwards, which do not matter if the scenario fails
+   * before the faults stop.
+   */
   *dropEnd(): Steps {
     if (this.#end < this.#lines.length) yield* this.#try(this.#lines.slice(0, this.#end));
   }
 
   /**
-   * Leaves out commands. It keeps the first, which starts the cluster, and those from `calm` on,
-   * which stop all faults. Without these, every scenario fails.
+   * Tries to remove commands. Keeps the first command, which starts the cluster, and the commands
+   * from `calm` onwards, which stop all faults, because every scenario would fail without them.
    */
   *dropCommands(): Steps {
     for (let size = this.#end >> 1; size >= 1; size >>= 1) {
@@ -109,8 +112,8 @@ class Shrinker {
   }
 
   /**
-   * Halves the waits. It keeps those after the faults: the checkers give the cluster that time to
-   * recover.
+   * Tries to halve the waits. Keeps the waits after the faults, because the checkers give the
+   * cluster that time to recover.
    */
   *shortenWaits(): Steps {
     for (const [i, line] of this.#lines.slice(0, this.#end).entries()) {
@@ -121,7 +124,7 @@ class Shrinker {
     }
   }
 
-  /** Index of the command with which the faults stop. */
+  /** The index of the command that stops the faults. */
   get #end(): number {
     const calm = this.#lines.lastIndexOf("calm");
     return calm < 0 ? this.#lines.length : calm;
@@ -133,7 +136,7 @@ class Shrinker {
     try {
       if (!(yield* this.#stillFails(`${lines.join("\n")}\n`))) return false;
     } catch (error) {
-      // The remaining commands are not possible without those that were left out.
+      // The remaining commands cannot be executed without the removed commands.
       if (error instanceof ScenarioError) return false;
       throw error;
     }

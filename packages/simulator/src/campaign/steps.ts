@@ -1,14 +1,15 @@
 /**
- * Code that is written once, and runs with promises or without.
+ * Lets the same code run either synchronously or asynchronously.
  *
- * A scenario returns its report at once, and a trial of a program returns a promise. The runner and
- * the shrinker are generators that yield such results, where an async function would await them.
+ * A scenario returns its report synchronously, whereas a trial of a program returns a promise. The
+ * runner and the shrinker are generators that yield such results where an async function would
+ * await them.
  * @module
  */
 
 export type Steps<Result = void> = Generator<unknown, Result, unknown>;
 
-/** `yield* awaited(x)` is `await x`. */
+/** `yield* awaited(x)` is the equivalent of `await x`. */
 export function* awaited<T>(value: T | Promise<T>): Steps<T> {
   return (yield value) as T;
 }

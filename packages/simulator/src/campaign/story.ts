@@ -70,9 +70,10 @@ export function checkStory(text: string, options: StoryOptions = {}): StoryRepor
 }
 
 /**
- * Leaves out checkers that cannot judge this run. With corrupted packets, a lone probe of
- * memberlist has no checksum and can name any incarnation. Without encoding there is nothing to
- * decode, and without encryption no node lacks a key.
+ * Returns the checkers that apply to this run. If packets are corrupted, incarnations cannot be
+ * checked, because a memberlist probe that is sent alone has no checksum and can arrive with any
+ * incarnation. Without encoding there is nothing to decode, and without encryption no node lacks a
+ * key.
  */
 function checkersOf(text: string, wire: StoryWire): Checker[] {
   const [head = ""] = text.match(/^cluster .*/m) ?? [];
@@ -82,7 +83,7 @@ function checkersOf(text: string, wire: StoryWire): Checker[] {
   const isDamaged = !isSealed && /^corrupt (?!0%)/m.test(text);
   return allCheckers().filter((one) => {
     if (one instanceof Incarnations || one instanceof Metadata) return !isDamaged;
-    // This checker only knows the traffic of membership.
+    // This checker models only the traffic of the membership protocol.
     if (one instanceof Traffic) return !hasParts;
     if (one instanceof Nonces) return isSealed;
     if (one instanceof Keys) return isSealed || / label=/.test(head);

@@ -1,5 +1,5 @@
 /**
- * Commands of trials: those of scenarios, and one for disks.
+ * Parses the commands of trials, which are the scenario commands plus a command for disks.
  *
  *     disk n1 n2 full | denied | slow | damaged | undone | mended
  *
@@ -12,7 +12,7 @@ import { Tokens } from "../scenario/scenario-tokens.ts";
 
 const DISK_STATES = ["full", "denied", "slow", "damaged", "undone", "mended"] as const;
 
-/** `undone`: the last write of each file is lost. */
+/** The state of a disk. `undone` means that the last write of each file is lost. */
 export type DiskState = (typeof DISK_STATES)[number];
 
 export interface DiskCommand {

@@ -1,5 +1,5 @@
 /**
- * Faults for trials of programs. Faults of the network are those of campaigns of protocols.
+ * The faults for trials of programs. The network faults are the same as in campaigns of protocols.
  * @module
  */
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -28,8 +28,8 @@ const OF_THE_NETWORK: ReadonlySet<string> = new Set([
 const OF_PROCESSES: ReadonlySet<string> = new Set(["pause", "resume", "slow", "drift"]);
 
 /**
- * Jumps of a wall clock. An hour is a wrong time zone. A day is more than nodes accept from each
- * other, and a year longer than they remember most things.
+ * The sizes of wall-clock jumps. An hour models a wrong time zone. 30 hours is more clock skew than
+ * nodes accept, and a year is longer than they retain most state.
  */
 const CLOCK_STEPS = ["1h", "1h", "30h", "8760h"] as const;
 
@@ -42,7 +42,7 @@ const clock: Fault = {
   },
 };
 
-/** One node at a time, because the others still have its data. */
+/** Only one node is dead at a time, so that the other nodes still have its data. */
 const crash: Fault = {
   name: "crash",
   commands: (planned) => {
@@ -91,10 +91,10 @@ function ofDisks(name: string, state: string): Fault {
   };
 }
 
-/** Whole nodes are slow. */
+/** The limit is low because complete nodes are slow to simulate. */
 const MAX_RUNNING = 16;
 
-/** Faults of a trial that names none, apart from the partial faults that its plan inserts. */
+/** The default faults of a trial. The plan inserts the partial faults separately. */
 const USUAL: readonly Fault[] = [
   ...[...FAULTS, ...RARE_FAULTS].filter(({ name }) => OF_THE_NETWORK.has(name)),
   ...FAULTS.filter(({ name }) => OF_PROCESSES.has(name)),
@@ -109,7 +109,9 @@ const USUAL: readonly Fault[] = [
   ofDisks("mendedDisk", "mended"),
 ];
 
-/** Faults that destroy data. A program must be made for them. */
+/**
+ * Faults that destroy data. They are opt-in, because a program must be designed to survive them.
+ */
 const DESTRUCTIVE: readonly Fault[] = [
   ofDisks("damagedFiles", "damaged"),
   ofDisks("powerFailure", "undone"),
@@ -121,7 +123,7 @@ const ALL: readonly Fault[] = [...USUAL, ...DESTRUCTIVE, ...PARTIAL_FAULTS];
 /** The names of all faults that a trial can inject. */
 export const TRIAL_FAULTS: readonly string[] = ALL.map(({ name }) => name);
 
-/** @throws HearsayError `ERR_OPTION` for a name that no fault has */
+/** @throws HearsayError `ERR_OPTION` for an unknown fault name */
 export function trialFaults(names: readonly string[] | undefined): readonly Fault[] {
   if (names === undefined) return USUAL;
   return names.map((name) => {

@@ -1,5 +1,5 @@
 /**
- * The nodes of a trial, and what its commands do to them.
+ * Manages the nodes of a trial, and applies the trial's commands to them.
  * @module
  */
 import type { VirtualCluster, CommonOptions, Program } from "../programs/index.ts";
@@ -8,9 +8,12 @@ import type { ScenarioCommand } from "../scenario/scenario-command.ts";
 import { ScenarioError } from "../scenario/scenario-text.ts";
 import type { DiskCommand, DiskState } from "./trial-command.ts";
 
-/** Delay of a virtual disk on a busy machine, ms. Other faults then strike during a write. */
+/**
+ * The delay of a slow virtual disk, as on a busy machine. It lets other faults occur during a
+ * write.
+ */
 const SLOW_DISK_MS = 2000;
-/** As in `VirtualCluster.form`. */
+/** The number of seed nodes, as in `VirtualCluster.form`. */
 const SEEDS = 3;
 
 export class TrialNodes {
@@ -37,7 +40,7 @@ export class TrialNodes {
     await this.#cluster.form(names, (name) => this.#optionsOf(name), this.#program);
   }
 
-  /** @throws ScenarioError for commands that are not possible with nodes that run programs */
+  /** @throws ScenarioError for a command that is not supported for nodes that run programs */
   async obey(command: ScenarioCommand | DiskCommand, line: number): Promise<void> {
     const cluster = this.#cluster;
     if (command.type !== "disk" && isLinkChange(command)) {
@@ -78,7 +81,7 @@ export class TrialNodes {
     for (const name of this.#names) if (!running.has(name)) await this.#cluster.restart(name);
   }
 
-  /** The trial may have launched it itself. */
+  /** Asks the cluster instead of `#names`, because the trial may have launched the node itself. */
   #exists(name: string): boolean {
     try {
       return this.#cluster.node(name).name === name;
@@ -104,7 +107,7 @@ export class TrialNodes {
       case "leave": {
         const node = cluster.node(name);
         if (!cluster.nodes.includes(node)) return;
-        // A paused node leaves when it continues, so this does not wait for it.
+        // Do not wait, because a paused node leaves only after it resumes.
         this.#leaving.push(node.leave().then(() => node.stop(), ignore));
         return;
       }
@@ -141,7 +144,7 @@ export class TrialNodes {
   }
 }
 
-/** The leave of a node that is killed meanwhile rejects, as expected. */
+/** Ignores the expected rejection of `leave()` when the node is killed while it leaves. */
 function ignore(): void {}
 
 type NodeFault =

@@ -1,5 +1,5 @@
 /**
- * Plans the faults of one trial: a list that a person can read, made from a seed.
+ * Plans the faults of one trial, as a human-readable list that is derived from a seed.
  *
  *     cluster n1..n3 seed=7
  *     partition n1 | n2 n3
@@ -35,9 +35,12 @@ export const TRIAL_PLAN_OPTIONS: OptionNames<TrialPlanOptions> = optionNames<Tri
   faults: "names of faults",
 });
 
-/** Whole nodes are slow, and a campaign has hundreds of trials. */
+/**
+ * The limit is low because complete nodes are slow to simulate, and a campaign has hundreds of
+ * trials.
+ */
 const MAX_NODES = 64;
-/** Waits from less than a probe to longer than a suspicion. */
+/** The waits range from less than a probe interval to more than a suspicion timeout. */
 const PACE: Pace = {
   minFaults: 3,
   maxFaults: 14,
@@ -72,5 +75,5 @@ export function planTrial(seed: number, options: TrialPlanOptions = {}): string 
   return `${lines.join("\n")}\n`;
 }
 
-/** Faults between two nodes. */
+/** The faults that need at least two nodes. */
 const NEEDS_TWO: ReadonlySet<string> = new Set(["partition", "cut", "clog", "delay", "narrow"]);

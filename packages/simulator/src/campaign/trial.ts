@@ -1,8 +1,8 @@
 /**
- * One trial of a program: its nodes run, faults happen, and afterwards everything must be right.
+ * Runs one trial of a program: starts its nodes, injects faults, and then checks the outcome.
  *
- *     form ─▶ faults, one after the other ─▶ the faults end ─▶ all nodes run and see each other ─▶ check
- *             └──────────────── always, every 100 ms ────────────────────────────────────────────┘
+ *     form ─▶ faults, in order ─▶ the faults end ─▶ all nodes run and see each other ─▶ check
+ *             └──────────────────────── always, every 100 ms ───────────────────────────────┘
  *
  * @module
  */
@@ -36,7 +36,11 @@ export interface Trial {
   readonly network?: NetworkOptions;
   /** Creates nodes of other releases of hearsay. @default all nodes use this release */
   readonly makeNode?: MakeNode;
-  /** Whether the global timers, clocks and `Math.random` are virtual in programs, as in `VirtualCluster`. @default false */
+  /**
+   * Whether the global timers, clocks and `Math.random` are virtual in programs, as in
+   * `VirtualCluster`.
+   * @default false
+   */
   readonly globals?: boolean;
   /**
    * Called for each line in the list of faults, so that you can add your own commands. `usual`
@@ -84,11 +88,14 @@ export interface TrialReport {
 /** The phase of a trial. `program` also covers a failure to form the initial cluster. */
 export type TrialPhase = "program" | "always" | "reunion" | "check";
 
-/** The gossip interval of `local`. */
+/** The interval of `always`, which equals the gossip interval of the `local` preset. */
 const ALWAYS_MS = 100;
-/** Enough for a stream that has lost packets, and for several reconnects. */
+/**
+ * The time that the nodes get to find each other after the faults. It is enough for a stream to
+ * recover from packet loss, and for several reconnection attempts.
+ */
 const REUNION = "10m";
-/** Virtual time for the whole trial. It only ends a trial that hangs. */
+/** The limit on the virtual time of a whole trial. It serves only to end a trial that hangs. */
 const WITHIN = "24h";
 
 /**

@@ -1,12 +1,13 @@
 /**
- * The contract of a checker: what must hold in every run, whatever faults happen.
+ * The interface of a checker, which verifies an invariant that must hold in every run, whatever
+ * faults occur.
  *
  *     Watch ── began ──▶ event · event · step ── event · step … ──▶ ended
- *                            │           └ a machine has handled an input
- *                            └ during a step: a node reports an event to its application, or sends something
+ *                            │           └ a state machine has handled an input
+ *                            └ during a step: a node emits an event, or sends something
  *
- * A checker only watches. It uses no random numbers and sends no commands, so a run is the same
- * with checkers and without.
+ * A checker only observes. It uses no random numbers and sends no commands, so a run is the same
+ * with and without checkers.
  * @module
  */
 import type { NodeInput } from "../../../hearsay/src/core/composition/index.ts";

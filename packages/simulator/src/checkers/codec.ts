@@ -1,8 +1,10 @@
 /**
- * Checks that every packet is read as it was sent: it encodes the packet, unpacks it and decodes it
- * again.
+ * Checks that every packet survives a round trip: the checker encodes the packet, unpacks and
+ * decodes it, and encodes it again.
  *
- *     messages ── encode ──▶ bytes, exactly as many as announced ── decode ──▶ the same messages ── encode ──▶ the same bytes
+ *     messages ── encode ──▶ bytes, exactly as many as declared
+ *              ── decode ──▶ the same messages
+ *              ── encode ──▶ the same bytes
  *
  * @module
  */
@@ -75,7 +77,8 @@ function differenceIn(
 }
 
 /**
- * Whether `those` has `bytes` at `start`. A loop, because this runs for every byte that is sent.
+ * Whether `those` contains `bytes` at offset `start`. A plain loop is used because this runs for
+ * every byte that is sent.
  */
 function isEqual(bytes: ArrayLike<number>, those: Uint8Array, start: number): boolean {
   for (let i = 0; i < bytes.length; i++) {
@@ -84,7 +87,7 @@ function isEqual(bytes: ArrayLike<number>, those: Uint8Array, start: number): bo
   return true;
 }
 
-/** Whether two values of messages are equal. `undefined` equals an empty list of bytes. */
+/** Whether two field values of messages are equal. `undefined` equals an empty byte array. */
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (isEmpty(a) && isEmpty(b)) return true;

@@ -1,10 +1,10 @@
 /**
- * Checks shared maps. A node never loses a write that it had. After the faults, all live nodes have
- * the same map, no write of a live node is lost, and no deleted key is back.
+ * Checks shared maps. A node must never lose a write that it had. After the faults, all live nodes
+ * must have the same map, no write of a live node may be lost, and no deleted key may reappear.
  *
- *     node's row of a key   stamp 3 ──▶ stamp 7 ──▶ stamp 9        stamps only grow within a run
- *                           missing again? only after a deletion with the same stamp or a later one
+ *     a node's row for a key   stamp 3 ──▶ stamp 7 ──▶ stamp 9   stamps only grow within a process
  *
+ * A row may disappear only after a deletion with the same or a later stamp.
  * @module
  */
 import { stampCount, stampMs } from "../../../hearsay/src/gossip/crdt/index.ts";
@@ -17,7 +17,7 @@ import type {
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 
-/** For one run of a node: the latest stamp of each key, and whether that was a deletion. */
+/** The latest stamp of each key in one process of a node, and whether that write was a deletion. */
 type Had = Map<string, { readonly stamp: number; readonly isDeleted: boolean }>;
 
 export class Convergence {
@@ -68,7 +68,7 @@ export class Convergence {
     return [...differing, ...live.flatMap((node) => this.#lost(node))];
   }
 
-  /** The contents of the stores, for a report. */
+  /** Summarizes the contents of the stores for a report. */
   contents([first]: readonly string[]): string {
     const keys = first === undefined ? 0 : contentsOf(this.#storeOf(first)).size;
     return `maps of ${keys} keys`;

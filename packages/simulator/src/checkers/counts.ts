@@ -1,9 +1,9 @@
 /**
- * Checks shared counters. A node never returns to an older sum of another node. After the faults,
- * all live nodes have the latest sum of each node that any of them had. So nothing counts twice,
- * and nothing is lost.
+ * Checks shared counters. A node must never revert to an older sum of another node. After the
+ * faults, all live nodes must have, for each writer, the latest sum that any live node had. So no
+ * increment is counted twice or lost.
  *
- *     a counts 3, then 4      a, second: 7          every node has 7 for "a, second", and none returns to "a, first"
+ *     a adds 3, then 4     sum 1 of a is 3, sum 2 is 7     all nodes reach sum 2, and none reverts
  *
  * @module
  */
@@ -15,7 +15,7 @@ import type { MapEvent, MapStore } from "../../../hearsay/src/gossip/maps/protoc
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 type StoreOf = (node: string) => MapStore<PNCounter> | undefined;
 
-/** For each node that counts, the number of its latest sum. */
+/** The sequence number of the latest sum of each writer. */
 type Had = Map<string, number>;
 
 export class Counts {
@@ -24,7 +24,7 @@ export class Counts {
   looks = 0;
   readonly #storeOf: StoreOf;
   readonly #had = new Map<string, Had>();
-  /** The sums of each node, as the node itself reported them, by name and number. */
+  /** The sums as their writers reported them, keyed by replica name and sequence number. */
   readonly #counted = new Map<string, number>();
 
   constructor(storeOf: StoreOf) {
@@ -83,7 +83,9 @@ export class Counts {
     });
   }
 
-  /** Sums that are folded can only be checked together. */
+  /**
+   * Checks the total, because sums that have been folded together cannot be checked individually.
+   */
   #wrongTotal(node: string, counter: PNCounter, latest: Had): string[] {
     let right = 0;
     for (const [replica, number] of latest) right += this.#counted.get(`${replica}:${number}`) ?? 0;
@@ -92,7 +94,7 @@ export class Counts {
       : [`${node} counts ${counter.value()}, expected ${right}`];
   }
 
-  /** The contents of the stores, for a report. */
+  /** Summarizes the contents of the stores for a report. */
   contents([first]: readonly string[]): string {
     const counter = first === undefined ? undefined : this.#storeOf(first)?.map;
     return `counters at ${counter?.value() ?? 0}`;

@@ -1,5 +1,5 @@
 /**
- * Checks what nodes report about the identity of others: only a node itself decides its
+ * Checks what nodes report about the identity of other nodes. Only a node itself may determine its
  * incarnation, address and tags.
  * @module
  */
@@ -13,7 +13,7 @@ export class Incarnations implements Checker {
   readonly name = "incarnations";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** The highest incarnation of each node, over all its runs. */
+  /** The highest incarnation of each node, across all of its restarts. */
   readonly #highest = new Map<string, number>();
 
   began(cluster: Cluster): void {
@@ -26,10 +26,10 @@ export class Incarnations implements Checker {
   }
 
   event({ node, event }: WorldEvent): string | undefined {
-    // During a step, the node itself may have a new incarnation already.
+    // The node may already have raised its own incarnation during the current step.
     this.#learn(node);
     const { type, member } = event as MembershipEvent;
-    // The event of a broken link has a `member` too, which is only a name.
+    // The event for a broken link also has a `member` field, but that field holds only a name.
     if (typeof member !== "object" || type === "conflict") return undefined;
     const highest = this.#highest.get(member.name);
     if (highest === undefined) return `reports the member ${member.name}, which never existed`;
@@ -52,13 +52,13 @@ export class Metadata implements Checker {
   readonly name = "metadata";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** What the first node reported, by name and incarnation. */
+  /** The first report of a member's address and tags, keyed by name and incarnation. */
   readonly #reported = new Map<string, string>();
   /** The highest reported incarnation of each name. */
   readonly #highest = new Map<string, number>();
   /**
-   * By name: a node counts from here again, after a start in the same second or with a clock that
-   * was set back.
+   * The highest incarnation that each name may have used twice. A node reuses incarnations if it
+   * restarts within the same second, or after its clock was set back.
    */
   readonly #reusedUpTo = new Map<string, number>();
 
@@ -68,7 +68,8 @@ export class Metadata implements Checker {
 
   event({ event }: WorldEvent): string | undefined {
     const { type, member, reason } = event as MembershipEvent;
-    // A member can be accused under an incarnation of which nothing else is known yet.
+    // Skip other events, because a member can be suspected or declared dead under an incarnation
+    // whose address and tags are not yet known.
     if (type !== "join" && type !== "alive" && type !== "update") return undefined;
     const { name, incarnation } = member;
     const highest = this.#highest.get(name) ?? -1;
@@ -83,7 +84,7 @@ export class Metadata implements Checker {
     return `sees incarnation ${incarnation} of ${name} ${is}, but another node sees it ${reported}`;
   }
 
-  /** Two nodes with one name have different histories. */
+  /** Whether two nodes use this name, in which case their histories may differ. */
   #isShared(name: string): boolean {
     const cluster = this.#cluster as Cluster;
     return cluster.world.names.filter((node) => cluster.memberNameOf(node) === name).length > 1;

@@ -1,5 +1,5 @@
 /**
- * Checkers: what must hold in every run.
+ * The checkers, which verify invariants that must hold in every run.
  * @module
  */
 export type { Checker, Violation } from "./checker.ts";

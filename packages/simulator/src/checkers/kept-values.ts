@@ -1,14 +1,14 @@
 /**
- * Checks maps that keep concurrent values. After the faults, all live nodes have every value that
- * one of them had, except for those that a later writer had seen. A deletion removes only what its
- * node had seen, and that never comes back.
+ * Checks maps that keep concurrent values. After the faults, all live nodes must have every value
+ * that any of them had, except for values that a later writer had seen. A deletion removes only the
+ * values that its node had seen, and those values must never reappear.
  *
  *     a  sets x        a1
- *     b  deletes x     b1, has seen a1          correct:  x = a2, because no later writer had seen it
- *     a  sets x        a2, has seen a1
+ *     b  deletes x     b1, has seen a1
+ *     a  sets x        a2, has seen a1      correct: x = a2, because no later writer had seen a2
  *
- * What a writer had seen is taken from its own node at the time of the write, not from the rows of
- * the map.
+ * The checker determines what a writer had seen from the writer's node at the time of the write,
+ * not from the rows of the map.
  * @module
  */
 import type { Dot } from "../../../hearsay/src/gossip/crdt/index.ts";
@@ -25,11 +25,14 @@ type StoreOf = (node: string) => MapStore<ObservedRemoveMap> | undefined;
 interface Write {
   readonly key: string;
   readonly isDeletion: boolean;
-  /** What the writer had of that key. */
+  /** The writes of this key that the writer had seen. */
   readonly over: readonly string[];
 }
 
-/** For one run of a node: the writes of each key that it has, and all that it ever had. */
+/**
+ * The state of one process of a node: the current writes of each key, and all writes that the
+ * process ever had.
+ */
 interface Run {
   readonly has: Map<string, ReadonlySet<string>>;
   readonly had: Set<string>;
@@ -42,7 +45,7 @@ export class KeptValues {
   readonly #storeOf: StoreOf;
   readonly #runs = new Map<string, Run>();
   readonly #writes = new Map<string, Write>();
-  /** Writes that a later writer had seen. */
+  /** The writes that a later writer had seen. */
   readonly #seenOver = new Set<string>();
 
   constructor(storeOf: StoreOf) {
@@ -87,12 +90,15 @@ export class KeptValues {
     });
   }
 
-  /** The contents of the stores, for a report. */
+  /** Summarizes the contents of the stores for a report. */
   contents([first]: readonly string[]): string {
     return `maps of ${(first === undefined ? undefined : this.#storeOf(first))?.size ?? 0} keys`;
   }
 
-  /** A write of the node itself is the only value then, because its writer had seen all others. */
+  /**
+   * Records a local write. It is the only value of its key at this point, because it replaces all
+   * values that the node had.
+   */
   #learn(store: MapStore<ObservedRemoveMap>, key: string, before: ReadonlySet<string>): void {
     const [row] = store.map.siblings(key);
     if (row === undefined) return;
@@ -119,7 +125,10 @@ export class KeptValues {
     return undefined;
   }
 
-  /** All writes that live nodes ever had, without those that a later writer had seen. */
+  /**
+   * Returns all writes that live nodes ever had, except for the writes that a later writer had
+   * seen.
+   */
   #expected(live: readonly string[]): ReadonlyMap<string, string> {
     const had = new Set(live.flatMap((node) => [...(this.#runs.get(node)?.had ?? [])]));
     const over = new Set<string>();
@@ -146,7 +155,7 @@ function nameOf({ replica, number }: Dot): string {
   return `${replica}:${number}`;
 }
 
-/** The writes of all keys that have a value, with their keys. */
+/** Maps each current write that has a value to its key. */
 function valuesOf(store: MapStore<ObservedRemoveMap> | undefined): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   for (const key of store?.keys() ?? []) {

@@ -1,11 +1,12 @@
 /**
- * Checks that a node without the key has no effect on others.
+ * Checks that a node without the key has no effect on other nodes.
  *
- *     datagram ──▶ our label? ──▶ encrypted with a key that we have? ──▶ accepted      otherwise always refused
+ *     datagram ──▶ our label? ──▶ encrypted with a key that we have? ──▶ accepted
+ *                  any other datagram must be rejected
  *
- * The checker computes this from the keys that each node was given, without envelopes and keyrings.
- * It also checks that no node knows of a member with which it never shared a key and a label, not
- * even through others.
+ * The checker computes this from the keys that each node was given, independently of the envelopes
+ * and keyrings. It also checks that no node knows a member with which it never shared a key and a
+ * label, either directly or through other nodes.
  * @module
  */
 import type { MembershipEvent } from "../../../hearsay/src/gossip/swim/index.ts";
@@ -20,11 +21,19 @@ export class Keys implements Checker {
   readonly name = "keys";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** A packet that was wrongly accepted or refused. Reported at the end of the step. */
+  /**
+   * The violation for a packet that was wrongly accepted. It is reported at the end of the step.
+   */
   #violation: string | undefined;
-  /** Union-find: the nodes of one group share or shared a key and a label, perhaps through others. */
+  /**
+   * A union-find structure. The nodes of a group have shared a key and a label at some time,
+   * directly or through other nodes.
+   */
   readonly #parents = new Map<string, string>();
-  /** Numbers of changes and of nodes when this was last computed. */
+  /**
+   * The number of key and label changes plus the number of nodes, at the time when the groups were
+   * last merged.
+   */
   #state = 0;
 
   began(cluster: Cluster): void {
@@ -46,7 +55,7 @@ export class Keys implements Checker {
   event({ node, event }: WorldEvent): string | undefined {
     const cluster = this.#cluster as Cluster;
     const { type, member } = event as MembershipEvent;
-    // The event of a broken link has a `member` too, which is only a name.
+    // The event for a broken link also has a `member` field, but that field holds only a name.
     if (typeof member !== "object" || type === "conflict" || !cluster.hasSecrets) return undefined;
     this.#mergeGroups();
     this.looks++;
@@ -61,7 +70,7 @@ export class Keys implements Checker {
     return this.#violation;
   }
 
-  /** Joins the groups of all nodes that share a key and label now. */
+  /** Merges the groups of all nodes that currently share a key and a label. */
   #mergeGroups(): void {
     const { secrets } = this.#cluster as Cluster;
     const state = secrets.changes + this.#parents.size;
@@ -90,8 +99,8 @@ export class Keys implements Checker {
 }
 
 /**
- * Whether a node with these keys may read a datagram; `undefined` for a node without keys, which
- * cannot tell.
+ * Whether a node with these keys may read a datagram. Returns `undefined` for a node without keys,
+ * because such a node cannot tell whether a datagram is encrypted.
  */
 function mayOpen(datagram: Uint8Array, { keys, label }: HeldSecrets): boolean | undefined {
   const isLabelled = datagram[0] === TYPE_BYTE.label;

@@ -9,8 +9,8 @@ import type { Checker } from "./checker.ts";
 
 const { queue: QUEUE, maxLinks: MAX_LINKS, maxAcceptedStreams } = resolveCompositionConfig();
 /**
- * Streams that a node opens at the same time: joins, state exchanges, healing, and pings over TCP.
- * Generous, because this only looks for a leak.
+ * The allowance for streams that a node has dialed at the same time, for joins, state exchanges,
+ * healing and pings over TCP. It is generous, because the checker only looks for leaks.
  */
 const MAX_DIALED = 512;
 const MAX_STREAMS = maxAcceptedStreams + MAX_LINKS + MAX_DIALED;

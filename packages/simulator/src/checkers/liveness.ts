@@ -1,14 +1,19 @@
 /**
- * Checks that all live nodes agree within a known bound after the faults, without a manual join.
+ * Computes the bound within which all live nodes must agree after the faults, without a manual
+ * join.
  *
- *     detect = (2 n − 1) × probeInterval         the longest time between two probes of a member by one node (SWIM, 4.3)
- *     settle = 2 × longest suspicion             one that runs already, and one that it causes
- *     heal   = ceil(log2 n) × meeting + pushPullInterval × scale(n)
- *              meeting = ceil((g + 1) / reconnectNodes) × reconnectInterval + probeInterval + 10 × gossipInterval
+ *     detect  = (2 n − 1) × probeInterval
+ *     settle  = 2 × longest suspicion
+ *     heal    = ceil(log2 n) × meeting + pushPullInterval × scale(n)
+ *     meeting = ceil((g + 1) / reconnectNodes) × reconnectInterval
+ *               + probeInterval + 10 × gossipInterval
  *
- * In the worst case each node is alone when the faults stop, has g dead members on its list, and
+ * `detect` is the longest time between two probes of a member by one node (SWIM, 4.3). `settle`
+ * covers a suspicion that is already active, and a second suspicion that the first causes.
+ *
+ * In the worst case, each node is alone when the faults stop, has g dead members on its list, and
  * does not yet know which other nodes have died. Probe intervals are as long as local health can
- * make them. Real runs take far less; campaigns print it.
+ * make them. Real runs take far less time, which campaigns print.
  * @see docs/protocols/healing.md
  * @module
  */
@@ -36,7 +41,7 @@ export function agreementBoundMs(n: number, gone: number, options: MembershipOpt
   return detectMs + settleMs + healMs;
 }
 
-/** ceil(log2 n). */
+/** Returns ceil(log2 n). */
 function bits(n: number): number {
   return n <= 1 ? 0 : 32 - Math.clz32(n - 1);
 }

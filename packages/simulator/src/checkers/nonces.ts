@@ -1,6 +1,6 @@
 /**
- * Checks that no pair of a key and a nonce encrypts twice, on any node and across restarts. With
- * AES-GCM, one reuse reveals plaintext and allows forgeries.
+ * Checks that no combination of key and nonce is used for encryption twice, on any node and across
+ * restarts. With AES-GCM, a single reuse reveals plaintext and allows forgeries.
  *
  * The checker compares whole keys and nonces. A false alarm would need two derived keys that are
  * equal in all eight words of `virtualHash`, which has two independent multipliers.

@@ -1,6 +1,7 @@
 /**
- * Checks broadcasts. No node gets a publication twice, or one that no node has published. After the
- * faults, all nodes that were there all the time have the same publications.
+ * Checks broadcasts. No node may receive a publication twice, or receive a publication that no node
+ * has published. After the faults, all nodes that were running the whole time must have the same
+ * publications.
  * @module
  */
 import type { Delivered, PublicationId } from "../../../hearsay/src/gossip/broadcast/index.ts";
@@ -9,16 +10,19 @@ import type { Checker } from "./checker.ts";
 
 interface Publication {
   readonly payload: string;
-  /** Nodes that have it, with the run in which they got it. */
+  /**
+   * The ids of the processes that have received the publication. A process is one lifetime of a
+   * node.
+   */
   readonly runs: Set<string>;
-  /** The runs of all nodes when the first one got it. */
+  /** The ids of the latest processes of all nodes at the time of the first delivery. */
   readonly witnesses: readonly string[];
 }
 
 export class Promises implements Checker {
   readonly name = "promises";
   looks = 0;
-  /** Number of starts of each node. */
+  /** The number of times that each node has started. */
   readonly #starts = new Map<string, number>();
   readonly #publications = new Map<string, Publication>();
 

@@ -1,7 +1,7 @@
 /**
- * Checks the state of members. A node has the present value of each key of an owner, or knows that
- * its copy is older. No node has a version that the owner never wrote. After the faults, all nodes
- * have the same state.
+ * Checks node state. For each key of an owner, a node must either have the current value or know
+ * that its copy is older. No node may have a version that the owner never wrote. After the faults,
+ * all nodes must have the same state.
  * @module
  */
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
@@ -13,7 +13,7 @@ import type {
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
-/** What the checker reads from a node's machine. */
+/** The methods of a node's state machine that the checker uses. */
 export interface StateReader {
   standing(owner: string): StateDigest | undefined;
   of(owner: string, now: Instant): StateRow[];
@@ -33,14 +33,17 @@ interface NodeState {
 export class Scuttlebutt implements Checker {
   readonly name = "scuttlebutt";
   looks = 0;
-  /** The machine of each node's latest run. */
+  /** The state machine of each node's latest process. */
   readonly #states = new Map<string, NodeState>();
-  /** What each owner has written, after its latest step that changed it. */
+  /** The state that each owner has written, as of its latest change. */
   readonly #written = new Map<string, Written>();
-  /** Names that two nodes have: what one of them writes, the other lacks. */
+  /**
+   * The names that two nodes share. They are not checked, because each of the two nodes lacks the
+   * other's writes.
+   */
   readonly #contested = new Set<string>();
 
-  /** A run of a node begins, with this machine. */
+  /** Registers the state machine of a node's new process. */
   made(node: string, member: string, machine: StateReader): void {
     this.#states.set(node, { member, machine });
     for (const [other, state] of this.#states) {
@@ -60,7 +63,9 @@ export class Scuttlebutt implements Checker {
     return this.#violation(state, owner, at);
   }
 
-  /** Differences between live nodes after they had enough time. */
+  /**
+   * Lists the differences between live nodes. Call it after the nodes have had time to converge.
+   */
   missing(isThere: (node: string) => boolean, at: Instant): string[] {
     const there = [...this.#states].filter(([node]) => isThere(node));
     const members = new Set(there.map(([, { member }]) => member));

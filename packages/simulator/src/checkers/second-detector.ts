@@ -1,25 +1,30 @@
 /**
- * Checks failure detectors beside SWIM. After the faults, they see live members alive, and dead
- * ones not.
+ * Checks the failure detectors that run alongside SWIM. After the faults, they must consider live
+ * members alive, and must not consider dead members alive.
  *
- *     gems    a node that got few heartbeats may suspect a live member for a while, but not call it dead
- *     phi     when it gives up dead members depends on all earlier heartbeats, so only live members are checked
+ *     gems    a node that received few heartbeats may suspect a live member for a while,
+ *             but must not declare it dead
+ *     phi     the time to detect a dead member depends on all earlier heartbeats,
+ *             so only live members are checked
  *
- * By chance a node gets no heartbeats of a member for a while and is wrong. So the checker looks
- * several times before it reports an error.
+ * A node can be wrong temporarily if, by chance, it receives no heartbeats of a member for a while.
+ * So the checker repeats its check several times before it reports an error.
  * @module
  */
 import type { DetectorName, Judgement } from "../../../hearsay/src/gossip/detection/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { PartChecker } from "./checker.ts";
 
-/** How often, and how far apart, a wrong judgement must be seen before it counts. Half a minute. */
+/**
+ * How often, and at what interval, the check is repeated before a wrong judgement is reported. The
+ * total is half a minute.
+ */
 const RECHECKS = 6;
 const RECHECK_MS = 5000;
 
 export class SecondDetector implements PartChecker {
   readonly name = "judgements";
-  /** Judgements that were looked at. */
+  /** The number of judgements that were checked. */
   looks = 0;
   readonly #detector: DetectorName;
 
@@ -27,7 +32,7 @@ export class SecondDetector implements PartChecker {
     this.#detector = detector;
   }
 
-  /** Wrong judgements that stay wrong. Time passes while the checker looks again. */
+  /** Lists the wrong judgements that persist. Virtual time advances between the repeated checks. */
   wrong(cluster: Cluster, judgementsOf: (node: string) => readonly Judgement[]): string[] {
     let wrong = this.#errors(cluster, judgementsOf);
     for (let waited = 0; wrong.length > 0 && waited < RECHECKS; waited++) {
@@ -46,7 +51,10 @@ export class SecondDetector implements PartChecker {
   }
 }
 
-/** Wrong judgements now. `live` has the names of live nodes in the cluster. */
+/**
+ * Lists the judgements that are currently wrong. `live` maps the name of each live node to its
+ * judgements.
+ */
 export function wrongJudgements(
   detector: DetectorName,
   live: ReadonlyMap<string, readonly Judgement[]>,

@@ -16,21 +16,21 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
-/** The last event of an observer's present run about a member. */
+/** The last event about a member that an observer's current process has emitted. */
 interface LastEvent {
   readonly state: MemberState;
   readonly incarnation: number;
 }
 
 /**
- * A member is compared at once after an event about it. The whole table is compared at most this
- * often. That costs one step for each member.
+ * The minimum interval between comparisons of the whole table, which cost one operation per member.
+ * A single member is compared immediately after each event about it.
  */
 const WHOLE_TABLE_MS = 200;
 
 type MemberEventType = Exclude<MembershipEvent["type"], "conflict">;
 
-/** States from which each event may lead, and the new state. */
+/** For each event, the states in which it may occur and the state that it leads to. */
 const TRANSITIONS: Readonly<
   Record<
     MemberEventType,
@@ -53,7 +53,7 @@ export class Stories implements Checker {
   readonly name = "stories";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** By observer, then by member. */
+  /** The last events, keyed by observer and then by member. */
   readonly #lastEvents = new Map<string, Map<string, LastEvent>>();
 
   began(cluster: Cluster): void {
@@ -112,11 +112,11 @@ export class Replay implements Checker {
   readonly name = "replay";
   looks = 0;
   #cluster: Cluster | undefined;
-  /** By observer: each member as its events describe it. */
+  /** For each observer, the member table that its events describe. */
   readonly #tables = new Map<string, Map<string, string>>();
-  /** Observers with events since the last comparison, and the members in them. */
+  /** For each observer, the members that it has emitted events about since the last comparison. */
   readonly #changed = new Map<string, string[]>();
-  /** Time of the last comparison of each observer's whole table. */
+  /** The time of the last comparison of each observer's whole table. */
   readonly #comparedAt = new Map<string, number>();
 
   began(cluster: Cluster): void {

@@ -1,7 +1,8 @@
 /**
- * Checks the guarantees of `node.topic()`. A process receives each message unaltered, at most once,
- * and in the order of its publisher. After the faults, it has received each message that was
- * published after it became ready, or has reported the loss, if a live process has that message.
+ * Checks the guarantees of `node.topic()`. A process must receive each message unaltered, at most
+ * once, and in the order of its publisher. After the faults, a process must have received, or
+ * reported as lost, each message that was published after the process became ready and that a live
+ * process has.
  * @see docs/messaging.md#guarantees-of-topics
  * @module
  */
@@ -15,28 +16,34 @@ import type { PublicationId } from "../../../hearsay/src/gossip/broadcast/index.
 import type { PartChecker } from "./checker.ts";
 import { publicationText } from "./promises.ts";
 
-/** One run of a node. */
+/** One process of a node. */
 interface Subscriber {
   isReady: boolean;
-  /** The number of the latest message from each publisher. */
+  /** The sequence number of the latest message from each publisher. */
   readonly latest: Map<Subscriber, number>;
 }
 
 interface Publication extends PublicationId {
   readonly publisher: Subscriber;
   readonly recipients: Set<Subscriber>;
-  /** Subscribers that were ready at the time of publication, and have not reported a loss. */
+  /**
+   * The subscribers that were ready at the time of publication and have not reported this message
+   * as lost.
+   */
   readonly expected: Set<Subscriber>;
 }
 
 export class Subscriptions implements PartChecker {
-  /** Reports use one name for the checkers of all values of `topics=`. */
+  /** Reports use the same checker name for all values of `topics=`. */
   readonly name = "promises";
   looks = 0;
-  /** Messages that subscribers have reported as lost. */
+  /** The number of messages that subscribers have reported as lost. */
   losses = 0;
   readonly #subscribers = new Map<string, Subscriber>();
-  /** By payload, because two runs of a node can use the same epoch and numbers. */
+  /**
+   * The publications are keyed by payload, because two processes of a node can use the same epoch
+   * and sequence numbers.
+   */
   readonly #publications = new Map<string, Publication>();
 
   started(node: string): void {
@@ -47,7 +54,10 @@ export class Subscriptions implements PartChecker {
     this.#of(node).isReady = true;
   }
 
-  /** The payload must be unique. A publisher delivers its own message locally. */
+  /**
+   * Records a publication, whose payload must be unique. The publisher counts as a recipient,
+   * because it delivers its own message locally.
+   */
   published(node: string, id: PublicationId, payload: Uint8Array): void {
     this.looks++;
     const publisher = this.#of(node);

@@ -1,8 +1,8 @@
 /**
- * Checks aggregates. One epoch after the faults, every live node knows the mean, the count and the
- * extremes of all live nodes.
+ * Checks aggregates. One epoch after the faults, every live node must know the mean, the count, the
+ * minimum and the maximum of all live nodes.
  *
- *     calm ── an epoch with loss and deaths ── an epoch without ──▶ result: within the error
+ *     calm ── an epoch with loss and crashes ── a fault-free epoch ──▶ result within tolerance
  *
  * @module
  */
@@ -12,12 +12,18 @@ import type {
 } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** Allowed error of a mean, relative to the range of values. A correct epoch stays below it. */
+/**
+ * The allowed error of a mean, relative to the range of values. A correct epoch stays below this
+ * error.
+ */
 const MEAN_ERROR = 0.01;
-/** Allowed relative error of a count. A count converges more slowly than a mean. */
+/**
+ * The allowed relative error of a count. It is larger because a count converges more slowly than a
+ * mean.
+ */
 const COUNT_ERROR = 0.05;
 
-/** Where the checker finds values and results of aggregates. */
+/** The source from which the checker reads the values and the results of aggregates. */
 export interface TotalsSubject {
   /** The value that a node contributes. */
   valueOf(node: string): number;
@@ -36,7 +42,8 @@ export class Totals {
   }
 
   /**
-   * Checks that the result in an event is within the range of the real values, which must hold even
+   * Checks that the result in an event is plausible: the minimum does not exceed the maximum, the
+   * mean is finite, the variance is not negative, and the count is positive. This must hold even
    * during faults.
    */
   event(event: NodeEvent): string | undefined {
@@ -47,7 +54,7 @@ export class Totals {
     return isSound ? undefined : `reports mean ${mean}, min ${min}, max ${max}, count ${count}`;
   }
 
-  /** Live nodes with a wrong result. */
+  /** Describes each live node whose result is wrong or missing. */
   wrong(live: readonly string[]): string[] {
     const values = live.map((node) => this.#subject.valueOf(node));
     const [min, max] = [Math.min(...values), Math.max(...values)];

@@ -1,15 +1,15 @@
 /**
- * Checks that a node sends no more than its configuration allows.
+ * Checks, with token buckets, that a node sends no more than its configuration allows.
  *
- *     budget  ──+ own rate × time ──▶ ┌────────┐
- *             ──+ answers to a packet▶│ tokens │── one each ──▶ datagrams, none larger than its limit
- *             ──+ work of a command ─▶└────────┘
+ *     + base rate × time ─────▶ ┌────────┐
+ *     + replies to a packet ──▶ │ tokens │── one token each ──▶ datagrams, within the size limit
+ *     + work of a command ────▶ └────────┘
  *
- * The own rate is for what a node begins by itself: gossip, probes and their relays, and attempts
- * to reach lost members. Each suspect has a budget of its own for last calls, and so have streams.
- * A node that lists a suspect may also send the pings of a sweep. Without UDP, each can need a dial.
- * A node can save two seconds of its rate, or one round of everything if its rounds are rarer than
- * that.
+ * The base rate covers the traffic that a node initiates: gossip, direct and indirect probes, and
+ * attempts to reach lost members. Streams have a separate budget, and so do the last calls to each
+ * suspect. A node that lists a suspect may also send the pings of a sweep, each of which may need a
+ * new stream if UDP is blocked. A node can accumulate two seconds' worth of tokens, or enough for
+ * one round of all its activities if that is more.
  * @module
  */
 import { resolveCompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
@@ -23,20 +23,26 @@ import type { Checker } from "./checker.ts";
 
 const { packetBytes: MAX_PACKET_BYTES } = resolveCompositionConfig();
 const MS_PER_SECOND = 1000;
-/** Clocks can be fast by up to `MAX_DRIFT`. */
+/** A clock can run fast by up to `MAX_DRIFT`. */
 const FASTEST = 1.5;
-/** Ms of its rate that a node can save. Two probe intervals of `lan`. */
+/** A node can accumulate tokens for this long, which is two probe intervals of the `lan` preset. */
 const MAX_SAVED_MS = 2000;
 /**
- * Datagrams that one datagram can cause: an ack and answers to accusations, or a forwarded ping and
- * a nack.
+ * The number of datagrams that one received datagram can cause: an ack and refutations, or a
+ * forwarded ping and a nack.
  */
 const ANSWERS = 3;
-/** Pings that carry a suspicion to one suspect ("last calls"), in a probe interval. Our bound. */
+/**
+ * The number of last calls that one suspect may receive from a node per probe interval. A last call
+ * is a ping that carries the suspicion. The checker sets this bound.
+ */
 const LAST_CALLS = 10;
-/** A sweep pings each member in five passes, and asks a relay in two of them. */
+/** A sweep pings each member in five passes, and also uses a relay in two of those passes. */
 const SWEEP = { passes: 5, pingsPerMember: 7 } as const;
-/** Addresses of one join in a scenario: as many as the application of a `Cluster` stores. */
+/**
+ * The maximum number of addresses in one join of a scenario, which is the number that the
+ * application of a `Cluster` stores.
+ */
 const MAX_ADDRESSES = 8;
 
 export class Traffic implements Checker {
@@ -76,7 +82,8 @@ export class Traffic implements Checker {
   step(node: string, input: NodeInput["type"]): string | undefined {
     const account = this.#accounts.get(node);
     if (account === undefined) return undefined;
-    // The tokens of a step are added at its end. Until then, what the step sends is on credit.
+    // The tokens that a step earns are added at its end, so the balance may be negative during the
+    // step.
     if (input === "datagram" || input === "packet") account.datagrams += ANSWERS;
     else if (input === "command") account.take();
     const { datagrams, streams, calls } = account;
@@ -86,7 +93,10 @@ export class Traffic implements Checker {
     return streams < 0 ? tooMuch("streams", streams, streamsPerMs) : undefined;
   }
 
-  /** Takes a ping from the budget of sweeps, which can hold a sweep and its repeated passes. */
+  /**
+   * Tries to charge a ping to the budget for sweeps, which can hold one sweep and its repeated
+   * passes.
+   */
   #paysForSweep(node: string, { sweep }: TokenBuckets, now: number): boolean {
     const members = now < sweep.nextAt ? [] : (this.#cluster as Cluster).members(node);
     if (members.some(({ state }) => state === "suspect")) {
@@ -102,22 +112,22 @@ export class Traffic implements Checker {
 
 interface Rates {
   readonly datagramsPerMs: number;
-  /** How many of these tokens a node can save. */
+  /** The maximum number of datagram tokens that a node can accumulate. */
   readonly maxDatagrams: number;
   readonly streamsPerMs: number;
   readonly callsPerMs: number;
   /** The shortest duration of a sweep. */
   readonly sweepMs: number;
-  /** Each address of a join is tried several times. */
+  /** The number of streams that one command may open. A join tries each address several times. */
   readonly streamsOfCommand: number;
 }
 
-/** What one run of a node may still send. */
+/** The remaining budgets of one process of a node. */
 class TokenBuckets {
   readonly #rates: Rates;
   datagrams: number;
   streams: number;
-  /** The suspect that got the latest call. */
+  /** The remaining budget for last calls to the most recently called suspect. */
   calls = 0;
   readonly sweep = { left: 0, nextAt: -Infinity };
   readonly #calls = new Map<Address, { left: number; at: number }>();
@@ -174,7 +184,7 @@ function ratesOf(config: MembershipConfig): Rates {
   };
 }
 
-/** A ping that carries the suspicion to the suspect. */
+/** Whether the packet is a last call, that is, a ping that carries the suspicion to the suspect. */
 function isCall({ parts: [first, second] }: Packet): boolean {
   return first?.wire.type === "suspect" && second?.wire.type === "ping";
 }

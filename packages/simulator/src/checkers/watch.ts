@@ -1,6 +1,6 @@
 /**
- * Gives every event and every step of a cluster to the checkers, and ends the run at the first
- * error.
+ * Passes every event and every step of a cluster to the checkers, and ends the run at the first
+ * violation.
  * @module
  */
 import type { NodeInput } from "../../../hearsay/src/core/composition/index.ts";
@@ -31,7 +31,7 @@ export function allCheckers(): Checker[] {
   ];
 }
 
-/** The checker for waits until all agree. */
+/** The checker name that is reported when a wait for agreement times out. */
 const LIVENESS = "liveness";
 
 /** Thrown to end a run in which a checker found an error. */
@@ -49,7 +49,10 @@ export class Watch {
   readonly #checkers: readonly Checker[];
   #partCheckers: readonly PartChecker[] = [];
   #cluster: Cluster | undefined;
-  /** Found during a step, and thrown at its end, because no machine is at work then. */
+  /**
+   * A violation that was found during a step. It is thrown at the end of the step, when no state
+   * machine is executing.
+   */
   #violation: Violation | undefined;
   #agreedAfterMs: number | undefined;
 

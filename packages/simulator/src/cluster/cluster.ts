@@ -1,5 +1,6 @@
 /**
- * A world whose nodes are members of one cluster, with questions about the whole cluster.
+ * A simulated world whose nodes are members of one cluster, with queries about the cluster as a
+ * whole.
  * @module
  */
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
@@ -62,7 +63,7 @@ export interface ClusterWorldOptions<
   readonly tear?: (kept: unknown) => unknown;
   /** Whether half-broken nodes declare themselves degraded. @default false */
   readonly degradation?: boolean;
-  /** Names of the seeds of every node. @default none */
+  /** The names of the seed nodes, which are the same for every node. @default none */
   readonly seeds?: readonly string[];
   /**
    * Encryption keys and labels that can change during the run. Replaces `envelopes`.
@@ -83,7 +84,7 @@ const CLUSTER_OPTIONS = optionNames<Omit<ClusterWorldOptions, keyof WorldOptions
   tear: "a function",
 });
 
-/** What an application finds on its disk. */
+/** The data that an application has stored on its disk. */
 interface StoredData {
   readonly others: readonly Address[];
   readonly kept: unknown;
@@ -91,11 +92,19 @@ interface StoredData {
 
 type Joined = Extract<MembershipOutcome, { readonly type: "joined" }>;
 
-/** Ms between two checks whether all agree. A tenth of the gossip interval of `local`. */
+/**
+ * The interval between checks for agreement, which is a tenth of the gossip interval of the `local`
+ * preset.
+ */
 const AGREEMENT_STEP_MS = 10;
-/** Ms after which a node that has not joined tries again, as applications do. A few round trips. */
+/**
+ * The delay before a node retries a failed join, as applications do. It lasts a few round trips.
+ */
 const JOIN_AGAIN_MS = 250;
-/** Number of addresses that an application stores. Enough that one of them lives. */
+/**
+ * The number of addresses that an application stores. It is enough for one of those members to be
+ * still alive.
+ */
 const REMEMBERED_ADDRESSES = 8;
 
 /**
@@ -107,7 +116,7 @@ const REMEMBERED_ADDRESSES = 8;
 export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = readonly T[]> {
   readonly world: World<Membership | List[number]>;
   readonly #options: MembershipOptions;
-  /** The seeds, resolved when the first node is added. */
+  /** The membership configuration, resolved when the first node is added. */
   #config: MembershipConfig | undefined;
   readonly #hasDegradation: boolean;
   readonly #seeds: readonly string[];
@@ -116,16 +125,19 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
   readonly #keep: ClusterWorldOptions["keep"];
   readonly #tear: ClusterWorldOptions["tear"];
   readonly #composition: ClusterWorldOptions["composition"];
-  /** The membership of each node's latest run. */
+  /** The membership state machine of each node's latest process. */
   readonly #memberships = new Map<string, Membership>();
   readonly #left = new Set<string>();
-  /** The nodes through which others join until they have reached one. */
+  /** Maps each node that has not joined yet to the node through which it tries to join. */
   readonly #forming = new Map<string, string>();
-  /** The names of the nodes in the cluster. */
+  /** The member name of each node. */
   readonly #memberNames = new Map<string, string>();
   readonly #startedAt = new Map<string, Instant>();
   readonly #secrets: Secrets | undefined;
-  /** Versions of memberlist's protocol: of the installed program, and of the running one. */
+  /**
+   * The version of memberlist's protocol that is installed on each node. `#running` has the version
+   * that the node is running.
+   */
   readonly #installed = new Map<string, number>();
   readonly #running = new Map<string, number>();
   #oldStarts = 0;
@@ -136,7 +148,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
 
   /** Creates a cluster that runs only membership. */
   constructor(options: ClusterWorldOptions<never> & { readonly tenants?: never });
-  /** Creates a cluster whose commands and events follow from `tenants`. */
+  /** Creates a cluster whose command and event types are inferred from `tenants`. */
   constructor(options: ClusterWorldOptions<T, List>);
   constructor(given: object) {
     const options = given as ClusterWorldOptions;
@@ -184,7 +196,8 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
       },
       tenants: (context) => {
         const { peers, epochSeconds, now } = context;
-        // A restored machine continues the same run, which may have left already.
+        // A machine that is restored from a snapshot continues the same process, which may already
+        // have left.
         const isNew = this.#startedAt.get(name) !== now;
         const stored = context.memory as StoredData | undefined;
         if (isNew) this.#begin(name, stored?.kept);
@@ -312,7 +325,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
     this.#command(name, (id) => ({ type: "setTags", id, tags }));
   }
 
-  /** The membership machine of a node. */
+  /** The membership state machine of a node. */
   membership(name: string): Membership {
     const membership = this.#memberships.get(name);
     invariant(membership !== undefined, `no member is named ${name}`);
@@ -337,14 +350,14 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
     });
   }
 
-  /** Paused nodes: other nodes may see them alive or dead. */
+  /** The paused nodes, which other nodes may see as either alive or dead. */
   get unclear(): readonly string[] {
     return this.world.names.filter((name) => this.world.isPaused(name));
   }
 
   /**
-   * Differences between the views of live nodes: members, incarnations, states, addresses and tags.
-   * Dead, left and forgotten members count as gone.
+   * Lists the differences between the views of live nodes: in members, incarnations, states,
+   * addresses and tags. Members that died, left or were forgotten count as gone.
    */
   disagreements(): Disagreement[] {
     return this.#views.disagreements(this.live, this.#memberNamesOf(this.world.names));
@@ -379,7 +392,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
     return true;
   }
 
-  /** A run of a node begins. */
+  /** Records the start of a new process of a node. */
   #begin(name: string, kept: unknown): void {
     const protocol = this.#installed.get(name) ?? LATEST_PROTOCOL;
     if (protocol < LATEST_PROTOCOL) this.#oldStarts++;
@@ -426,7 +439,8 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
 }
 
 /**
- * A list of addresses whose write was interrupted: half of it, and the last one without a port.
+ * Simulates an interrupted write of a list of addresses: only the first half remains, and the port
+ * of the last address is truncated.
  */
 function torn(addresses: readonly Address[] = []): readonly Address[] {
   const half = addresses.slice(0, (addresses.length + 1) >> 1);

@@ -1,6 +1,6 @@
 /**
- * Diagnoses a simulated cluster as a real one: nodes try to reach each other, then the reports are
- * compared.
+ * Diagnoses a simulated cluster in the same way as a real cluster: the nodes try to reach each
+ * other, and then their reports are compared.
  * @module
  */
 import { diagnose, reportOf } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
@@ -9,9 +9,9 @@ import type { Command } from "../../../hearsay/src/core/kernel/index.ts";
 import type { PathTried } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** Longer than a test of a path takes with any preset. */
+/** The time allowed for the path tests. It is longer than a test takes with any preset. */
 const TRIALS_MS = 15_000;
-/** First id of these commands, far from those of the cluster itself. */
+/** The first id of the `tryPath` commands, far above the ids of the cluster's own commands. */
 const FIRST_TRIAL = 1_000_000_000;
 
 /** Runs the doctor's diagnosis from these nodes. It takes a few seconds of virtual time. */

@@ -1,17 +1,18 @@
 /**
- * Compares the members that live nodes see with each other, and with the truth.
+ * Compares the membership views of live nodes with each other, and with the real state.
  *
- *     live node ── members() ──▶ view: name → "alive at …, incarnation …"     kept until the node handles another input
+ *     live node ── members() ──▶ view: name → "alive at …, incarnation …"
  *     views ──▶ agreed? · disagreements
  *
- * The simulator asks every 10 ms of virtual time. Most nodes have handled no input since the last
- * time, so most views are still valid.
+ * A view is cached until its node handles another input. The simulator compares the views every 10
+ * ms of virtual time, and most nodes handle no input in that time, so most cached views are still
+ * valid.
  * @module
  */
 import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { World } from "../world/world.ts";
 
-/** A node that live nodes see differently. */
+/** A member on which the views of live nodes differ. */
 export interface Disagreement {
   readonly about: string;
   readonly opinions: readonly {
@@ -20,7 +21,7 @@ export interface Disagreement {
   }[];
 }
 
-/** What a node sees of each member that is not gone. */
+/** A node's description of each member that is not gone, keyed by member name. */
 type View = ReadonlyMap<string, string>;
 
 interface KeptView {
@@ -29,7 +30,7 @@ interface KeptView {
   readonly view: View;
 }
 
-/** What a node sees of a member that is gone or unknown to it. */
+/** The description of a member that is gone or that the node does not know. */
 const GONE = "gone";
 
 export class MemberViews {
@@ -42,13 +43,16 @@ export class MemberViews {
    */
   #lastDiffering: string | undefined;
 
-  /** @param membershipOf returns the membership of a node's latest run */
+  /** @param membershipOf returns the membership state machine of a node's latest process */
   constructor(world: World, membershipOf: (node: string) => Membership) {
     this.#world = world;
     this.#membershipOf = membershipOf;
   }
 
-  /** Members that these nodes see differently. Dead, left and forgotten ones count as gone. */
+  /**
+   * Lists the members on which the views of these nodes differ. Members that died, left or were
+   * forgotten count as gone.
+   */
   disagreements(nodes: readonly string[], members: Iterable<string>): Disagreement[] {
     const views = nodes.map((node) => ({ node, view: this.#view(node) }));
     return [...new Set(members)].flatMap((about) => {
@@ -63,8 +67,8 @@ export class MemberViews {
   }
 
   /**
-   * Whether each of these nodes sees all of `members` alive and alike, and no others except for the
-   * `unclear` ones.
+   * Whether these nodes have identical views, in which all of `members` are alive and any further
+   * member is one of the `unclear` members.
    */
   isWhole(
     nodes: readonly string[],
@@ -77,14 +81,17 @@ export class MemberViews {
     });
   }
 
-  /** Whether all of these nodes see each other alive and alike, whatever else they see. */
+  /**
+   * Whether these nodes all see each other as alive with the same details. Other members are
+   * ignored.
+   */
   isAmong(nodes: readonly string[]): boolean {
     return this.#isShared(nodes, (first) => seesAlive(first, nodes), nodes);
   }
 
   /**
-   * Whether the first node sees what is wanted, and the others the same: of all members, or of the
-   * given ones.
+   * Whether the first node's view satisfies `isRight`, and the other nodes have the same view. If
+   * `about` is given, only those members are compared.
    */
   #isShared(
     nodes: readonly string[],

@@ -1,5 +1,5 @@
 /**
- * Writes events of membership as lines of a scenario.
+ * Formats membership events as result lines of a scenario.
  * @module
  */
 import type { Address, NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
@@ -64,7 +64,7 @@ export function sentence({ node, event }: WorldEvent, nameOf: NameOf): string | 
   }
 }
 
-/** The tags that an application has set: `role=db zone=1`. */
+/** Formats the tags that an application has set, such as `role=db zone=1`. */
 export function tagsText({ tags }: MemberView): string {
   const own = [...tags].filter(([key]) => key !== CAPABILITY_TAG);
   return own.length === 0 ? "(none)" : own.map(([key, value]) => `${key}=${value}`).join(" ");

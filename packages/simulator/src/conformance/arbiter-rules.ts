@@ -1,5 +1,5 @@
 /**
- * The rules of an arbiter, each with its check.
+ * The rules that an arbiter must follow, each with its check.
  * @module
  */
 import type { Arbiter, ArbiterRecord } from "../../../hearsay/src/core/kernel/index.ts";
@@ -21,11 +21,17 @@ export const ARBITER_RULES: readonly (readonly [string, (connect: Connect) => Pr
 ];
 
 const NAME = "ring";
-/** Enough for a race to show, and few calls to a real store. */
+/**
+ * These numbers are large enough to expose a race, and small enough to make few calls to a real
+ * store.
+ */
 const RIVALS = 6;
 const ROUNDS = 4;
 
-/** Neighbours become equal in a store that folds case, trims, normalizes, cuts or re-encodes. */
+/**
+ * Adjacent names collide in a store that folds case, trims, normalizes, truncates or re-encodes
+ * names.
+ */
 export const NAMES: readonly string[] = [
   ["", " ", "a", "A", "a ", "a\0", "a\0b", "a%0000", "a.b", "a-b", "a/b", "..", "%", "_"],
   ["\u00E9", "e\u0301", "\uD800", "\uDC00", "\uFFFD", "\u{1F600}", "__proto__", "'\"\\;$1?#\n"],
@@ -120,7 +126,7 @@ async function checkAborted(connect: Connect): Promise<void> {
   await expectRecord(arbiter, NAME, undefined);
 }
 
-/** All rivals swap at once. Returns the record of the one that has succeeded. */
+/** Makes all clients swap concurrently, and returns the record of the one swap that succeeded. */
 async function race(
   rivals: readonly Arbiter[],
   name: string,
@@ -142,7 +148,7 @@ async function race(
   return winner;
 }
 
-/** A swap that must succeed. */
+/** Performs a swap that must succeed. */
 async function store(
   arbiter: Arbiter,
   name: string,
@@ -156,7 +162,7 @@ async function store(
   );
 }
 
-/** A swap that must leave the record as it is. */
+/** Performs a swap that must leave the record unchanged. */
 async function expectRefusal(
   arbiter: Arbiter,
   from: string | undefined,

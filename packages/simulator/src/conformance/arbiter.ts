@@ -1,8 +1,8 @@
 /**
  * The conformance suite for arbiters.
  *
- * The suite needs no test runner: each case is a name and a function that rejects if the arbiter breaks the rule. It cannot crash
- * your store, so it does not show that writes are durable.
+ * The suite needs no test runner: each case is a name and a function that rejects if the arbiter
+ * breaks the rule. It cannot crash your store, so it does not show that writes are durable.
  *
  * @example
  * const subject = {

@@ -1,5 +1,5 @@
 /**
- * One process on a database under test, with the calls and comparisons that the rules share.
+ * One client of a database under test, with the calls and assertions that the rules share.
  * @module
  */
 import type {
@@ -22,18 +22,24 @@ export interface DatabaseStage {
   connect(): Database;
   /** Makes all further calls fail, for example by refusing connections. */
   fail(): Promise<void> | void;
-  /** Calls `write` with a client whose transaction stays open, and resolves with the function that commits it. */
+  /**
+   * Calls `write` with a client whose transaction stays open, and resolves with the function that
+   * commits it.
+   */
   holdCommit?(write: (database: Database) => Promise<unknown>): Promise<() => Promise<unknown>>;
-  /** Makes a backup, and resolves with the function that restores it. Existing clients then reach the restored database. */
+  /**
+   * Makes a backup, and resolves with the function that restores it. Existing clients then reach
+   * the restored database.
+   */
   backup?(): Promise<() => Promise<unknown>>;
   /** Called after the test case, even if the case failed. */
   close?(): Promise<void> | void;
 }
 
 export const MAP = "map";
-/** The limit of loops that end much sooner on a correct database. */
+/** The iteration limit for loops that finish much sooner on a correct database. */
 const MAX_CALLS = 10_000;
-/** More than a database in memory answers. */
+/** This is more calls than an in-memory database can answer in a millisecond. */
 const CALLS_PER_MS = 10_000;
 
 export class Probe {
@@ -49,7 +55,7 @@ export class Probe {
     return items[0] as WriteOutcome;
   }
 
-  /** Writes that must succeed, in one call. */
+  /** Performs writes that must succeed, in one call. */
   async storeAll(writes: readonly RowWrite[]): Promise<DatabaseRow[]> {
     const { items } = await this.services.rows.write(writes);
     return writes.map((write, i) => {
@@ -67,7 +73,7 @@ export class Probe {
     return (await this.storeAll([write]))[0] as DatabaseRow;
   }
 
-  /** A write that must leave its key as it is. */
+  /** Performs a write that must leave its key unchanged. */
   async expectRefusal(write: RowWrite, current: DatabaseRow | undefined): Promise<void> {
     const { isWritten, row } = await this.attempt(write);
     expectEqual(`isWritten of ${show(write)}`, isWritten, false);
@@ -80,7 +86,7 @@ export class Probe {
     expectRows("read", items, expected);
   }
 
-  /** All rows of a map, in the order of their pages. */
+  /** Loads all rows of a map, in the order in which the pages return them. */
   async load(map: string, limit: number): Promise<DatabaseRow[]> {
     const rows: DatabaseRow[] = [];
     await repeat("load to reach the last row", async () => {
@@ -96,7 +102,10 @@ export class Probe {
     return (await this.services.rows.changes(undefined, 1)).cursor;
   }
 
-  /** Reads `changes` to its end, which must include these rows. Returns the next cursor, and all rows. */
+  /**
+   * Reads `changes` to the end, and asserts that the changes include the `expected` rows. Returns
+   * the next cursor and all rows that were read.
+   */
   async expectChanges(
     from: string,
     expected: readonly DatabaseRow[],
@@ -157,7 +166,7 @@ export class Probe {
   }
 }
 
-/** A write of a short value, whose writer is named after the value. */
+/** Creates a write of a short value, whose writer is named after the value. */
 export function put(key: string, value: number | undefined, more?: Partial<RowWrite>): RowWrite {
   const bytes = value === undefined ? undefined : Uint8Array.of(value);
   return { map: MAP, key, writer: `writer ${value}`, value: bytes, ttlMs: undefined, ...more };
@@ -181,7 +190,7 @@ export function expectAtMost(what: string, found: number, limit: number): void {
   if (!(found <= limit)) throw new Error(`${what}: expected at most ${limit}, got ${found}`);
 }
 
-/** Compares rows in any order. */
+/** Asserts that the rows are equal, ignoring their order. */
 export function expectRows(
   what: string,
   found: readonly (DatabaseRow | undefined)[],

@@ -1,5 +1,5 @@
 /**
- * The rules of a database's rows and ticks, each with its check.
+ * The rules that a database must follow for rows and ticks, each with its check.
  * @module
  */
 import type {
@@ -58,7 +58,10 @@ export const DATABASE_RULES: readonly (readonly [
   ["a failed call rejects with ERR_DATABASE, and says whether it may have run", checkFailure],
 ];
 
-/** Enough for a race to show, and few calls to a real database. */
+/**
+ * These numbers are large enough to expose a race, and small enough to make few calls to a real
+ * database.
+ */
 const RIVALS = 6;
 const ROUNDS = 4;
 const HOUR_MS = 3_600_000;
@@ -123,7 +126,7 @@ async function checkClock(stage: DatabaseStage): Promise<void> {
   };
   const after = await probe.nowMs();
   for (const [what, ms] of Object.entries(times)) {
-    // A clock may be rounded to whole ms.
+    // A clock may be rounded to whole milliseconds.
     if (ms >= before - 1 && ms <= after + 1) continue;
     throw new Error(`${what}: expected ${before} to ${after}, got ${ms}`);
   }
@@ -186,7 +189,7 @@ async function checkImport(stage: DatabaseStage): Promise<void> {
 async function checkNames(stage: DatabaseStage): Promise<void> {
   const probe = new Probe(stage);
   const cursor = await probe.cursor();
-  // The last names are special in the array literals of SQL.
+  // The added names have a special meaning in SQL array literals.
   const names = [...NAMES, "NULL", "{a,b}", ","];
   const keys = await probe.storeAll(names.map((key) => put(key, 1, { writer: key })));
   const maps = await probe.storeAll(names.map((map) => put("k", 2, { map })));
@@ -355,10 +358,13 @@ async function checkRegistry(stage: DatabaseStage): Promise<void> {
   expectEqual("isRegistry and listsAll", [isRegistry, listsAll], [true, true]);
 }
 
-/** Running nodes cannot renew their entries during an outage. A node that starts then must not conclude that it is alone. */
+/**
+ * Running nodes cannot renew their entries during an outage, so a node that starts afterwards must
+ * not conclude from expired entries that it is alone.
+ */
 async function checkExpiredEntries(stage: DatabaseStage): Promise<void> {
   const [old, fresh] = [new Probe(stage), new Probe(stage)];
-  // Long enough to outlast the call that registers it.
+  // The time to live must outlast the call that registers the entry.
   const entry = { ...queryOf(undefined, "192.0.2.1:7946"), ttlMs: 1000 };
   await old.services.discovery.find(entry);
   await fresh.wait(entry.ttlMs);
@@ -423,7 +429,7 @@ function rivalsOn(stage: DatabaseStage): Probe[] {
   return Array.from({ length: RIVALS }, () => new Probe(stage));
 }
 
-/** Values and deletions, whose keys are not in order. */
+/** Returns a mix of values and deletions, with keys that are not sorted. */
 function manyWrites(map: string): RowWrite[] {
   return Array.from({ length: 20 }, (_, i) =>
     put(`key ${(i * 7) % 20}`, i % 3 ? i : undefined, { map }),

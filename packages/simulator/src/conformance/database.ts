@@ -1,14 +1,19 @@
 /**
  * The conformance suite for values of the option `database`.
  *
- * The suite needs no test runner: each case is a name and a function that rejects if the database breaks the rule. It includes the
- * suites of arbiters and of discovery. It cannot crash your database, so it does not show that commits are durable.
+ * The suite needs no test runner: each case is a name and a function that rejects if the database
+ * breaks the rule. It includes the suites for arbiters and for discovery. It cannot crash your
+ * database, so it does not show that commits are durable.
  *
  * @example
  * const subject = {
  *   make: async () => {
  *     const store = await emptyStore();
- *     return { connect: () => myDatabase(store), fail: () => store.stop(), close: () => store.drop() };
+ *     return {
+ *       connect: () => myDatabase(store),
+ *       fail: () => store.stop(),
+ *       close: () => store.drop(),
+ *     };
  *   },
  * };
  * for (const { name, run } of databaseConformance(subject)) test(name, run);

@@ -3,14 +3,18 @@
  * @module
  */
 
-/** A failure that is already explained. The case that meets it adds no guess of its own. */
+/**
+ * A failure that already has an explanation. A test case that catches it does not add another hint.
+ */
 export class Diagnosis extends Error {
   constructor(what: string, mistake?: string, options?: ErrorOptions) {
     super(mistake === undefined ? what : `${what}\nUsual mistake: ${mistake}.`, options);
   }
 }
 
-/** Runs a check, and explains its failure with `mistake`, unless the failure is already explained. */
+/**
+ * Runs a check, and explains its failure with `mistake`, unless the failure is already explained.
+ */
 export function withHint<T>(mistake: string | undefined, check: () => T): T {
   try {
     return check();

@@ -3,7 +3,10 @@
  *
  * @example
  * const subject = {
- *   make: () => ({ connect: () => myProvider(platform), show: (addresses) => platform.set(addresses) }),
+ *   make: () => ({
+ *     connect: () => myProvider(platform),
+ *     show: (addresses) => platform.set(addresses),
+ *   }),
  * };
  * for (const { name, run } of discoveryConformance(subject)) test(name, run);
  * @module
@@ -49,10 +52,13 @@ export interface DiscoveryCase {
   run(): Promise<void>;
 }
 
-/** From the ranges for documentation (RFC 5737, RFC 3849). Nothing connects to them. */
+/**
+ * These addresses come from the ranges reserved for documentation (RFC 5737, RFC 3849). Nothing
+ * connects to them.
+ */
 const [ANN, BOB, SIX] = ["192.0.2.1:7946", "192.0.2.2:7946", "[2001:db8::6]:7946"] as const;
 const MANY = Array.from({ length: 60 }, (_, i) => `198.51.100.${i + 1}:7946`);
-/** No entry expires during a case. */
+/** The time to live is long enough that no entry expires during a test case. */
 const TTL_MS = 60_000;
 
 const RULES: readonly (readonly [string, (stage: DiscoveryStage) => Promise<void>])[] = [
@@ -114,7 +120,7 @@ async function checkRace(stage: DiscoveryStage): Promise<void> {
   if (lists.flat().length === 0) throw new Error("each node found only itself");
 }
 
-/** It has no clock, and asks until the entry is gone. */
+/** The suite has no clock, so this check polls until the entry has expired. */
 async function checkExpiry(stage: DiscoveryStage): Promise<void> {
   const provider = stage.connect();
   if (provider.isRegistry !== true) return;
@@ -157,7 +163,10 @@ async function spawnOn(stage: DiscoveryStage): Promise<StagedProcess> {
   return stage.spawn();
 }
 
-/** A rejection is no report either. */
+/**
+ * Asserts that the provider does not report the process as exited. A rejected call does not count
+ * as a report.
+ */
 async function expectRunning(
   provider: Discovery,
   description: string,

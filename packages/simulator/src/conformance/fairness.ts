@@ -4,12 +4,12 @@
  */
 import { exp, ln } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** Standard deviations of a normal variable that one in ten thousand exceeds. */
+/** A normal variable exceeds this many standard deviations with a probability of 1 in 10,000. */
 const LIMIT = 3.719;
 
 /**
- * Throws unless the counts are plausible for the shares, which are in proportion.
- * @param spread variance of a count in terms of that of independent draws
+ * Throws unless the counts are plausible for the shares, which are relative weights.
+ * @param spread the variance of a count, relative to its variance under independent draws
  */
 export function expectFair(
   what: string,
@@ -34,7 +34,10 @@ export function expectFair(
   );
 }
 
-/** Share of each pair when two are drawn in sequence, the second from the rest. */
+/**
+ * Returns the relative probability of each pair when two items are drawn by weight, without
+ * replacement.
+ */
 export function pairShares(
   weights: readonly number[],
 ): readonly { readonly a: number; readonly b: number; readonly share: number }[] {
@@ -47,7 +50,7 @@ export function pairShares(
   );
 }
 
-/** Wilson's and Hilferty's transformation: the cube root of chi-square is nearly normal. */
+/** The Wilson–Hilferty transformation: the cube root of a chi-square variable is nearly normal. */
 function normalOf(chiSquare: number, freedom: number): number {
   const variance = 2 / (9 * freedom);
   const root = chiSquare === 0 ? 0 : exp(ln(chiSquare / freedom) / 3);

@@ -1,8 +1,9 @@
 /**
- * Suites that an implementation of one of the library's contracts must pass: ours, and yours.
+ * The conformance suites that every implementation of one of the library's interfaces must pass,
+ * whether it is built in or your own.
  *
- * They need no test runner. Each suite is a list of cases; a case has a name, and a function that throws when the
- * implementation breaks the rule.
+ * The suites need no test runner. Each suite is a list of cases, and each case has a name and a
+ * function that throws if the implementation breaks the rule.
  * @module
  */
 export { arbiterConformance } from "./arbiter.ts";

@@ -1,14 +1,15 @@
 /**
  * The conformance suite for replicated types.
  *
- *     scenario of three replicas ──▶ their states, all deltas ──▶ merged one way, and another ──▶ the same?
+ *     a scenario of three replicas ──▶ states and deltas ──▶ merged in two ways ──▶ equal results?
  *
  * The suite needs no test runner: each case is a name and a function that throws if the type breaks
- * the law. Everything is drawn from a seed, so that results never change; errors name the seed of
- * the scenario.
+ * the law. All random choices come from fixed seeds, so the results never change. Errors name the
+ * seed of the scenario.
  *
- * @example const subject = { make: (replica) => replicaOfMyType(replica) }; for (const { name, run
- * } of latticeConformance(subject)) test(name, run);
+ * @example
+ * const subject = { make: (replica) => replicaOfMyType(replica) };
+ * for (const { name, run } of latticeConformance(subject)) test(name, run);
  * @module
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -45,12 +46,12 @@ interface Scenario<V> {
   readonly replicas: readonly LatticeReplica<V>[];
   readonly states: readonly Delta<V>[];
   readonly deltas: readonly Delta<V>[];
-  /** Of all states, in a fresh replica. */
+  /** Merges the given states into a new replica. */
   merged(...states: readonly Delta<V>[]): LatticeReplica<V>;
   readonly rng: Rng;
 }
 
-/** Many short histories, so that a failure is easy to read. */
+/** The suite uses many short histories, so that a failure is easy to read. */
 const SCENARIOS = 60;
 const STEPS = 30;
 const NAMES = ["ann", "bob", "cee"];
@@ -192,8 +193,8 @@ function lawsOf<V>(subject: LatticeSubject<V>): readonly Law<V>[] {
 }
 
 /**
- * Three replicas make changes, and receive some changes of the others: late, in any order, twice or
- * never.
+ * Plays a scenario in which three replicas make changes and receive each other's changes late, out
+ * of order, twice or not at all.
  */
 function play<V>({ make }: LatticeSubject<V>, rng: Rng): Scenario<V> {
   const replicas = NAMES.map((name) => make(name));
@@ -220,12 +221,12 @@ function pull<V>(to: LatticeReplica<V>, from: LatticeReplica<V>, rows: number): 
   to.crdt.merge(from.crdt.delta(to.crdt.context(), rows), WALL_MS);
 }
 
-/** The states that are there: a scenario has as many as it has replicas. */
+/** Filters out `undefined` for the compiler. A scenario always has one state per replica. */
 function some<V>(...states: readonly (Delta<V> | undefined)[]): Delta<V>[] {
   return states.filter((state) => state !== undefined);
 }
 
-/** Throws unless both show the same, and hold the same. */
+/** Throws unless both replicas have the same value, context and rows. */
 function same<V>(a: LatticeReplica<V>, b: LatticeReplica<V>): void {
   const parts: Record<string, (replica: LatticeReplica<V>) => string> = {
     values: (replica) => text(replica.value()),

@@ -1,5 +1,5 @@
 /**
- * Mutations of encoded messages: into invalid bytes, or into another valid message.
+ * Mutates encoded messages into invalid bytes, or into other valid messages.
  * @module
  */
 import { DecodeError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -7,7 +7,10 @@ import type { MessageType, Rng } from "../../../hearsay/src/core/kernel/index.ts
 
 const LETTERS = { first: 0x61, count: 26 };
 
-/** A copy with some damage behind the prefix: bytes changed, cut off, added or drawn anew. */
+/**
+ * Returns a copy that is corrupted after the prefix: it is truncated or extended, or some or all of
+ * its bytes are randomized.
+ */
 export function damaged(bytes: Uint8Array, prefix: number, rng: Rng): Uint8Array {
   const copy = bytes.slice();
   const body = copy.length - prefix;
@@ -26,7 +29,10 @@ export function damaged(bytes: Uint8Array, prefix: number, rng: Rng): Uint8Array
   }
 }
 
-/** A copy with other letters: mostly a valid message with another name. */
+/**
+ * Returns a copy with random lowercase letters, which is usually a valid message with different
+ * names.
+ */
 export function renamed(bytes: Uint8Array, prefix: number, rng: Rng): Uint8Array {
   return bytes.map((byte, i) => {
     const isLetter = byte >= LETTERS.first && byte < LETTERS.first + LETTERS.count;
@@ -34,7 +40,10 @@ export function renamed(bytes: Uint8Array, prefix: number, rng: Rng): Uint8Array
   });
 }
 
-/** Throws unless the bytes are read, or refused as the contract says. */
+/**
+ * Throws unless `decode` either succeeds or rejects the bytes with a `DecodeError`, as the contract
+ * requires.
+ */
 export function expectDecodeError(type: MessageType, bytes: Uint8Array): void {
   try {
     type.decode(bytes, type.prefix.length, bytes.length);

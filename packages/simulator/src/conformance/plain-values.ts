@@ -3,7 +3,9 @@
  * @module
  */
 
-/** Whether two values of plain data say the same. A field that is `undefined` is as good as none. */
+/**
+ * Whether two plain values are deeply equal. A field that is `undefined` equals a missing field.
+ */
 export function isSame(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
@@ -18,7 +20,7 @@ export function isSame(a: unknown, b: unknown): boolean {
   return Array.isArray(a) === Array.isArray(b);
 }
 
-/** Freezes a message and all in it but bytes, which cannot be frozen. */
+/** Freezes a message recursively, except for byte arrays, which cannot be frozen. */
 export function freeze(value: unknown): void {
   if (typeof value !== "object" || value === null) return;
   if (ArrayBuffer.isView(value) || Object.isFrozen(value)) return;

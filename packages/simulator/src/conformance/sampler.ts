@@ -2,11 +2,13 @@
  * The conformance suite for peer samplers.
  *
  * The suite needs no test runner: each case is a name and a function that throws if the sampler
- * breaks the rule. Randomness is tested by chi-square, at one in ten thousand on either side: too
- * even is not random either. Everything is drawn from a seed, so that results never change.
+ * breaks the rule. Randomness is checked with a chi-square test at a significance level of 1 in
+ * 10,000 on each side, because a distribution that is too even is not random either. All random
+ * choices come from fixed seeds, so the results never change.
  *
- * @example const subject = { make: (size) => stageOfMySampler(size) }; for (const { name, run } of
- * samplerConformance(subject)) test(name, run);
+ * @example
+ * const subject = { make: (size) => stageOfMySampler(size) };
+ * for (const { name, run } of samplerConformance(subject)) test(name, run);
  * @module
  */
 import { NO_PEER, Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -44,7 +46,10 @@ export interface SamplerCase {
   run(): void;
 }
 
-/** Each of the 66 pairs is drawn about 360 times, which is enough for chi-square. */
+/**
+ * With these numbers, each of the 66 pairs is drawn about 360 times, which is enough for a
+ * chi-square test.
+ */
 const SIZE = 12;
 const DRAWS = 24_000;
 const MANY = 1000;
@@ -205,12 +210,13 @@ function checkPairs(stage: SamplerStage, rng: Rng): void {
 }
 
 function checkSeveral({ sampler, candidates, weights }: SamplerStage, rng: Rng): void {
-  // With unequal weights, larger samples have no simple shares. Pairs were checked above.
+  // With unequal weights, the expected distribution of larger samples has no simple form.
+  // `checkPairs` covers weights.
   if (weights !== undefined) return;
   for (const size of [3, SIZE - 1]) {
     const counts = new Map(candidates.map((peer) => [peer, 0]));
     for (let i = 0; i < DRAWS; i++) tally(counts, sampler.sample(size, NO_PEER, rng));
-    // Without repetition they vary less than single draws do.
+    // Sampling without replacement makes the counts vary less than those of single draws.
     const spread = (SIZE - size) / (SIZE - 1);
     expectFair(
       `samples of ${size}`,

@@ -29,7 +29,7 @@ export class EffectsCheck {
   readonly #wire: TenantWire;
   readonly #peers: Peers;
   readonly #trial: TenantTrial;
-  /** Numbers that streams were dialed with. */
+  /** The exchange ids with which the tenant has dialed streams. */
   readonly dialed: Set<ExchangeId> = new Set<ExchangeId>();
 
   constructor(wire: TenantWire, peers: Peers, trial: TenantTrial) {
@@ -40,7 +40,7 @@ export class EffectsCheck {
 
   /**
    * Returns whether a node can perform the effect.
-   * @param isLate whether a late timeout has caused it
+   * @param isLate whether a late timeout caused the effect
    */
   check(effect: TenantEffect, isLate: boolean): boolean {
     const needsPeer = "peer" in effect && NEED_A_PEER.has(effect.type);

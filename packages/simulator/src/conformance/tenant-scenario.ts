@@ -1,14 +1,14 @@
 /**
- * The scenario that every tenant under test runs in: a small cluster in virtual time, with all
- * that can go wrong.
+ * The scenario in which every tenant under test runs: a small cluster in virtual time, with a
+ * crash, a partition and a pause.
  *
  *     0 s   a, b, c, d, e run the protocol; f is a member that does not
- *     3 s   e crashes, and is back at 6 s, at another address
- *     8 s   a, b and c, d, e, f cannot reach each other, until 10 s
- *     11 s  c stands still, cut off from all, until 15 s
+ *     3 s   e crashes, and restarts at 6 s at another address
+ *     8 s   a, b are partitioned from c, d, e, f until 10 s
+ *     11 s  c is paused and isolated until 15 s
  *     18 s  the end
  *
- * Everything comes from a seed, so that each scenario can be repeated.
+ * All random choices come from a fixed seed, so that each scenario is repeatable.
  * @module
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -52,9 +52,9 @@ export interface TenantScenarioOptions extends Pick<
   TenantTrialOptions,
   "earlyTimeouts" | "failures" | "reads" | "freezes" | "poisons"
 > {
-  /** How datagrams travel. @default "bytes" */
+  /** How datagrams are transported. @default "bytes" */
   readonly wire?: WireMode;
-  /** Writes all nodes out and reads them back, one time in so many steps. @default never */
+  /** Saves and restores all nodes, on average once in this many steps. @default never */
   readonly renewals?: number;
   /** Called every 100 ms. */
   readonly disturb?: (scenario: TenantScenario) => void;
@@ -63,9 +63,9 @@ export interface TenantScenarioOptions extends Pick<
 const RUNNERS = ["a", "b", "c", "d", "e"];
 const BYSTANDER = "f";
 const NEW_HOME = "10.0.9.9:7946" as Address;
-/** Any seed will do. A fixed one makes a failure repeatable. */
+/** The seed is arbitrary, but fixed so that a failure is repeatable. */
 const SEED = 7;
-/** A packet of 1,400 bytes, less room for its envelope. */
+/** The size of a 1,400-byte packet, minus an allowance for its envelope. */
 const DATAGRAM_BYTES = 1300;
 const TICK_MS = 100;
 const END_MS = 18_000;
@@ -109,7 +109,7 @@ export class TenantScenario {
     });
   }
 
-  /** Runs it to its end. Throws what a tenant throws. */
+  /** Runs the scenario to its end. An exception from a tenant propagates to the caller. */
   play(): this {
     const { cluster } = this;
     const { world } = cluster;
@@ -156,7 +156,7 @@ export class TenantScenario {
     return this;
   }
 
-  /** One of those under test. */
+  /** One of the tenants under test. */
   get tenant(): Tenant {
     return this.#spies.values().next().value as Tenant;
   }
@@ -166,7 +166,7 @@ export class TenantScenario {
     return this.#spies.get(node)?.state ?? "";
   }
 
-  /** One command of the application, to one running node. */
+  /** Sends one application command to a random node, if that node is running. */
   #tick(): void {
     const { world } = this.cluster;
     const node = RUNNERS[this.#rng.below(RUNNERS.length)] as string;
@@ -182,7 +182,7 @@ export class TenantScenario {
     const { renewals } = this.#options;
     if (renewals === undefined) return world.run(TICK_MS);
     world.runUntil(() => {
-      // As if it had been in a file.
+      // Convert the saved state to text and back, as if it had been stored in a file.
       if (this.trial.happens(renewals))
         world.renew((saved) => readPlain(writePlain(saved)) as typeof saved);
       return false;

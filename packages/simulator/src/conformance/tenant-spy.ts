@@ -1,11 +1,13 @@
 /**
- * Wraps the tenant under test: passes inputs and effects on, and records violations of the contract.
+ * Wraps the tenant under test. The spy forwards inputs and effects, and records violations of the
+ * contract.
  *
  *     node ── input ──▶ spy ── input ──▶ tenant
  *      ▲                │ ▲                │
  *      └─── effects ────┘ └─── effects ────┘
  *
- * Effects return nothing: so the spy can collect those of an input, and pass them on when the tenant has returned.
+ * Effects have no return values, so the spy can collect the effects of an input and forward them
+ * after the tenant has returned.
  * @module
  */
 import {
@@ -36,15 +38,21 @@ import { StreamTurns } from "./tenant-streams.ts";
 import type { TenantTrial } from "./tenant-trial.ts";
 
 /**
- * A timeout that comes so much later is late: the node was paused. A quarter of the pause in the
- * scenario.
+ * A timeout that arrives this long after its deadline counts as late, which means that the node was
+ * paused. The value is a quarter of the pause in the scenario.
  */
 const LATE_MS = 1000;
-/** Timeouts at one instant after which a deadline is stuck. As in the simulator's `DeadlineTimer`. */
+/**
+ * After this many timeouts at the same instant, the deadline counts as stuck, as in the simulator's
+ * `DeadlineTimer`.
+ */
 const MAX_TIMEOUTS_AT_ONCE = 1000;
-/** September 2001 on the wall clock, and over 30 years on the clock of a node. */
+/**
+ * A deadline above this value must come from the wall clock. It is September 2001 as a Unix time,
+ * but over 30 years on a node's clock.
+ */
 const WALL_CLOCK_MS = 1e12;
-/** What received bytes are overwritten with. */
+/** The value with which received bytes are overwritten. */
 const POISON = 0xa5;
 
 export const STUCK_DEADLINE = "`deadline` stays in the past, so the node is never idle";
@@ -55,7 +63,7 @@ export class TenantSpy implements Tenant {
   readonly #node: string;
   readonly #trial: TenantTrial;
   private readonly check: EffectsCheck;
-  /** Streams that the trial has broken. */
+  /** The streams into which the trial has injected a failure. */
   private readonly broken = new Set<ExchangeId>();
   private readonly turns = new StreamTurns();
   #timeoutsAtOnce = 0;
@@ -98,7 +106,10 @@ export class TenantSpy implements Tenant {
     }
   }
 
-  /** The tenant is saved by its own methods, which are under test. It may be an object literal. */
+  /**
+   * Saves the tenant with its own method, because that method is under test and the tenant may be
+   * an object literal.
+   */
   save(): Saved {
     return [needed(this.#tenant, "save").call(this.#tenant), saveState(this)];
   }
@@ -109,7 +120,10 @@ export class TenantSpy implements Tenant {
     restoreState(this, own);
   }
 
-  /** An input about a stream; or in its place the notification that the stream has failed. */
+  /**
+   * Forwards a stream input to the tenant, or sometimes replaces the input with a failure of the
+   * stream.
+   */
   #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: SessionEffects): void {
     const { exchange, type } = input;
     if (this.broken.has(exchange)) return;
@@ -169,7 +183,10 @@ export class TenantSpy implements Tenant {
     );
   }
 
-  /** Received bytes are the tenant's only while it handles them. */
+  /**
+   * Passes an input to `use`. The tenant may use received bytes only while it handles them, so the
+   * spy can overwrite them afterwards.
+   */
   #lend(input: TenantInput, use: (lent: TenantInput) => void): void {
     const { freezes, poisons } = this.#trial.options;
     if (input.type === "message" && freezes === true) freeze(input.message);

@@ -1,8 +1,8 @@
 /**
- * Which side may write next on each stream of a tenant.
+ * Tracks, for each stream of a tenant, whether it is the tenant's turn to act.
  *
- * A stream on which nothing moves is given up after a while. That is the network's fault, unless
- * the tenant had to write, finish or abort, and did not.
+ * An idle stream eventually times out. The network is to blame for that, unless the tenant should
+ * have written, finished or aborted and did not.
  * @module
  */
 import type {
@@ -12,9 +12,9 @@ import type {
 } from "../../../hearsay/src/core/kernel/index.ts";
 
 export class StreamTurns {
-  /** Streams that wait for the tenant. */
+  /** The streams that are waiting for the tenant. */
   private readonly due = new Set<ExchangeId>();
-  /** Streams whose own side has ended, but not the other one. */
+  /** The streams that the tenant has finished, but the peer has not. */
   private readonly finished = new Set<ExchangeId>();
 
   /** Whether the stream waits for the tenant. */

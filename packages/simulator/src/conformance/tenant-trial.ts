@@ -1,5 +1,6 @@
 /**
- * The faults that one run of the tenant suite injects, and the violations that it finds. The spies of all nodes share it.
+ * The faults that one run of the tenant suite injects, and the violations that it finds. The spies
+ * of all nodes share it.
  * @module
  */
 import type {
@@ -10,7 +11,7 @@ import type {
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { Diagnosis } from "./diagnosis.ts";
 
-/** What spies see in any scenario. */
+/** The rules that the spies check in every scenario. */
 export type Rule =
   | "messages"
   | "datagramSize"
@@ -24,23 +25,23 @@ export type Rule =
   | "exchanges";
 
 export interface TenantTrialOptions {
-  /** Draws the events of a trial. */
+  /** The random source that decides when faults are injected. */
   readonly rng: Rng;
-  /** The largest message that fits into a datagram. */
+  /** The size of the largest message that fits into a datagram. */
   readonly datagramBytes: number;
   /** Whether an event says that a peer has failed. */
   readonly blames: (event: NodeEvent) => boolean;
   /** The member that does not run the protocol. */
   readonly bystander: string;
-  /** Delivers early timeouts, one in so many inputs. @default none */
+  /** Delivers an early timeout after one in this many inputs. @default none */
   readonly earlyTimeouts?: number;
-  /** Lets streams fail, one in so many inputs about them. @default none */
+  /** Fails a stream at one in this many stream inputs. @default none */
   readonly failures?: number;
-  /** Whether each message is written and read again, and kept as a sample. @default false */
+  /** Whether each message is encoded, decoded again, and kept as a sample. @default false */
   readonly reads?: boolean;
-  /** Whether messages are frozen, so that a change to one throws. @default false */
+  /** Whether messages are frozen, so that modifying a message throws. @default false */
   readonly freezes?: boolean;
-  /** Whether received chunks are overwritten when the tenant has returned. @default false */
+  /** Whether received chunks are overwritten after the tenant has returned. @default false */
   readonly poisons?: boolean;
 }
 
@@ -50,11 +51,20 @@ export interface Sample {
   readonly bytes: Uint8Array;
 }
 
-/** Enough to meet the rare fields of a message, and few enough to try all. */
+/**
+ * The number is large enough to cover the rare fields of a message type, and small enough that all
+ * samples can be tried.
+ */
 const SAMPLES_PER_TYPE = 40;
-/** Far more than an update needs to reach all nodes. A lost packet would often end a longer chain. */
+/**
+ * The limit on the length of a chain of replies. It is far more than an update needs to reach all
+ * nodes, and a longer chain would often be ended by a lost packet.
+ */
 const MAX_ANSWERS = 50;
-/** A hundred times the injected flood. Replies that multiply would otherwise exhaust the memory. */
+/**
+ * The limit is a hundred times the injected flood. Without it, replies that multiply would exhaust
+ * the memory.
+ */
 const MAX_REPLIES_PER_TICK = 10_000;
 const SHOWN_LETTERS = 400;
 
@@ -63,23 +73,26 @@ export class TenantTrial {
   /** Each effect with its input, in order. */
   readonly log: string[] = [];
   readonly samples: Sample[] = [];
-  /** The replies of all nodes in the current tick of the scenario. */
+  /** The number of replies that all nodes have sent in the current tick of the scenario. */
   replies = 0;
   readonly #breaches = new Map<Rule, string>();
   readonly #sampled = new Map<string, number>();
-  /** How many messages in a row each was caused by; known where messages travel as objects. */
+  /**
+   * For each message, the length of the chain of messages that caused it. It is known only if
+   * messages are transported as objects.
+   */
   readonly #causes = new WeakMap<Message, number>();
 
   constructor(options: TenantTrialOptions) {
     this.options = options;
   }
 
-  /** Yes, one time in `odds`. */
+  /** Returns true with a probability of 1 in `odds`. */
   happens(odds: number | undefined): boolean {
     return odds !== undefined && this.options.rng.below(odds) === 0;
   }
 
-  /** Notes the first breach of each rule. */
+  /** Records a violation, if it is the first violation of its rule. */
   breach(rule: Rule, what: string): void {
     if (!this.#breaches.has(rule)) this.#breaches.set(rule, what);
   }
@@ -88,7 +101,7 @@ export class TenantTrial {
     return this.#breaches.has(rule);
   }
 
-  /** Throws the first breach of one of these rules. */
+  /** Throws the first recorded violation of these rules, if there is one. */
   expectNone(...rules: readonly Rule[]): void {
     for (const rule of rules) {
       const what = this.#breaches.get(rule);
@@ -108,7 +121,10 @@ export class TenantTrial {
     }
   }
 
-  /** Notes that a message was sent while another one was handled, or none. */
+  /**
+   * Records that a message was sent. `cause` is the message that was being handled at the time, if
+   * any.
+   */
   answer(message: Message, cause: Message | undefined): void {
     if (cause !== undefined && ++this.replies > MAX_REPLIES_PER_TICK) {
       throw new Diagnosis(

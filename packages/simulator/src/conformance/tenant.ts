@@ -1,10 +1,10 @@
 /**
  * The conformance suite for tenants, the protocols that run in a node.
  *
- * Each case runs the protocol in a small cluster in virtual time, in which nodes crash, come back, stand still and
- * lose sight of each other; nearly every case then adds one more difficulty. The suite knows no test runner: each case
- * is a name and a function that throws when the protocol breaks the rule. All is drawn from a seed, so that a verdict
- * never changes.
+ * Each case runs the protocol in a small cluster in virtual time, in which nodes crash, restart,
+ * pause and are partitioned. Nearly every case adds one further fault. The suite needs no test
+ * runner: each case is a name and a function that throws if the protocol breaks the rule. All
+ * random choices come from fixed seeds, so the results never change.
  *
  * @example
  * const subject = { make: ({ name, peers, sampler }) => new MyProtocol(name, peers, sampler) };
@@ -30,7 +30,10 @@ export interface TenantCase {
   run(): void;
 }
 
-/** Far above the state for six nodes, and below what the flood leaves without a limit. */
+/**
+ * The default limit is far above the state for six nodes, but below the size that unbounded state
+ * reaches during the flood.
+ */
 const MAX_STATE_BYTES = 1 << 18;
 
 const UNBOUNDED = "each name from the network gets an entry";
@@ -39,7 +42,7 @@ const MISREAD =
 const TRUSTING = "a value from the network is trusted";
 const NOT_DETERMINISTIC = "`Date.now()`, `Math.random()`, or a variable that all nodes share";
 
-/** The mistakes behind effects that would throw in a node. The suite skips such effects. */
+/** The usual causes of effects that would throw in a real node. The suite skips such effects. */
 const SKIPPED = {
   peers: "a peer is still in a list after `peerDown`",
   unknownPeers:
@@ -127,7 +130,8 @@ export function tenantConformance<C extends Command>(
 }
 
 /**
- * Datagrams that come to one node every 100 ms. Enough to find a leak, and the suite stays fast.
+ * The numbers of datagrams that are injected into one node every 100 ms. They are enough to find a
+ * leak, and keep the suite fast.
  */
 const DAMAGED = 10;
 const FLOOD = 100;
@@ -142,7 +146,8 @@ class TenantChecks {
   }
 
   play(options: TenantScenarioOptions): TenantScenario {
-    // First, so that a failure without any added difficulty is not blamed on the difficulty.
+    // Run the plain scenario first, so that a failure that also occurs there is not blamed on the
+    // added fault.
     const plain = this.#plainScenario.trial;
     const scenario = new TenantScenario(this.#subject, options).play();
     for (const rule of ["peers", "unknownPeers"] as const) {
@@ -152,20 +157,21 @@ class TenantChecks {
     return scenario;
   }
 
-  /** In the scenario without a further difficulty. */
+  /** Asserts that the plain scenario, which has no added fault, does not violate the rule. */
   expectNone(rule: Rule): void {
     this.#plainScenario.trial.expectNone(rule);
   }
 
-  /** That a difficulty changes nothing. */
+  /** Asserts that the tenant behaves the same with these options as in the plain scenario. */
   expectSame(options: TenantScenarioOptions): void {
     const { trial } = this.play(options);
     try {
       this.#plainScenario.trial.expectSame(trial);
     } catch (error) {
-      // The difficulty is only to blame if two runs without it are equal.
+      // The options are to blame only if two runs without them are identical.
       withHint(NOT_DETERMINISTIC, () => this.checkDeterminism());
-      // Objects keep the values that the codec changes.
+      // Transporting messages as objects preserves values that the codec would change, so check the
+      // codec first.
       if (options.wire === "objects") withHint(MISREAD, () => this.expectNone("messages"));
       throw error;
     }
@@ -220,8 +226,8 @@ class TenantChecks {
   }
 
   /**
-   * Runs a scenario in which one node gets changed copies of real messages, from members and from
-   * unknown peers.
+   * Runs a scenario in which one node receives mutated copies of real messages, from a member and
+   * from an unknown peer.
    */
   #inject(
     count: number,
@@ -244,7 +250,8 @@ class TenantChecks {
   }
 
   get #plainScenario(): TenantScenario {
-    // All cases share this scenario, so its failure is unrelated to the case that happens to run it.
+    // All cases share this scenario, so its failure is unrelated to the case that happens to run
+    // it.
     this.#plain ??= withHint(undefined, () =>
       new TenantScenario(this.#subject, { reads: true }).play(),
     );
@@ -253,5 +260,5 @@ class TenantChecks {
 }
 
 const VICTIM = "a";
-/** No member lives there. */
+/** No member has this address. */
 const UNKNOWN_PEER = "10.9.9.9:7946" as Address;

@@ -1,5 +1,5 @@
 /**
- * The rules of datagrams, one case each.
+ * The rules for datagrams, with one test case per rule.
  * @module
  */
 import { addressPort, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
@@ -23,7 +23,7 @@ import type { DatagramTransport } from "../../../hearsay/src/runtime/host/transp
 type DatagramFixture = TransportFixture<DatagramTransport>;
 type DatagramEndpoint = BoundTransport<DatagramTransport>;
 
-/** UDP's over IPv4. */
+/** The maximum payload of a UDP datagram over IPv4. */
 const USUAL_MAX_BYTES = 65_507;
 
 export function datagramCases(
@@ -181,7 +181,8 @@ async function nothingInsideSend(fixture: DatagramFixture): Promise<void> {
 async function toNobody(fixture: DatagramFixture): Promise<void> {
   const a = await fixture.endpoint();
   const b = await fixture.endpoint();
-  // Chosen last, because the system could give a closed port to one of the endpoints.
+  // Choose the closed port last, because the operating system could otherwise reassign it to one of
+  // the endpoints.
   const nobody = await fixture.closedPort();
   for (let i = 0; i < 5; i++) a.transport.send(nobody, pattern(40));
   await fixture.watch();
@@ -251,7 +252,7 @@ async function inUse(fixture: DatagramFixture): Promise<void> {
   await deliver(fixture, b, successor, pattern(71));
 }
 
-/** Sends until it has arrived: datagrams may be lost. */
+/** Resends the datagram until it arrives, because datagrams may be lost. */
 async function deliver(
   fixture: DatagramFixture,
   from: DatagramEndpoint,

@@ -1,6 +1,6 @@
 /**
- * The setting of one conformance case: transports that are closed afterwards, and listeners that
- * record their calls.
+ * The fixture of one conformance case. It provides transports that are closed after the case, and
+ * listeners that record their calls.
  * @module
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -35,14 +35,20 @@ export interface TransportCase {
   run(): Promise<void>;
 }
 
-/** How long something may take that must happen. Only a failure waits so long. */
+/** The timeout for something that must happen. Only a failing case waits this long. */
 const TIMEOUT_MS = 10_000;
-/** How long to watch that something does not happen. Far above the latency of loopback. */
+/**
+ * How long to wait before concluding that something does not happen. The time is far above the
+ * loopback latency.
+ */
 const WATCH_MS = 60;
-/** A datagram may be lost: it is sent again after this. Many tries fit into the timeout. */
+/**
+ * The interval at which a datagram is resent, because it may be lost. Many attempts fit into the
+ * timeout.
+ */
 const RESEND_MS = 200;
 
-/** What every transport has, whichever halves it is made of. */
+/** The methods that datagram transports and stream transports have in common. */
 export interface Closable {
   bind(listener: TransportListener): Promise<Address>;
   close(): Promise<void>;
@@ -80,19 +86,19 @@ export class TransportFixture<T extends Closable> {
     return endpoint;
   }
 
-  /** A closed port on a running machine. */
+  /** Returns the address of a closed port on a running machine. */
   async closedPort(): Promise<Address> {
     const { transport, address } = await this.endpoint();
     await transport.close();
     return address;
   }
 
-  /** Long enough to see what should not come. */
+  /** Waits long enough for any unexpected event to arrive. */
   watch(): Promise<void> {
     return this.#subject.pause(WATCH_MS);
   }
 
-  /** Waits until `happened` is true, doing `again` meanwhile every now and then. */
+  /** Waits until `happened` returns true, and calls `again` periodically in the meantime. */
   async until(what: string, happened: () => boolean, again?: () => void): Promise<void> {
     let sinceAgain = 0;
     for (let waited = 0; !happened();) {
@@ -119,7 +125,7 @@ export class TransportFixture<T extends Closable> {
   }
 }
 
-/** A case that gets a fixture and leaves nothing open. */
+/** Creates a test case that receives a fixture and closes the fixture's transports afterwards. */
 export function fixtureCase<T extends Closable>(
   subject: TransportSubject<T>,
   name: string,
@@ -138,25 +144,27 @@ export function fixtureCase<T extends Closable>(
   };
 }
 
-/** For a `bind` that must be refused, so that its listener does not matter. */
+/** Calls `bind` with a throwaway listener, for cases in which `bind` must be refused. */
 export function bindIgnoring(transport: Closable): Promise<Address> {
   return transport.bind(new TransportRecorder());
 }
 
-/** Listens to one transport. */
+/** Records the listener calls of one transport. */
 export class TransportRecorder implements TransportListener {
   readonly datagrams: { readonly from: Address; readonly bytes: Uint8Array }[] = [];
   readonly accepted: StreamRecorder[] = [];
   readonly troubles: Error[] = [];
   /** Set by the fixture when `bind` has resolved. */
   bound = false;
-  /** Calls at a time when none may come, with that time. */
+  /**
+   * The listener calls that came when none was allowed, each with a description of when it came.
+   */
   readonly tooEarly: string[] = [];
-  /** Set while a method of the transport is on the stack. */
+  /** The name of the transport's method that is currently on the stack, if any. */
   insideCall: string | undefined;
-  /** Runs inside `accept`. */
+  /** A hook that runs inside `accept`. */
   onAccept: (recorder: StreamRecorder) => void = () => {};
-  /** Runs inside `datagram`, after it was written down. */
+  /** A hook that runs inside `datagram`, after the datagram has been recorded. */
   onDatagram: (bytes: Uint8Array) => void = () => {};
   /** The streams that this transport has opened. */
   readonly dialed: StreamRecorder[] = [];
@@ -199,12 +207,15 @@ export class TransportRecorder implements TransportListener {
   }
 }
 
-/** Listens to one stream. */
+/** Records the listener calls of one stream. */
 export class StreamRecorder implements StreamListener {
-  /** Where an accepted stream came from. */
+  /** The remote address of an accepted stream. */
   readonly from: Address | undefined;
   stream: TransportStream | undefined;
-  /** In order: `opened`, `chunk`, `writable`, `ended`, `failed:reason`; neighbours that are equal once. */
+  /**
+   * The calls in order, as `opened`, `chunk`, `writable`, `ended` or `failed:reason`. Consecutive
+   * `chunk` or `writable` calls are recorded once.
+   */
   readonly heard: string[] = [];
   readonly #chunks: Uint8Array[] = [];
   received = 0;
@@ -212,7 +223,7 @@ export class StreamRecorder implements StreamListener {
   calls = 0;
   insideCall: string | undefined;
   readonly tooEarly: string[] = [];
-  /** Runs inside each callback, after it was written down. */
+  /** A hook that runs inside each callback, after the call has been recorded. */
   on: (event: string) => void = () => {};
   onChunk: (bytes: Uint8Array) => void = () => {};
 
@@ -232,7 +243,7 @@ export class StreamRecorder implements StreamListener {
     return this.heard.filter((event) => event.startsWith("failed")).length;
   }
 
-  /** All bytes so far. */
+  /** All bytes received so far. */
   get bytes(): Uint8Array {
     const all = new Uint8Array(this.received);
     let at = 0;
@@ -276,7 +287,9 @@ export class StreamRecorder implements StreamListener {
   }
 }
 
-/** Bytes that show their offset: no two positions look alike for long. */
+/**
+ * Returns test bytes that depend on their offset, so that shifted or reordered data is detected.
+ */
 export function pattern(length: number, seed = 0): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let i = 0; i < length; i++) bytes[i] = (i * 31 + (i >>> 8) * 7 + seed * 101) & 0xff;
@@ -299,7 +312,7 @@ export function expectThat(holds: boolean, otherwise: string): void {
   if (!holds) throw new Error(otherwise);
 }
 
-/** Rejects with this code, and with nothing else. */
+/** Asserts that the promise rejects with a `HearsayError` that has this code. */
 export async function expectRejection(
   what: string,
   promise: Promise<unknown>,

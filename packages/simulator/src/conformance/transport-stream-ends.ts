@@ -1,5 +1,6 @@
 /**
- * How streams and their transport end: refusals, aborts, `close`, and calls that come too late.
+ * The test cases for how streams and their transport end: refusals, aborts, `close`, and calls that
+ * come too late.
  * @module
  */
 import {

@@ -1,5 +1,5 @@
 /**
- * Two transports with a stream between them, for the rules of streams.
+ * Helpers that connect two transports with a stream, for the test cases of streams.
  * @module
  */
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
@@ -10,10 +10,13 @@ import type { TransportFixture, BoundTransport } from "./transport-fixture.ts";
 export type StreamFixture = TransportFixture<StreamTransport>;
 export type StreamEndpoint = BoundTransport<StreamTransport>;
 
-/** More than the buffers of a connection take: Linux' send buffer has at most 4 MiB by default. */
+/**
+ * This size exceeds the buffers of a connection: by default, a Linux send buffer holds at most 4
+ * MiB.
+ */
 export const LARGE_BYTES: number = 8 << 20;
 
-/** Two endpoints with a stream from `a` to `b`, opened and accepted. */
+/** Creates two endpoints with a stream from `a` to `b` that has been opened and accepted. */
 export async function connected(
   fixture: StreamFixture,
   onAccept: (far: StreamRecorder) => void = () => {},

@@ -1,5 +1,5 @@
 /**
- * The rules of streams, one case each.
+ * The rules for streams, with one test case per rule.
  * @module
  */
 import { addressPort, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
@@ -29,7 +29,10 @@ import { connected, dial, LARGE_BYTES } from "./transport-stream-fixture.ts";
 import type { StreamFixture } from "./transport-stream-fixture.ts";
 import type { StreamTransport } from "../../../hearsay/src/runtime/host/transport.ts";
 
-/** Enough to interleave, and far below a system's limit of open files. */
+/**
+ * The number of concurrent streams. It is enough for them to interleave, and far below a system's
+ * limit on open files.
+ */
 const MANY = 50;
 
 export function streamCases(subject: TransportSubject<StreamTransport>): readonly TransportCase[] {
@@ -102,7 +105,8 @@ async function halfCloseAndReply(fixture: StreamFixture): Promise<void> {
   near.stream?.finish();
   await fixture.until("the request's end", () => far.ends > 0);
   expectBytes("request", far.bytes, pattern(2_000, 1));
-  // Our side has ended, theirs has not: it may take its time.
+  // The stream is half-closed: the dialer has finished, and the acceptor may take its time to
+  // reply.
   await fixture.watch();
   expectThat(near.ends === 0, "the dialer received an end that was not sent");
   far.stream?.write(pattern(3_000, 2));
