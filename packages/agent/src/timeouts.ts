@@ -1,10 +1,13 @@
 /**
- * Deadlines for `waitFor` and `within`, on the timers of the process.
+ * Deadlines for `waitFor` and `within` that use the real timers of the process.
  * @module
  */
 import type { Instant, WaitDeadline } from "hearsay/kernel";
 
-/** A deadline `ms` from now. Its timer does not keep the process alive: the awaited connection or child process does. */
+/**
+ * A deadline `ms` from now. Its timer does not keep the process alive: the awaited connection or
+ * child process does.
+ */
 export function deadlineIn<T>(ms: number, onTimeout: () => T): WaitDeadline<T> {
   const wake = (_: Instant, callback: () => void): (() => void) => {
     const timer = setTimeout(callback, ms).unref();

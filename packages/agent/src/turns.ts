@@ -1,10 +1,12 @@
 /**
- * The clients' share of the event loop. HTTP and RPC together get one slice of each turn; probes and timers get the rest.
+ * Limits the clients' share of the event loop. HTTP and RPC clients together get one time slice in
+ * each event-loop iteration. Probes and timers get the rest.
  *
- *     if (isTurnOver()) await nextTurn();     before each step of bounded work
- *     await nextTurn();                       the same, behind all steps that wait
+ *     if (isTurnOver()) await nextTurn();     call before each step of bounded work
+ *     await nextTurn();                       the same, but queues behind all waiting steps
  *
- * Steps that wait go on in the order in which they came. So a turn is as short with hundreds of clients as with one.
+ * Waiting steps resume in the order in which they were queued. An iteration is therefore as short
+ * with hundreds of clients as with one.
  * @module
  */
 import { nextTick } from "node:process";
@@ -22,14 +24,23 @@ const MAX_SLICE_MS = 2;
  */
 export const MAX_STEPS_PER_TURN = 128;
 
-/** The event loop is one for the process, and so is its slice. */
+/**
+ * The time at which the current slice ends. The process has one event loop, so the slice is global
+ * too.
+ */
 let endsAt: number | undefined;
-/** Whether the slice began after this turn's reading of the sockets, so that the next slice is a whole turn away. */
+/**
+ * Whether the slice began after this iteration polled the sockets, so that the next slice is a
+ * whole iteration away.
+ */
 let isLateInTurn = false;
 let steps = 0;
 const waiting: (() => void)[] = [];
 
-/** Whether the next step must wait. The first call of a turn begins the slice. */
+/**
+ * Returns whether the next step must wait. The first call in an event-loop iteration starts the
+ * slice.
+ */
 export function isTurnOver(): boolean {
   if (endsAt !== undefined) return performance.now() >= endsAt;
   endsAt = performance.now() + MAX_SLICE_MS;
@@ -43,14 +54,18 @@ export function nextTurn(): Promise<void> {
   return new Promise((resolve) => waiting.push(resolve));
 }
 
-/** For the step after a long one of the node. Its time is not in the slice, so timers and sockets come first. */
+/**
+ * Waits for a later event-loop iteration. Use it after a long operation of the node: that time is
+ * not counted in the slice, so timers and sockets must run first.
+ */
 export async function laterTurn(): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve));
   await nextTurn();
 }
 
 function beginTurn(): void {
-  // A slice that a socket has begun gets here in the same turn. A second one would double that turn.
+  // A slice that began in a socket callback reaches this point in the same iteration. Starting a
+  // second slice here would double the length of that iteration.
   if (!isLateInTurn && isTurnOver()) {
     isLateInTurn = true;
     return void setImmediate(beginTurn);
@@ -64,6 +79,7 @@ function beginTurn(): void {
 function releaseNext(): void {
   if (waiting.length === 0 || isTurnOver() || steps++ === MAX_STEPS_PER_TURN) return;
   waiting.shift()?.();
-  // A tick that a microtask asks for comes after all microtasks, so the clock is read after the step.
+  // A `nextTick` callback that a microtask schedules runs after all microtasks, so the clock is
+  // read after the step has run.
   queueMicrotask(() => nextTick(releaseNext));
 }

@@ -1,7 +1,9 @@
 /**
- * The commands of the laboratory. `hearsay`, of the package `@hearsay/agent`, finds them here.
+ * The commands of `@hearsay/lab`. The `hearsay` executable, which is part of `@hearsay/agent`,
+ * loads them from this module.
  *
- *     hearsay sim …  ──▶ runCommand ──▶ commands/sim.ts declares it ──▶ sim/ and measure/ are loaded and run it
+ *     hearsay sim … ──▶ runCommand ──▶ commands/sim.ts ──▶ sim/ and measure/
+ *                                      declares it         are loaded on demand, and run it
  *
  * @module
  */
@@ -27,7 +29,7 @@ export interface Output {
   readonly columns?: number | undefined;
 }
 
-/** A command and its options as data, for shell completion. */
+/** A description of a command and its options, for shell completion. */
 export interface CommandTree {
   readonly name: string;
   readonly description: string;
@@ -35,12 +37,12 @@ export interface CommandTree {
     readonly flags: readonly string[];
     readonly description: string;
     /**
-     * The option's value: a list of choices, `file`, `directory` or `text`. `undefined` if the
-     * option takes no value.
+     * The kind of value that the option takes: a list of choices, `file`, `directory` or `text`. It
+     * is `undefined` if the option takes no value.
      */
     readonly value: readonly string[] | "file" | "directory" | "text" | undefined;
   }[];
-  /** Whether an operand is a file. */
+  /** Whether the command takes a file as an argument. */
   readonly takesFile: boolean;
   readonly commands: readonly CommandTree[];
 }
@@ -54,7 +56,7 @@ export function runCommand(args: readonly string[], streams: Streams): Promise<n
   return runProgram(args, streams, (program, end) => declare(program, streams, end));
 }
 
-/** All commands that `runCommand` runs. */
+/** Describes all the commands that `runCommand` can run. */
 export function commandTrees(streams: Streams): readonly CommandTree[] {
   const program = new Command("hearsay").enablePositionalOptions();
   declare(program, streams, () => {});

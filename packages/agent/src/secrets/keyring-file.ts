@@ -1,12 +1,12 @@
 /**
- * Keys in files: the keyring, which the agent keeps up to date, and plain lists of keys, which it
- * only reads.
+ * Files that contain keys: the keyring, which the agent keeps up to date, and plain key lists,
+ * which the agent only reads.
  *
- *     ["bmV3…", "b2xk…"]      a keyring, as Serf writes it: the primary first
- *     bmV3…                   a list: one key a line, the primary first, "#" begins a comment
- *     b2xk…
+ *     ["bmV3…", "b2xk…"]      a keyring, as Serf writes it, with the primary key first
+ *     bmV3…                   a list, with one key per line and the primary key first;
+ *     b2xk…                   "#" starts a comment
  *
- * Errors never contain text of the file.
+ * Error messages never quote the contents of the file.
  * @module
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
@@ -24,7 +24,8 @@ const keyringSchema = z.array(z.string().refine(isKey)).min(1).max(MAX_KEYS);
 export interface KeyFile {
   readonly keys: readonly string[];
   /**
-   * Whether other users than its owner can read it; never on Windows, whose modes do not show that.
+   * Whether users other than the owner can read the file. It is always false on Windows, where file
+   * modes do not show this.
    */
   readonly isExposed: boolean;
 }
@@ -62,14 +63,15 @@ function keysIn(file: string, text: string): string[] {
 }
 
 /**
- * An empty file beside a keyring whose keys come from options and have not decrypted a packet yet.
- * They may be wrong, so at the next start, keys in the options replace them.
+ * Whether the keyring is marked as untried: its keys came from options and have not decrypted a
+ * packet yet. The mark is an empty file next to the keyring. Untried keys may be wrong, so the keys
+ * in the options replace them at the next start.
  */
 export function isUntried(file: string): boolean {
   return existsSync(untriedMark(file));
 }
 
-/** @throws the errors of the file system */
+/** @throws any file system error */
 export function setUntried(file: string, on: boolean): void {
   if (on) writeFileSync(untriedMark(file), "", { mode: OWNER_ONLY });
   else rmSync(untriedMark(file), { force: true });
@@ -80,8 +82,8 @@ function untriedMark(file: string): string {
 }
 
 /**
- * Replaces the file as a whole where that is possible, readable by its owner alone.
- * @throws the errors of the file system
+ * Writes the keyring, atomically where possible. Only the owner can read the file.
+ * @throws any file system error
  */
 export function writeKeyring(file: string, keys: readonly string[]): void {
   replaceFile(file, `${JSON.stringify(keys, undefined, 2)}\n`);

@@ -1,5 +1,6 @@
 /**
- * The secret from which a cluster derives its key, in the same form that programs use.
+ * Reads the secret from which a cluster derives its key. The secret has the same form as in
+ * programs that use the library.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -13,11 +14,14 @@ export interface SecretSettings {
 
 export interface SecretSource {
   readonly secret: string | false | undefined;
-  /** A warning for the operator; never contains a secret. */
+  /** Warnings for the operator. They never contain the secret. */
   readonly warnings: readonly string[];
 }
 
-/** The text goes before the file, as in a program. @throws UsageError */
+/**
+ * Reads the secret. `secret` takes precedence over `secretFile`, as it does in the library.
+ * @throws UsageError
+ */
 export function readSecret({ secret, secretFile }: SecretSettings): SecretSource {
   if (secret !== undefined || secretFile === undefined) {
     return { secret: secret === "false" ? false : secret, warnings: [] };

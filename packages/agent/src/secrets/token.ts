@@ -1,12 +1,12 @@
 /**
- * The secret of an API on a network with untrusted users.
+ * The token that protects the HTTP API on a network with untrusted users.
  * @module
  */
 import { parsePasted } from "../files/pasted-text.ts";
 import { exposure, readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
 
-/** The rule for tokens. Errors show it, and never the token. */
+/** The description of a valid token. Error messages show this description, and never the token. */
 export const TOKEN_RULE = "16 to 256 printable ASCII characters, without spaces";
 
 export interface TokenSettings {
@@ -16,7 +16,7 @@ export interface TokenSettings {
 
 export interface TokenSource {
   readonly token: string | undefined;
-  /** A warning for the operator; never contains a token. */
+  /** Warnings for the operator. They never contain the token. */
   readonly warnings: readonly string[];
 }
 
@@ -24,7 +24,10 @@ export function isToken(text: string): boolean {
   return /^[\x21-\x7E]{16,256}$/u.test(text);
 }
 
-/** A key of Serf's RPC may be any text, and a header takes only visible ASCII: other bytes are written as in a URL. */
+/**
+ * Converts a Serf RPC key to a bearer token. The key may be any string, but an HTTP header allows
+ * only visible ASCII, so all other bytes are percent-encoded as in a URL.
+ */
 export function bearerOf(key: string): string {
   return key.replaceAll(/[^\x21-\x7E]+/gu, (others) => {
     return Buffer.from(others).toString("hex").toUpperCase().replaceAll(/../gu, "%$&");
@@ -32,8 +35,9 @@ export function bearerOf(key: string): string {
 }
 
 /**
- * One of the tokens that an agent is given.
- * @param flag the option with the token itself; the option with its file ends in `-file`
+ * Reads one of the tokens that an agent is configured with.
+ * @param flag the option that takes the token itself; the option that takes a file has the same
+ * name with `-file` appended
  * @throws UsageError
  */
 export function readOwnToken(
@@ -44,7 +48,11 @@ export function readOwnToken(
   return givenToken(flag, text, file, TOKEN_RULE, isToken);
 }
 
-/** What a client sends: a token, or the key of Serf's RPC, which has no rule. @throws UsageError */
+/**
+ * Reads the credential that a client sends. It is either a token or a Serf RPC key, which has no
+ * fixed format.
+ * @throws UsageError
+ */
 export function readToken({ httpToken, httpTokenFile }: TokenSettings): TokenSource {
   const rule = "one line with a token";
   const { token, warnings } = givenToken(

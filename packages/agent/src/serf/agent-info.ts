@@ -1,14 +1,15 @@
 /**
- * What `serf info` prints: names and sections are Serf's, because scripts read them.
+ * The data that `serf info` prints. The sections and field names are Serf's, because scripts read
+ * them.
  * @module
  */
 import { arch, availableParallelism, platform } from "node:os";
 import type { HearsayNode } from "hearsay";
 
-/** Go's names of processors, where Node.js has others. */
+/** Go's names for the CPU architectures that Node.js names differently. */
 const PROCESSORS: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
 
-/** @param scripts event handlers, by the events that they are for */
+/** @param scripts the scripts of the event handlers, keyed by the events that they handle */
 export function agentInfo(node: HearsayNode, scripts: ReadonlyMap<string, string>): object {
   const { queues } = node.stats();
   const { members, events, queries } = node.serf.clocks;
@@ -30,7 +31,7 @@ export function agentInfo(node: HearsayNode, scripts: ReadonlyMap<string, string
       member_time: `${members}`,
       event_time: `${events}`,
       query_time: `${queries}`,
-      // One queue has all three kinds.
+      // A single queue holds all three kinds of messages.
       intent_queue: queued,
       event_queue: queued,
       query_queue: queued,

@@ -1,10 +1,11 @@
 /**
- * The events of the cluster, coalesced as Serf's agent does for its scripts and clients.
+ * Coalesces the events of the cluster, as Serf's agent does for its scripts and clients.
  *
- *     members, and events that may be combined ──▶ held until 1 s is quiet, for 3 s at most ──▶ emitted
- *     other events, and queries ──▶ emitted at once
+ *     member changes, coalescable user events ──▶ emitted after 1 s of quiet, or 3 s at most
+ *     other user events, queries              ──▶ emitted at once
  *
- * Only the last change of each member is emitted, and none if it is back in its last emitted state. Of events with one name, only the latest are emitted.
+ * Only the last change of each member is emitted, and no change is emitted if the member is back in
+ * its last emitted state. Among user events with the same name, only the latest are emitted.
  * @module
  */
 import type { HearsayNode, MemberView, SerfQuestion, SerfUserEvent } from "hearsay";
@@ -31,18 +32,21 @@ export class ClusterEvents {
   readonly #listeners = new Set<Listener>();
   readonly #members = new Debounce(() => this.#emitMembers());
   readonly #events = new Debounce(() => this.#emitEvents());
-  /** The last change of each member that is not emitted yet. */
+  /** The latest change of each member, until that change is emitted. */
   #changes = new Map<string, Change>();
   /** The last emitted change of each member. */
   readonly #lastEmitted = new Map<string, MemberKind>();
   #latest = new Map<string, readonly SerfUserEvent[]>();
   #offs: readonly (() => void)[] = [];
 
-  /** Call it before the node starts, because coalescing needs all earlier changes. */
+  /**
+   * Subscribes to the node's events. Call this before the node starts, because coalescing needs all
+   * earlier changes.
+   */
   follow(node: Pick<HearsayNode, "on" | "members" | "serf">): void {
     this.#offs = [
       followMembers(node, (kind, member) => {
-        // The latest change is emitted last.
+        // Delete the entry first, so that the latest change is emitted last.
         this.#changes.delete(member.name);
         this.#changes.set(member.name, { kind, member });
         this.#members.extend();
@@ -52,13 +56,13 @@ export class ClusterEvents {
     ];
   }
 
-  /** @returns a function that stops it */
+  /** @returns a function that removes the listener */
   on(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Drops the events that are held. */
+  /** Unsubscribes from the node, and drops the events that have not been emitted yet. */
   close(): void {
     for (const off of this.#offs) off();
     this.#members.close();
@@ -69,7 +73,8 @@ export class ClusterEvents {
     if (!event.coalesce) return this.#emit({ kind: "user", event });
     const held = this.#latest.get(event.name) ?? [];
     const heldTime = held[0]?.ltime ?? 0;
-    // Two members can send at the same Lamport time. Neither is the latest then.
+    // Two members can send events at the same Lamport time. Neither event is later than the other,
+    // so both are kept.
     if (event.ltime > heldTime) this.#latest.set(event.name, [event]);
     else if (event.ltime === heldTime) this.#latest.set(event.name, [...held, event]);
     this.#events.extend();
@@ -101,7 +106,10 @@ export class ClusterEvents {
   }
 }
 
-/** Calls back after a quiet period, or after the longest period. */
+/**
+ * Calls its callback after `QUIET_MS` without a call of `extend`, or at the latest `LONGEST_MS`
+ * after the first call.
+ */
 class Debounce {
   readonly #end: () => void;
   #quiet: NodeJS.Timeout | undefined;

@@ -1,11 +1,13 @@
 /**
- * Agents that find each other on a local network by multicast DNS, Serf's and ours: `--discover`.
+ * Implements `--discover`: Serf and hearsay agents find each other on a local network by multicast
+ * DNS.
  *
- *     who is _serf_NAME._tcp.local?  ──▶  all agents on the network
- *     web-1._serf_NAME._tcp.local is 10.0.0.1:7946  ◀──  each agent of that name, to the one that asks
+ *     who is _serf_NAME._tcp.local?                 ──▶  to all agents on the network
+ *     web-1._serf_NAME._tcp.local is 10.0.0.1:7946  ◀──  from each agent of the cluster NAME
  *
- * Serf's agent joins every agent whose answer it receives while it asks, also those of another name. So answers go by unicast, and a question comes
- * from a port of its own: agents on one machine share the usual one.
+ * While Serf's agent is querying, it joins every agent whose response it receives, even an agent of
+ * another cluster. Responses are therefore sent by unicast to the requester. Queries are sent from
+ * a separate port, because all agents on one machine share the standard port.
  * @see RFC 6762 and 6763
  * @module
  */
@@ -21,19 +23,25 @@ import multicastDns from "multicast-dns";
 /** Serf's mdnsPollInterval. */
 const ASK_EVERY_MS = 60_000;
 
-/** Agents that start together may miss each other's first question, so each asks three times. */
+/**
+ * Agents that start at the same time may miss each other's first query, so each agent sends three
+ * queries at startup.
+ */
 const EARLY_ASKS_MS = [0, 1000, 5000];
 
-/** Answers of several agents are joined in one go. Serf's mdnsQuietInterval. */
+/**
+ * The time to wait for further responses, so that several agents are joined in one call. This is
+ * Serf's mdnsQuietInterval.
+ */
 const QUIET_MS = 100;
 
-/** RFC 6762, section 10. */
+/** The TTL that RFC 6762, section 10, recommends. */
 const TTL_SECONDS = 120;
 
 /** The group and port of multicast DNS (RFC 6762, section 3). */
 const MULTICAST = { address: "224.0.0.251", port: 5353 } as const;
 
-/** Bytes of one label of a DNS name. RFC 1035, section 2.3.4. */
+/** Bytes in one label of a DNS name. The limit comes from RFC 1035, section 2.3.4. */
 const MAX_LABEL_BYTES = 63;
 
 /**
@@ -51,7 +59,8 @@ export interface Discovery {
 }
 
 /**
- * @param device name of the network interface; the system's choice without it
+ * @param device the name of the network interface; if it is undefined, the operating system chooses
+ * one
  * @throws UsageError
  */
 export function discover(
@@ -113,7 +122,10 @@ export function discover(
   };
 }
 
-/** @param device its address; the system's choice without it */
+/**
+ * @param device the address of the network interface; if it is undefined, the operating system
+ * chooses one
+ */
 function askingSocket(device: string | undefined): multicastDns.MulticastDNS {
   const socket = createSocket("udp4");
   socket.bind(0, () => {
@@ -136,13 +148,13 @@ function recordsOf(service: string, { name, address }: DiscoveredNode): Answer[]
   ];
 }
 
-/** A name that DNS can carry; another one for each node. */
+/** Returns a valid DNS label that is unique to the node: its name, or a hash of the name. */
 function labelOf(name: string): string {
   if (/^[\w-]+$/u.test(name) && name.length <= MAX_LABEL_BYTES) return name;
   return `node-${createHash("sha256").update(name).digest("hex").slice(0, 16)}`;
 }
 
-/** `host:port` of each agent that the records describe in full. */
+/** Returns the `host:port` of each agent that has both an SRV record and an address record. */
 function addressesOf(service: string, records: readonly Answer[]): string[] {
   return records.flatMap((record) => {
     if (record.type !== "SRV" || !isWithin(service, record.name)) return [];

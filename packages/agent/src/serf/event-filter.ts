@@ -1,8 +1,8 @@
 /**
- * Which events of the cluster a script or a client wants, as Serf spells it.
+ * A filter, in Serf's syntax, that selects the cluster events that a script or a client receives.
  *
- *     member-join,user:deploy,query      kinds with commas between them; a name after a colon
- *     *                                  all
+ *     member-join,user:deploy,query      comma-separated kinds; an event name follows a colon
+ *     *                                  all events
  *
  * @module
  */
@@ -15,14 +15,14 @@ const MEMBER_KINDS = [
   "member-reap",
 ] as const;
 
-/** What can happen to a member, under Serf's names. */
+/** Serf's names for the kinds of member events. */
 export type MemberKind = (typeof MEMBER_KINDS)[number];
 
 export type EventKind = MemberKind | "user" | "query";
 
 interface Part {
   readonly kind: string;
-  /** Empty for all names. */
+  /** The name of the event or query. The empty string matches every name. */
   readonly name: string;
 }
 
@@ -30,7 +30,10 @@ const KINDS: ReadonlySet<string> = new Set([...MEMBER_KINDS, "user", "query", "*
 
 export class EventFilter {
   readonly parts: readonly Part[];
-  /** The same by kind: each event is compared with the filters of hundreds of streams. */
+  /**
+   * The names in `parts`, indexed by kind, because each event is compared with the filters of
+   * hundreds of streams.
+   */
   readonly #names = new Map<string, Set<string>>();
 
   private constructor(parts: readonly Part[]) {
@@ -40,7 +43,7 @@ export class EventFilter {
     }
   }
 
-  /** `undefined` for what names no kinds of events. */
+  /** Parses a filter. Returns `undefined` if any part is not a known kind of event. */
   static parse(spelled: string): EventFilter | undefined {
     const parts = (spelled || "*").split(",").map((part) => {
       const [, kind = part, name = ""] = /^(user|query):(.*)$/su.exec(part) ?? [];

@@ -1,13 +1,13 @@
 /**
- * Scripts that run when something happens in the cluster, as Serf's agent runs them.
+ * Runs scripts in response to cluster events, as Serf's agent does.
  *
- *     notify.sh                                  for every event
- *     user:deploy=deploy.sh                      for events of one name
- *     member-join,member-leave=members.sh        for several kinds
- *     query:load=uptime                          its output is the answer
+ *     notify.sh                                  runs for every event
+ *     user:deploy=deploy.sh                      runs for user events with this name
+ *     member-join,member-leave=members.sh        runs for several kinds of events
+ *     query:load=uptime                          the script's output is the query response
  *
- * Scripts run one at a time, in the order of the events. Users' text reaches them in the environment and on standard input only, never as
- * part of the command.
+ * Scripts run one at a time, in the order of the events. Text from users reaches a script only
+ * through its environment and standard input, never as part of the command.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -19,28 +19,28 @@ import { EventFilter } from "./event-filter.ts";
 import type { EventKind } from "./event-filter.ts";
 import { runScript } from "./run-script.ts";
 
-/** A script, and its events. */
+/** A script, and the filter that selects the events that it handles. */
 export interface EventHandler {
   readonly filter: EventFilter;
   readonly script: string;
 }
 
-/** How a run of a script has ended. */
+/** The outcome of one run of a script. */
 export interface HandlerResult {
   readonly script: string;
-  /** As handlers are spelled: `member-join`, `user:deploy`, `query:load`. */
+  /** The event, in the syntax of handlers: `member-join`, `user:deploy` or `query:load`. */
   readonly event: string;
-  /** `null` if the script has not started, or was killed. */
+  /** The script's exit code, or `null` if the script failed to start or was killed. */
   readonly exitCode: number | null;
-  /** Why it has failed, if it has: `status 3`, `ended after 60 s`. */
+  /** The reason why the script failed, if it did, such as `status 3` or `killed after 60 s`. */
   readonly failure?: string;
-  /** How long it has run. */
+  /** How long the script ran. */
   readonly ms: number;
-  /** When it has ended, in ms since 1970. */
+  /** The time at which the script finished, in milliseconds since 1970. */
   readonly time: number;
 }
 
-/** The event of a run, with its environment and input. */
+/** The event that triggers a script, with the script's environment variables and standard input. */
 interface Trigger {
   readonly kind: EventKind;
   readonly name?: string;
@@ -63,20 +63,27 @@ const MAX_WAITING = 1024;
  */
 const MAX_RESULTS = 100;
 
-/** After this time the log says that a script holds up the others. Most scripts are quicker. */
+/**
+ * A script that runs longer than this is logged as slow, because it delays the other scripts. Most
+ * scripts are faster.
+ */
 const SLOW_MS = 10_000;
 
-/** Bytes of a script's output in the log, from its end. Enough for an error message. */
+/**
+ * The number of bytes from the end of a script's output that are logged. This is enough for an
+ * error message.
+ */
 const LOGGED_BYTES = 1024;
 
 /** @throws UsageError */
 export function parseEventHandler(text: string): EventHandler {
   const [, kinds = "", script = ""] = /^(?:([^=]*)=)?(.*)$/su.exec(text) ?? [];
   const filter = EventFilter.parse(kinds);
-  // Kinds without a script: half of a text that was cut at a comma, as variables are.
+  // A "script" that consists of event kinds is the first half of a handler that was split at a
+  // comma, as the values of environment variables are.
   const isCut = EventFilter.parse(script) !== undefined;
   if (filter !== undefined && !isCut && !text.includes("\0")) return { filter, script };
-  // A command for all events, with "=" among its arguments.
+  // The text is a command for all events that has "=" in its arguments.
   const all = EventFilter.parse("*");
   if (all !== undefined && /[\s/]/u.test(kinds)) return { filter: all, script: text };
   const expected =
@@ -84,7 +91,7 @@ export function parseEventHandler(text: string): EventHandler {
   throw new UsageError(`--event-handler: expected ${expected}, got ${JSON.stringify(text)}`);
 }
 
-/** Runs scripts for all that happens, until `close`. */
+/** Runs the matching scripts for every cluster event, until `close` is called. */
 export class EventHandlers {
   readonly #node: Pick<HearsayNode, "local">;
   readonly #logger: Pick<Logger, "debug" | "warn">;
@@ -94,12 +101,12 @@ export class EventHandlers {
   readonly #results: HandlerResult[] = [];
   #handlers: readonly EventHandler[] = [];
   #isRunning = false;
-  /** Runs that were given up since the queue was last empty. */
+  /** The number of script runs that were dropped since the queue was last empty. */
   #dropped = 0;
 
   /**
-   * @param limitMs after which a script is ended
-   * @param env the variables that scripts inherit
+   * @param limitMs the time after which a script is killed
+   * @param env the environment variables that scripts inherit
    */
   constructor(
     node: Pick<HearsayNode, "local">,
@@ -115,7 +122,7 @@ export class EventHandlers {
     events.on((event) => this.#enqueue(triggerOf(event)));
   }
 
-  /** Scripts by the events that they are for, such as `user:deploy`. */
+  /** The scripts, keyed by the events that they handle, such as `user:deploy`. */
   get scripts(): ReadonlyMap<string, string> {
     const rows = this.#handlers.flatMap(({ filter, script }) => {
       return filter.parts.map(({ kind, name }) => [`${kind}:${name}`, script] as const);
@@ -123,17 +130,20 @@ export class EventHandlers {
     return new Map(rows);
   }
 
-  /** The results of the last runs, the oldest first. */
+  /** Returns the results of the most recent script runs, from oldest to newest. */
   recent(): readonly HandlerResult[] {
     return [...this.#results];
   }
 
-  /** Replaces the handlers. Queued runs still happen. */
+  /** Replaces the handlers. Scripts that are already queued still run. */
   use(handlers: readonly EventHandler[]): void {
     this.#handlers = handlers;
   }
 
-  /** Drops the queued runs. A script that runs goes on, as with Serf's agent. */
+  /**
+   * Drops the queued scripts. A script that is already running continues, as it does in Serf's
+   * agent.
+   */
   close(): void {
     this.#handlers = [];
     this.#dropped += this.#waiting.splice(0).length;
@@ -195,7 +205,7 @@ export class EventHandlers {
     }
     this.#logger.debug(facts, "an event handler has run");
     if (question === undefined) return;
-    // The next script need not wait for this.
+    // The next script does not need to wait until the response is sent.
     lastOutput
       .then((answer) => (answer.length === 0 ? undefined : question.respond(answer)))
       .catch((error: unknown) => {
@@ -216,7 +226,8 @@ export class EventHandlers {
       ...Object.fromEntries(ofTags),
       ...environment,
     };
-    // No variable can hold a zero byte: the system would refuse the whole script.
+    // An environment variable cannot contain a NUL byte: the operating system would refuse to start
+    // the script.
     const entries = Object.entries(all).map(([key, value]) => [key, value?.replaceAll("\0", "")]);
     return Object.fromEntries(entries) as Record<string, string | undefined>;
   }
@@ -238,7 +249,7 @@ function triggerOf(clusterEvent: ClusterEvent): Trigger {
   return { kind, environment: {}, input: members.map(memberLine).join("") };
 }
 
-/** `name TAB address TAB role TAB tag=value,tag=value`, as Serf writes it. */
+/** Formats a member as Serf does: `name TAB address TAB role TAB tag=value,tag=value`. */
 function memberLine({ name, address, tags }: MemberView): string {
   const pairs = [...tags].map(([tag, value]) => `${tag}=${value}`).join(",");
   const cells = [name, addressHost(address), tags.get("role") ?? "", pairs];

@@ -1,5 +1,5 @@
 /**
- * The events of a cluster as Serf's clients follow them.
+ * Streams the events of the cluster to Serf's RPC clients.
  * @module
  */
 import type { SerfQuestion } from "hearsay";
@@ -17,12 +17,14 @@ export interface AskedQuery {
 /** Pending queries that one client can answer. Beyond the limit, the oldest queries are dropped. */
 const MAX_ASKED = 1024;
 
-/** The queries that a client may answer, by the numbers under which it has got them. */
+/**
+ * The queries that a client may answer, keyed by the IDs with which they were sent to the client.
+ */
 export class AskedQueries {
   readonly #byId = new Map<number, AskedQuery>();
   #last = 0;
 
-  /** @returns its number */
+  /** @returns the ID of the query */
   add(question: SerfQuestion): number {
     this.#byId.set(++this.#last, { question, isAnswered: false });
     this.#byId.delete(this.#last - MAX_ASKED);
@@ -34,16 +36,19 @@ export class AskedQueries {
   }
 }
 
-/** What a member is counted as while its event waits for a client, besides its name and tags. Our estimate. */
+/**
+ * The estimated size of a member, excluding its name and tags, in an event that is queued for a
+ * client.
+ */
 const MEMBER_BYTES = 160;
 
-/** Each event of members is encoded once, for all clients. */
+/** Each member event is encoded only once, and all clients share the result. */
 const encoded = new WeakMap<
   ClusterEvent,
   { readonly bytes: number; record?: Promise<Uint8Array> }
 >();
 
-/** @returns what ends it */
+/** @returns a function that stops the stream */
 export function followEvents(
   { seq, client, host }: RpcCall<unknown>,
   filter: EventFilter,

@@ -1,8 +1,9 @@
 /**
- * Starts a query whose filters are regular expressions, without holding the event loop.
+ * Starts a query whose filters are regular expressions, without blocking the event loop.
  *
- * The node compares the tags of all members with the filters at once, to know whose answers it waits for. So the comparisons are
- * made before, in steps, and the node finds their results.
+ * To know which members must respond, the node matches the tags of all members against the filters
+ * in one synchronous step. This module therefore computes the matches beforehand, in small steps,
+ * and the node only looks up the results.
  * @module
  */
 import type { HearsayNode, SerfQuery } from "hearsay";
@@ -13,9 +14,10 @@ import { nextTurn } from "../turns.ts";
 const queue = new SerialQueue();
 
 /**
- * @param filters regular expressions by tag
+ * @param filters the regular expression for each tag
  * @param ask starts the query with these filters
- * @throws HearsayError `ERR_OPTION` for expressions that are invalid, or that would hold up the members; what `ask` throws
+ * @throws HearsayError `ERR_OPTION` for expressions that are invalid or that would take the members
+ * too long to match, and any error that `ask` throws
  */
 export async function askFiltered(
   node: Pick<HearsayNode, "members">,
@@ -43,7 +45,8 @@ export async function askFiltered(
     try {
       await nextTurn();
       const query = ask();
-      // The node may take the command a moment later.
+      // Keep the results for one more event-loop iteration, because the node may process the
+      // command a moment later.
       await nextTurn();
       return query;
     } finally {

@@ -1,16 +1,16 @@
 /**
- * A line of the log, as pino writes it.
+ * Parses a log line that pino has written.
  * @module
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";
 
 export interface LogLine {
-  /** pino's number. */
+  /** pino's numeric log level. */
   readonly level: number;
   readonly time: number;
-  /** `no seed answered`. */
+  /** The log message, such as `no seed answered`. */
   readonly message: string;
-  /** What belongs to it: `retryInMs=1000`. */
+  /** The other fields of the line, such as `retryInMs=1000`. */
   readonly facts: string;
 }
 

@@ -10,7 +10,7 @@ import type { LogLine } from "./log-line.ts";
 /** Log lines that a new monitor gets first. The limit is the same as in Serf's agent. */
 const MAX_LINES = 512;
 
-/** Serf's names of levels, by the least number that pino gives them. */
+/** Serf's names for log levels, each with the lowest pino level that it covers. */
 const LEVELS: Readonly<Record<string, number>> = {
   TRACE: 10,
   DEBUG: 20,
@@ -42,7 +42,10 @@ export class LogRing {
     return Object.hasOwn(LEVELS, level);
   }
 
-  /** Gives the lines that are kept, then each new one. @returns a function that stops it */
+  /**
+   * Calls the listener with the buffered lines, and then with each new line.
+   * @returns a function that removes the listener
+   */
   follow(level: string, listener: (text: string) => void): () => void {
     const least = LEVELS[level] ?? 0;
     const follower = (line: KeptLine): void => {

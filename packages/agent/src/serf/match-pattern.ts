@@ -1,5 +1,6 @@
 /**
- * Regular expressions in RE2's syntax, matched in linear time and within a few milliseconds: they come from the network.
+ * Matches regular expressions in RE2's syntax. Because the expressions come from the network,
+ * matching takes linear time and is limited to a few milliseconds.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -8,12 +9,15 @@ import { nextTurn } from "../turns.ts";
 import { classesOf, excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
 
 /**
- * Expressions that stay compiled, because each member of a list is compared with the same few.
- * Beyond the limit, the oldest is removed.
+ * Compiled regular expressions that are cached, because every member in a list is matched against
+ * the same few expressions. Beyond the limit, the oldest expression is removed.
  */
 const MAX_COMPILED = 16;
 
-/** Instructions of a compiled expression. Most have fewer than fifty. A larger one is refused. */
+/**
+ * Instructions in a compiled regular expression. A larger expression is refused. Most expressions
+ * have fewer than fifty instructions.
+ */
 const MAX_INSTRUCTIONS = MAX_PATTERN_PARTS;
 
 /**
@@ -23,19 +27,28 @@ const MAX_INSTRUCTIONS = MAX_PATTERN_PARTS;
  */
 const MAX_MATCH_WORK = 30_000;
 
-/** Never matches. Before an expression, it keeps re2js from an optimization of anchored ones that takes quadratic time. */
+/**
+ * An alternative that never matches. As a prefix, it prevents re2js from applying an optimization
+ * for anchored expressions that takes quadratic time.
+ */
 const NOTHING_OR = String.raw`\b\B|`;
 
-/** Whether an expression is found in a text. @throws HearsayError `ERR_OPTION` if the text is too long for it */
+/**
+ * Returns whether the expression matches anywhere in a string.
+ * @throws HearsayError `ERR_OPTION` if the string is too long for the expression
+ */
 type Matcher = (text: string) => boolean;
 
-/** Results of `matchPattern`, by expression and text. */
+/** Precomputed results for `matchPattern`, keyed by expression and then by string. */
 export type Matches = ReadonlyMap<string, ReadonlyMap<string, boolean>>;
 
 const compiled = new Map<string, Matcher>();
 const known = new Set<Matches>();
 
-/** Whether an expression is found anywhere in a text; `undefined` for one that is invalid or too costly. */
+/**
+ * Returns whether an expression matches anywhere in a string, or `undefined` if the expression is
+ * invalid or too costly.
+ */
 export function matchPattern(pattern: string, text: string): boolean | undefined {
   for (const matches of known) {
     const isFound = matches.get(pattern)?.get(text);
@@ -52,13 +65,19 @@ export function matchPattern(pattern: string, text: string): boolean | undefined
   }
 }
 
-/** Lets `matchPattern` use results that were computed before. @returns what ends it */
+/**
+ * Lets `matchPattern` use precomputed results.
+ * @returns a function that removes the results
+ */
 export function useMatches(matches: Matches): () => void {
   known.add(matches);
   return () => void known.delete(matches);
 }
 
-/** Matches whole texts as Serf's agent does, which puts nothing around the expression: `a|b` also finds texts that begin with `a`. */
+/**
+ * Anchors an expression to the whole string. Like Serf's agent, it adds no parentheses, so `a|b`
+ * also matches strings that merely begin with `a`.
+ */
 export function wholePattern(pattern: string): string {
   return `^${pattern}$`;
 }
@@ -70,7 +89,8 @@ export function checkPatterns(patterns: readonly string[]): void {
 }
 
 /**
- * Compiles in steps. re2js unpacks each table of Unicode at its first use, which takes longer than all else.
+ * Compiles an expression over several event-loop iterations. re2js unpacks each Unicode table on
+ * first use, which takes longer than all the other work.
  * @throws HearsayError as `compilePattern` does
  */
 export async function compileInSteps(pattern: string): Promise<Matcher> {
@@ -80,7 +100,7 @@ export async function compileInSteps(pattern: string): Promise<Matcher> {
     try {
       RE2JS.compile(part);
     } catch {
-      // The whole expression gives the better message.
+      // Compiling the whole expression below gives a better error message.
     }
   }
   await nextTurn();

@@ -1,8 +1,8 @@
 /**
- * What happens to members, as Serf's agent reports it.
+ * Reports membership changes as the events of Serf's agent.
  *
- *     join, update, leave, fail ──▶ member-join, member-update, member-leave, member-failed
- *     not listed any more       ──▶ member-reap
+ *     join, update, leave, fail    ──▶ member-join, member-update, member-leave, member-failed
+ *     removed from the member list ──▶ member-reap
  *
  * @module
  */
@@ -19,13 +19,16 @@ const KINDS = {
   update: "member-update",
 } as const satisfies Record<string, MemberKind>;
 
-/** @returns a function that stops it */
+/** @returns a function that unsubscribes the listener */
 export function followMembers(
   node: Pick<HearsayNode, "on" | "members">,
   listener: (kind: MemberKind, member: MemberView) => void,
 ): () => void {
   const gone = new Map<string, MemberView>();
-  /** Runs only while members are gone, so that it does not wake an idle agent. */
+  /**
+   * The timer runs only while there are members that have left or failed, so that it does not wake
+   * an idle agent.
+   */
   let timer: NodeJS.Timeout | undefined;
   const offs = (["join", "leave", "fail", "update"] as const).map((type) => {
     return node.on(type, ({ member }) => {

@@ -1,9 +1,11 @@
 /**
  * Resolves a name conflict between two agents: the members vote, and the loser shuts down.
  *
- *     another agent claims our name ──▶ all members are asked where it is ──▶ most say: elsewhere ──▶ we end
+ * When another agent claims this agent's name, this agent asks all members which address they have
+ * for the name. It shuts down unless a majority of the responses give its own address.
  *
- * Serf's agent does the same, so one of the two goes on, whichever programs they are.
+ * Serf's agent does the same, so one of the two agents keeps running, whichever implementation each
+ * of them is.
  * @module
  */
 import type { HearsayNode, Logger } from "hearsay";
@@ -22,7 +24,7 @@ export function yieldName(
     const votes = [...places.values()].reduce((sum, witnesses) => sum + witnesses.length, 0);
     const own = places.get(node.address)?.length ?? 0;
     const facts = `${own} of ${votes} members see ${node.name} at this address`;
-    // As Serf counts: a tie is lost.
+    // As in Serf, a tie counts as a loss.
     if (votes === 0 || own > votes / 2) {
       logger.info(
         { claimed },

@@ -1,8 +1,8 @@
 /**
- * What regular expressions would cost to compile, estimated from their text.
+ * Estimates the cost of compiling regular expressions from their source text.
  *
- * Compiling cannot be interrupted, and a few bytes can take a second: `(abc…){1000}` is written out, and `(?i)[b-\x{1e900}]` looks up
- * the other case of every letter.
+ * Compilation cannot be interrupted, and a few bytes can take a second: `(abc…){1000}` is expanded
+ * in full, and `(?i)[b-\x{1e900}]` looks up the other case of every letter in the range.
  * @module
  */
 
@@ -21,19 +21,31 @@ export const MAX_PATTERN_PARTS = 1000;
 /** Classes such as `\pL` in the regular expressions of one request. More are refused. */
 const MAX_UNICODE_CLASSES = 8;
 
-/** Letters beyond ASCII in ranges of regular expressions that ignore case, in one request. More are refused. */
+/**
+ * Non-ASCII letters in the character ranges of case-insensitive regular expressions, in one
+ * request. More are refused.
+ */
 const MAX_FOLDED_LETTERS = 2048;
 
-/** Quoted text, flags, an escape, a class, a repeat, or any other letter. None can fail after its start, so none backtracks. */
+/**
+ * Matches one token: quoted text, flags, an escape, a class, a repetition, or any other character.
+ * No alternative can fail once its start has matched, so there is no backtracking.
+ */
 const TOKEN =
   /\\Q.*?(?:\\E|$)|\(\?[a-zA-Z-]*[:)]|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]?|\{\d+(?:,\d*)?\}|./gsu;
 
 const IGNORES_CASE = /\(\?[a-zA-Z]*i/u;
 
-/** A range that ends beyond ASCII. Its start is left open, because it may be the end of the range before. */
+/**
+ * Matches a range that ends beyond ASCII. The start of the range is not consumed, because it may
+ * also be the end of the previous range.
+ */
 const WIDE_RANGE = /(?<=(\\x\{[\da-f]+\}|.))-(\\x\{[\da-f]+\}|\\?\P{ASCII})/gisu;
 
-/** Describes the limit that these expressions exceed together; `undefined` if there is none. */
+/**
+ * Describes the limit that these expressions exceed together, or returns `undefined` if they exceed
+ * no limit.
+ */
 export function excessOf(patterns: readonly string[]): string | undefined {
   const measures = [
     [MAX_PATTERN_TEXT_BYTES, "bytes", (pattern: string) => Buffer.byteLength(pattern)],
@@ -52,7 +64,10 @@ export function excessOf(patterns: readonly string[]): string | undefined {
   return undefined;
 }
 
-/** The classes of an expression, each as an expression of its own. They may need tables of Unicode. */
+/**
+ * Returns each character class of an expression as a separate expression. Compiling a class may
+ * require Unicode tables.
+ */
 export function classesOf(pattern: string): string[] {
   const flags = IGNORES_CASE.test(pattern) ? "(?i)" : "";
   const classes = (pattern.match(TOKEN) ?? []).filter((token) => token.startsWith("["));
@@ -60,12 +75,15 @@ export function classesOf(pattern: string): string[] {
   return Array.from(new Set([...named, ...classes]), (one) => flags + one);
 }
 
-/** About as many as the compiled expression has instructions. */
+/**
+ * Counts the parts of an expression, which approximates the number of instructions that it compiles
+ * to.
+ */
 export function partsOf(pattern: string): number {
-  /** What stands before each open group. */
+  /** For each open group, the number of parts before the group. */
   const outer: number[] = [];
   let parts = 0;
-  /** Parts of what a repeat would repeat. */
+  /** The number of parts in the last item, to which a following repetition applies. */
   let last = 0;
   for (const [token] of pattern.matchAll(TOKEN)) {
     const [, least, most] = /^\{(\d+)(?:,(\d*))?\}$/u.exec(token) ?? [];
@@ -74,7 +92,7 @@ export function partsOf(pattern: string): number {
       parts += more;
       last += more;
     } else if (token === "\\Q\\E" || /^\(.*\)$/u.test(token)) {
-      // A repeat after these belongs to what is before them.
+      // A repetition after an empty quote or after flags applies to the item before them.
     } else if (token.startsWith("(")) {
       outer.push(parts);
       parts++;

@@ -1,5 +1,5 @@
 /**
- * The definition and the context of a command of Serf's command line protocol.
+ * The types that define a command of Serf's RPC protocol, and the context in which a command runs.
  * @module
  */
 import type { HearsayNode, Logger, NodeOptions } from "hearsay";
@@ -8,41 +8,56 @@ import type { ClusterEvents } from "./cluster-events.ts";
 import type { EventHandlers } from "./event-handlers.ts";
 import type { LogRing } from "./log-ring.ts";
 
-/** What the commands work on. */
+/** The parts of the agent that the commands operate on. */
 export interface RpcHost {
   readonly node: HearsayNode;
-  /** Changes the tags, and saves them. @default the node */
+  /**
+   * The object that changes the tags and saves them.
+   * @default the node
+   */
   readonly tagged?: Pick<HearsayNode, "setTags">;
-  /** `undefined` if all clients may do everything. */
+  /**
+   * The key that clients must authenticate with, or `undefined` if no authentication is required.
+   */
   readonly authKey: string | undefined;
   readonly logs: LogRing;
   readonly logger: Pick<Logger, "warn" | "error">;
   readonly events: Pick<ClusterEvents, "on">;
   readonly eventHandlers: Pick<EventHandlers, "scripts">;
-  /** The node's limits on events and queries, which refusals name. */
+  /** The node's size limits for events and queries, which error messages quote. */
   readonly sizes?: NodeOptions["serf"];
-  /** The node has left, as a client has asked. */
+  /** Called after the node has left the cluster at a client's request. */
   onLeft(): void;
 }
 
-/** A value; or msgpack, which a function may make when the client is ready for it. */
+/**
+ * The body of a message: a value, encoded msgpack, or a function that produces the msgpack when the
+ * client is ready to read it.
+ */
 export type RpcBody = object | Uint8Array | (() => Promise<Uint8Array>);
 
-/** The connection that a command came on. */
+/** The connection on which a command arrived. */
 export interface RpcClient {
-  /** Whether the connection has ended, so that no answer is needed. */
+  /** Whether the connection is closed, so that no response is needed. */
   readonly isGone: boolean;
   /**
-   * An answer, or a record of a stream: `body` follows the header.
-   * @param bytes of what a body holds besides a few fields, unless it is msgpack already
+   * Sends a response or a record of a stream. `body` follows the header.
+   * @param bytes the size of the body's contents, excluding its few fixed fields; ignored if the
+   * body is already msgpack
    */
   send(seq: number, error: string, body?: RpcBody, bytes?: number): void;
-  /** Remembers what ends the stream with this number. @throws RpcError if it is taken, or there are too many */
+  /**
+   * Starts the stream with this sequence number, and stores the function that stops it.
+   * @throws RpcError if the number is already in use, or if there are too many streams
+   */
   keep(seq: number, start: () => () => void): void;
   stop(seq: number): void;
 }
 
-/** An error for the client. Serf sends the body of some commands all the same. */
+/**
+ * An error that is sent to the client. It can have a body, because Serf sends the body of some
+ * responses even after an error.
+ */
 export class RpcError extends Error {
   readonly body: object | undefined;
 
@@ -59,12 +74,15 @@ export interface RpcCall<Body> {
   readonly host: RpcHost;
 }
 
-/** What a command answers: a body, nothing, or `sent` if it has answered itself. */
+/**
+ * The result of a command: a response body, `undefined` for a response without a body, or `sent` if
+ * the command has sent the response itself.
+ */
 export type RpcAnswer = RpcBody | undefined | "sent";
 
 export interface RpcCommand {
   readonly body?: Field<unknown>;
-  /** The body of a refusal, for commands whose clients read one after every header. */
+  /** The body of an error response, for commands whose clients read a body after every header. */
   readonly refusal?: object;
   run(call: RpcCall<unknown>): RpcAnswer | Promise<RpcAnswer>;
 }
@@ -74,6 +92,7 @@ export function rpcCommand<Body>(
   run: (call: RpcCall<Body>) => RpcAnswer | Promise<RpcAnswer>,
   refusal?: object,
 ): RpcCommand {
-  // The connection reads the body with this very field before it calls `run`.
+  // The cast is safe, because the connection decodes the body with this same field before it calls
+  // `run`.
   return { ...(body && { body }), ...(refusal && { refusal }), run } as RpcCommand;
 }

@@ -1,7 +1,8 @@
 /**
- * The commands of Serf's command line protocol: what each reads, does and answers.
+ * The commands of Serf's RPC protocol, each with its request format, its action and its response.
  *
- * Names, texts and records are those of Serf 0.9.4, because scripts and its own command line read them.
+ * The names, messages and records are those of Serf 0.9.4, because scripts and Serf's own CLI read
+ * them.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -19,12 +20,15 @@ import { RPC_FIELDS, rpcStruct } from "./rpc-values.ts";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Kinds and names of events in the filter of one stream of the RPC. More are refused. Each event is
+ * Event kinds and names in the filter of one RPC stream. More are refused, because each event is
  * compared with all of them.
  */
 const MAX_FILTER_PARTS = 256;
 
-/** Addresses that a `join` dials in one step. More joins sooner, and makes the step longer. */
+/**
+ * The number of addresses that `join` dials in one step. A higher number would finish the join
+ * sooner, but would make each step longer.
+ */
 const JOINED_AT_ONCE = 16;
 
 const { text, payload: bytes, flag, count, names, texts } = RPC_FIELDS;
@@ -85,7 +89,8 @@ const commands = {
       const deleted = new Set(DeleteTags);
       const kept = [...host.node.local.tags].filter(([tag]) => !deleted.has(tag));
       const tooLarge = "Encoded length of tags exceeds limit of 512 bytes";
-      // Each takes two bytes at least. Thousands would take long to be sorted and saved, only to be refused.
+      // Each tag takes at least two bytes, so more than 256 cannot fit. Thousands of tags would
+      // take a long time to sort and save, only to be refused.
       if (Tags.size > 256) throw new RpcError(tooLarge);
       await withSerfError(
         tooLarge,
@@ -156,10 +161,13 @@ const commands = {
   ),
 };
 
-/** By name, as clients send it. */
+/** The commands, keyed by the names that clients send. */
 export const RPC_COMMANDS: ReadonlyMap<string, RpcCommand> = new Map(Object.entries(commands));
 
-/** @returns how many have answered @throws RpcError if none has */
+/**
+ * @returns the number of addresses that responded
+ * @throws RpcError if no address responded
+ */
 async function joinAll(node: HearsayNode, given: readonly string[]): Promise<number> {
   const targets = [...new Set(given.map(seedAddress))];
   const contacted = new Set<string>();
@@ -186,7 +194,7 @@ function keyCommand(change: (keys: SerfKeys, key: string) => Promise<ClusterKeys
   );
 }
 
-/** @throws RpcError with the same body if members have failed or not answered */
+/** @throws RpcError with the same body if any member failed or did not respond */
 function keyAnswer({ members, answered, failed, messages, keys }: ClusterKeys): object {
   const body = {
     Messages: Object.fromEntries(messages),
@@ -200,7 +208,7 @@ function keyAnswer({ members, answered, failed, messages, keys }: ClusterKeys): 
   return body;
 }
 
-/** Connections with a monitor: each may have one. */
+/** The connections that have a monitor. Each connection may have only one. */
 const monitors = new WeakSet<RpcClient>();
 
 const asked = new WeakMap<RpcClient, AskedQueries>();

@@ -1,9 +1,10 @@
 /**
- * One client of Serf's command line protocol.
+ * The connection to one client of Serf's RPC protocol.
  *
- * Requests are read one after the other, as Serf's agent does: a client may send the next before the answer to the last, and gets the
- * next answer once it has read the last. Nonsense ends the connection, and so do events that a client follows but does not read. The
- * client and the log get the reason.
+ * Requests are handled one at a time, as in Serf's agent. A client may pipeline requests, and gets
+ * further responses once it has read the earlier ones. The connection is closed if the client sends
+ * a malformed request, or does not read the events that it subscribed to. The reason is sent to the
+ * client and logged.
  * @module
  */
 import { createHash, timingSafeEqual } from "node:crypto";
@@ -24,12 +25,15 @@ import { RPC_FIELDS, rpcStruct, valuesOf } from "./rpc-values.ts";
 const MAX_RPC_STREAMS = 512;
 
 /**
- * A client that has not sent the handshake and the key this long after connecting loses its
- * connection. Real clients begin at once.
+ * A client is disconnected if it has not sent the handshake and the key within this time after
+ * connecting. Real clients send them at once.
  */
 const GREETING_MS = 10_000;
 
-/** A request must be complete this long after its first byte, as in the HTTP API. A client may be idle between requests. */
+/**
+ * A request must be complete within this time after its first byte, as in the HTTP API. A client
+ * may be idle between requests.
+ */
 const REQUEST_MS = 30_000;
 
 const { text, count } = RPC_FIELDS;
@@ -37,10 +41,10 @@ const HEADER = optional(rpcStruct({ Command: optional(text), Seq: optional(count
 const HANDSHAKE = rpcStruct({ Version: count });
 const AUTH = rpcStruct({ AuthKey: text });
 
-/** The client has sent what no client sends. */
+/** The client has violated the protocol, so the connection must be closed. */
 class Hangup extends Error {}
 
-/** The client sends nothing more. */
+/** No further requests will arrive from the client. */
 class InputEnd extends Error {}
 
 export class RpcConnection implements RpcClient {
@@ -53,14 +57,22 @@ export class RpcConnection implements RpcClient {
   readonly #values: AsyncGenerator<Reader, void, unknown>;
   #hasHandshake = false;
   #isTrusted: boolean;
-  /** Whether the agent has ended the connection. The last requests of a client that has ended it are still handled. */
+  /**
+   * Whether the agent has closed the connection. If the client closes it instead, its remaining
+   * requests are still handled.
+   */
   #isClosed = false;
-  /** Serf decodes each header into the previous one: missing fields keep their values. */
+  /**
+   * Serf decodes each header on top of the previous header, so missing fields keep their values.
+   */
   #command = "";
   #seq = 0;
-  /** The command that is under way. */
+  /** The command that is in flight. */
   #current: RpcCommand | undefined;
-  /** The deadline of the greeting or of a request. Further bytes do not extend it. */
+  /**
+   * The timer for the deadline of the handshake or of a request. Further bytes do not extend the
+   * deadline.
+   */
   #deadline: NodeJS.Timeout | undefined;
 
   constructor(socket: Socket, host: RpcHost) {
@@ -68,13 +80,17 @@ export class RpcConnection implements RpcClient {
     this.#host = host;
     this.#isTrusted = host.authKey === undefined;
     this.#outbox = new RpcOutbox(socket, (why) => this.#drop(why));
-    // A client that has sent its last request still gets the answers.
+    // Leave the socket open when the input ends, so that a client that has sent its last request
+    // still gets the responses.
     this.#values = valuesOf(socket.iterator({ destroyOnReturn: false }), () => this.#expectRest());
     socket.on("close", () => this.#end());
     this.#expect("the handshake, and the key if there is one,", GREETING_MS);
   }
 
-  /** How much it would lose: nothing yet, its connection, or also what it follows. */
+  /**
+   * How much the client would lose if it were disconnected: 0 before the handshake and
+   * authentication, 1 for an established connection, and 2 if it also has streams.
+   */
   get stake(): 0 | 1 | 2 {
     if (!this.#hasHandshake || !this.#isTrusted) return 0;
     return this.#closers.size === 0 ? 1 : 2;
@@ -100,13 +116,13 @@ export class RpcConnection implements RpcClient {
     this.close();
   }
 
-  /** Ends the connection at once, with a reason for the client and the log. */
+  /** Closes the connection at once. The reason is sent to the client and logged. */
   refuse(why: string, seq: number = this.#seq): void {
     this.send(seq, why, this.#current?.refusal);
     this.#drop(why);
   }
 
-  /** Ends the connection, behind what was said last. */
+  /** Closes the connection after writing a last batch of the queued messages. */
   close(): void {
     this.#isClosed = true;
     this.#end();
@@ -142,7 +158,8 @@ export class RpcConnection implements RpcClient {
     if (this.#command === "handshake") return this.#greet(seq);
     if (!this.#hasHandshake) throw new Hangup("Handshake required");
     if (this.#command === "auth") return this.#authenticate(seq);
-    // Serf's agent leaves the body in the stream here, and answers it as if it were another request.
+    // In this case Serf's agent also leaves the body in the stream, and then responds to it as if
+    // it were another request.
     if (!this.#isTrusted) return this.send(seq, "Authentication required");
     const command = RPC_COMMANDS.get(this.#command);
     if (command === undefined) throw new Hangup("Unsupported command");
@@ -198,7 +215,10 @@ export class RpcConnection implements RpcClient {
     return field.read(value);
   }
 
-  /** Why the connection ends; `undefined` if that is the client's doing. */
+  /**
+   * Returns the reason for closing the connection, or `undefined` if the connection has simply
+   * ended.
+   */
   #reasonOf(error: unknown): string | undefined {
     if (error instanceof InputEnd || this.isGone) return undefined;
     if (error instanceof Hangup) return error.message;
@@ -210,7 +230,7 @@ export class RpcConnection implements RpcClient {
   #drop(why: string): void {
     if (this.#isClosed) return;
     const client = this.#address();
-    // First, because this client may be following the log.
+    // Close before logging, because this client may be monitoring the log.
     this.close();
     this.#log(why, client);
   }

@@ -1,5 +1,5 @@
 /**
- * Lists of members for Serf's command line protocol, filtered and encoded a member at a time.
+ * Member lists for Serf's RPC protocol. They are filtered and encoded one member at a time.
  * @module
  */
 import { Encoder } from "@msgpack/msgpack";
@@ -11,7 +11,10 @@ import type { RpcCall } from "./rpc-call.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { nextTurn } from "../turns.ts";
 
-/** Regular expressions. An empty one for the status or the name matches all. */
+/**
+ * The regular expressions that members must match. An empty expression for the status or the name
+ * matches every member.
+ */
 export interface MemberFilter {
   readonly Tags: ReadonlyMap<string, string>;
   readonly Status: string;
@@ -23,8 +26,8 @@ type Condition = readonly [pattern: string, textOf: (member: MemberView) => stri
 const STATUS = { alive: "alive", suspect: "alive", dead: "failed", left: "left" } as const;
 
 /**
- * Filters with more parts can take seconds in a large cluster. Other lists do not wait for them.
- * More than a filter that people write.
+ * A filter with more parts than this can take seconds in a large cluster, so it uses a separate
+ * queue and does not delay other requests. Handwritten filters have fewer parts.
  */
 const USUAL_PARTS = 64;
 
@@ -33,7 +36,10 @@ const costly = new SerialQueue();
 
 const encoder = new Encoder();
 
-/** The msgpack of `{ Members }`. @throws HearsayError `ERR_OPTION` for expressions that are invalid or too costly */
+/**
+ * Returns `{ Members }`, encoded as msgpack.
+ * @throws HearsayError `ERR_OPTION` for expressions that are invalid or too costly
+ */
 export function listMembers(
   { client, host: { node } }: RpcCall<unknown>,
   filter?: MemberFilter,
@@ -57,13 +63,13 @@ export function listMembers(
   });
 }
 
-/** The msgpack of `{ ...fields, Members }`. */
+/** Returns `{ ...fields, Members }`, encoded as msgpack. */
 export async function encodeMembers(
   fields: object,
   members: readonly MemberView[],
   node: HearsayNode,
 ): Promise<Uint8Array> {
-  // The last byte is the empty list. The header of a list of any length takes its place.
+  // The last byte encodes the empty list. Replace it with an array header that can hold any length.
   const start = encoder.encode({ ...fields, Members: [] }).subarray(0, -1);
   const header = Buffer.of(0xdd, 0, 0, 0, 0);
   header.writeUInt32BE(members.length, 1);

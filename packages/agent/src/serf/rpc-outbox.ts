@@ -1,9 +1,10 @@
 /**
- * Buffers the output for a client of Serf's command line protocol until the client reads it.
+ * Buffers the output for a client of Serf's RPC protocol until the client reads it.
  *
- *     send ──▶ queue ──a batch in a step──▶ msgpack ──▶ socket, one write at a time
+ *     send ──▶ queue ──one batch per step──▶ msgpack ──▶ socket, one write at a time
  *
- * Messages are encoded when the socket can take them. So an event for hundreds of clients costs little in the turn in which it comes.
+ * Messages are encoded only when the socket can accept them. An event for hundreds of clients
+ * therefore costs little in the event-loop iteration in which it arrives.
  * @module
  */
 import type { Socket } from "node:net";
@@ -23,18 +24,22 @@ const MAX_UNREAD_BYTES = 8 << 20;
  */
 const MAX_ALL_UNREAD_BYTES = 64 << 20;
 
-/** A client that does not take a write for so long loses its connection. The system's buffers are full by then. */
+/**
+ * A client is disconnected if a write to it does not complete within this time. A write stalls only
+ * when the operating system's buffers are full.
+ */
 const WRITE_MS = 60_000;
 
-/** What a message is counted as, besides its contents. Our estimate. */
+/** The estimated size of a message, excluding its contents. */
 const MESSAGE_BYTES = 128;
 
 /**
- * A write takes no further message beyond this. Larger needs fewer writes, and makes a step longer.
+ * No further message is added to a write that has reached this size. A larger size would need fewer
+ * writes, but would make each step longer.
  */
 const BATCH_BYTES = 32 * 1024;
 
-/** One for all: each takes memory of its own. */
+/** All clients share one encoder, because each encoder allocates its own memory. */
 const encoder = new Encoder();
 
 interface Message {
@@ -51,25 +56,26 @@ export class RpcOutbox {
   readonly #socket: Socket;
   readonly #giveUp: (why: string) => void;
   #queue: Message[] = [];
-  /** Bytes in the queue and in the write that is under way. */
+  /** The number of bytes in the queue and in the write that is in flight. */
   #unread = 0;
   #writing: Promise<void> | undefined;
 
-  /** @param giveUp ends the connection, and calls `close` */
+  /** @param giveUp must end the connection and call `close` */
   constructor(socket: Socket, giveUp: (why: string) => void) {
     this.#socket = socket;
     this.#giveUp = giveUp;
     RpcOutbox.#open.add(this);
   }
 
-  /** Whether the client is to read before it gets further answers. */
+  /** Whether the client must read some output before it gets further responses. */
   get isFull(): boolean {
     return this.#unread > BATCH_BYTES;
   }
 
   send(seq: number, error: string, body?: RpcBody, contentBytes = 0): void {
     if (!RpcOutbox.#open.has(this)) return;
-    // One answer may be longer than this by itself: the members of a large cluster.
+    // Check the limit before adding the message, because a single response, such as the member list
+    // of a large cluster, may exceed it.
     if (this.#unread > MAX_UNREAD_BYTES) {
       return this.#giveUp(`The client has left more than ${MAX_UNREAD_BYTES >> 20} MiB unread`);
     }
@@ -86,12 +92,15 @@ export class RpcOutbox {
     );
   }
 
-  /** Resolves when the system has taken all messages, or the connection has ended. */
+  /**
+   * Resolves when the operating system has accepted all messages, or when the connection has
+   * closed.
+   */
   async written(): Promise<void> {
     await this.#writing;
   }
 
-  /** Writes one more batch, if the socket takes it at once, and drops the rest. */
+  /** Writes one more batch, if the socket accepts it at once, and drops the remaining messages. */
   close(): void {
     if (!RpcOutbox.#open.delete(this)) return;
     if (this.#socket.writable) this.#socket.write(encodeAll(this.#takeBatch()));
@@ -132,7 +141,10 @@ export class RpcOutbox {
     clearTimeout(late);
   }
 
-  /** The next messages whose bodies are there. */
+  /**
+   * Removes the next batch from the queue. The batch ends before the first message whose body has
+   * yet to be produced.
+   */
   #takeBatch(): Message[] {
     let count = 0;
     for (let total = 0; total < BATCH_BYTES; count++) {

@@ -1,5 +1,6 @@
 /**
- * The command `query` of Serf's command line protocol: asks the cluster, and sends the client each answer.
+ * The `query` command of Serf's RPC protocol. It queries the cluster and forwards each response to
+ * the client.
  * @module
  */
 import { setTimeout as delay } from "node:timers/promises";
@@ -46,14 +47,15 @@ export const QUERY_COMMAND: RpcCommand = rpcCommand(
   },
 );
 
-/** The end of a refusal of a query or an answer. */
+/** Returns the end of the error message for a query or a response that is too large. */
 export function queryLimit({ sizes }: RpcHost): string {
   return `limit of ${sizes?.maxQueryBytes ?? 1024} bytes`;
 }
 
 /**
- * Serf's command line loses records that come right before the end, because its agent always waits for the deadline. Ours is done as
- * soon as all have answered, but a moment later than the last answer.
+ * The delay between the last response and the `done` record. Serf's CLI loses records that arrive
+ * just before `done`. This does not matter with Serf's agent, which always waits for the deadline,
+ * but our query finishes as soon as all members have responded.
  */
 const BEFORE_END_MS = 100;
 

@@ -1,5 +1,6 @@
 /**
- * The port for Serf's command line: `serf members`, `serf event` and the others work against this agent.
+ * The RPC server that lets Serf's CLI work with this agent: `serf members`, `serf event` and the
+ * other commands.
  *
  *     client ──▶ header {Command, Seq} · body ──▶ RpcConnection ──▶ rpc-commands.ts
  *            ◀── header {Seq, Error} · body ◀──┘
@@ -23,7 +24,7 @@ const MAX_CLIENTS = 256;
 
 const FULL = `The agent has ${MAX_CLIENTS} clients`;
 
-/** The number that Serf's client gives its first request. */
+/** The sequence number of the first request that Serf's client sends. */
 const HANDSHAKE_SEQ = 1;
 
 export interface RpcServer {
@@ -35,7 +36,7 @@ export interface RpcServer {
 export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> {
   const connections = new Set<RpcConnection>();
   const server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
-    // A client that goes away loses its connection only.
+    // A socket error affects only this client's connection.
     socket.on("error", () => socket.destroy());
     const connection = new RpcConnection(socket, host);
     if (connections.size >= MAX_CLIENTS && !makeRoom(connections)) {
@@ -61,7 +62,10 @@ export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> 
   };
 }
 
-/** Ends the oldest of the connections that lose least, unless all follow something. */
+/**
+ * Closes the oldest of the connections with the lowest `stake`. Returns false, and closes nothing,
+ * if every connection has a stream.
+ */
 function makeRoom(connections: Set<RpcConnection>): boolean {
   const [least] = [...connections].toSorted((a, b) => a.stake - b.stake);
   if (least === undefined || least.stake === 2) return false;

@@ -1,8 +1,10 @@
 /**
- * The values that a client of Serf's command line protocol sends, one msgpack value after the other.
+ * Decodes the sequence of msgpack values that a client of Serf's RPC protocol sends.
  *
- * A value is decoded once it is whole. So memory is taken for what has come, not for what a client announces: five bytes can announce
- * an array of millions. Fields are read as Go reads them: text and bytes alike, 0 and 1 as booleans, and nil as any empty value.
+ * A value is decoded only once it is complete. Memory is therefore allocated for the bytes that
+ * have arrived, not for the size that a client announces: five bytes can announce an array with
+ * millions of entries. Fields are decoded as Go decodes them: strings and bytes are
+ * interchangeable, 0 and 1 are booleans, and nil is the empty value of any type.
  * @module
  */
 import {
@@ -34,7 +36,7 @@ export const MAX_RPC_VALUE_BYTES = 64 * 1024;
  */
 const MAX_RPC_ENTRIES = 4096;
 
-/** A larger value is read in a step of its own. Usual commands are smaller. */
+/** A value larger than this is decoded in a separate step. Typical commands are smaller. */
 const SMALL_VALUE_BYTES = 1024;
 
 /** The kinds of fields in requests. */
@@ -54,7 +56,7 @@ export const RPC_FIELDS: {
   texts: textMap(MAX_RPC_ENTRIES, MAX_RPC_VALUE_BYTES),
 };
 
-/** A header or a body with these fields. Its errors name the field. */
+/** Defines a header or a body with the given fields. Its decoding errors name the field. */
 export function rpcStruct<T extends object>(fields: { [K in keyof T]: Field<T[K]> }): Field<T> {
   const table = Object.entries<Field<unknown>>(fields).map(([name, field]) => {
     const read = (reader: Reader): unknown => {
@@ -71,9 +73,10 @@ export function rpcStruct<T extends object>(fields: { [K in keyof T]: Field<T[K]
 }
 
 /**
- * Yields the bytes of each value, in a step of its own.
- * @param onPartial called before it waits for the rest of a value
- * @throws DecodeError at the first thing that is no value; what the stream throws
+ * Yields the bytes of each value in a separate step.
+ * @param onPartial called before the generator waits for the rest of a value
+ * @throws DecodeError at the first bytes that are not a valid value, and any error that the stream
+ * throws
  */
 export async function* valuesOf(
   chunks: AsyncIterable<Uint8Array>,
@@ -86,7 +89,7 @@ export async function* valuesOf(
       await nextTurn();
       const value = waiting.tryRead(wholeValue, MAX_RPC_VALUE_BYTES);
       if (value === undefined) break;
-      // Passing a large value has taken this step, and reading it takes as long.
+      // Scanning a large value has used up this step, and decoding it takes just as long.
       if (value.length > SMALL_VALUE_BYTES) await nextTurn();
       yield new Reader(value);
     }
@@ -94,7 +97,10 @@ export async function* valuesOf(
   }
 }
 
-/** The bytes of the next value: a copy, because the reader moves its own. */
+/**
+ * Returns the bytes of the next value. They are copied, because the reader moves the bytes in its
+ * buffer.
+ */
 function wholeValue(reader: Reader): Uint8Array {
   const start = reader.at;
   skipValue(reader);

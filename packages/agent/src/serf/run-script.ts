@@ -1,10 +1,13 @@
 /**
  * Runs a shell script for an event, with a time limit.
  *
- *     input ──socket──▶ cat ──pipe──▶ sh -c SCRIPT, then a mark with its status ──pipe──▶ cat ──socket──▶ output
+ *     input  ──socket──▶ cat ──pipe──▶ sh -c SCRIPT, then a marker and the exit status
+ *     output ◀──socket── cat ◀──pipe───┘
  *
- * Node.js gives a child sockets, which cannot be opened as `/dev/stdin` or `/dev/stdout`. So a shell puts pipes around the script.
- * The mark follows the script's last byte. It shows that the script has ended, even if a child of it keeps the pipe open.
+ * Node.js connects a child process through sockets, which cannot be opened as `/dev/stdin` or
+ * `/dev/stdout`. A wrapper shell therefore connects the script through pipes. The marker follows
+ * the script's last byte. It shows that the script has exited, even if one of the script's children
+ * keeps the pipe open.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -19,13 +22,14 @@ import type { Socket } from "node:net";
 const MAX_OUTPUT_BYTES = 8192;
 
 /**
- * A script that has reached its time limit may clean up for so long. Other scripts wait meanwhile.
+ * The time that a script gets to clean up after it has reached its time limit. Other scripts wait
+ * in the meantime.
  */
 const GRACE_MS = 5000;
 
 /**
- * Output may come so long after a script's end, as it does through `exec > >(tee log)`. It can
- * delay the answer to a query.
+ * The time for which output is still collected after a script exits, because output arrives late
+ * with `exec > >(tee log)`, for example. This wait can delay the response to a query.
  */
 const AFTER_END_MS = 200;
 
@@ -33,8 +37,10 @@ const AFTER_END_MS = 200;
 const STATUS_DIGITS = 3;
 
 /**
- * `$1` is the script and `$2` the mark. Only the script gets SIGTERM, so that it can still write while it cleans up. When the agent
- * has stopped reading, the last `cat` discards the output of children in the background, which SIGPIPE would end otherwise.
+ * The wrapper script, in which `$1` is the user's script and `$2` is the marker. The wrapper
+ * ignores SIGTERM, so that the user's script can still write while it cleans up. Once the agent has
+ * stopped reading, the last `cat` discards the output of background children, which SIGPIPE would
+ * otherwise kill.
  */
 const PIPES = `trap '' TERM
 copy() { PATH="$PATH:/bin:/usr/bin" cat; }
@@ -42,30 +48,37 @@ copy | { (trap - TERM; exec /bin/sh -c "$1" 2>&1); printf '%s%0${STATUS_DIGITS}d
 
 export interface ScriptCall {
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Standard input. */
+  /** The script's standard input. */
   readonly input: string | Uint8Array;
   readonly limitMs: number;
 }
 
 export interface ScriptResult {
-  /** The end of what it has written to standard output and standard error. */
+  /** The tail of what the script wrote to standard output and standard error. */
   readonly output: Buffer;
-  /** `output`, and what its children have written right after its end. */
+  /** `output`, plus what the script's children wrote shortly after the script exited. */
   readonly lastOutput: Promise<Buffer>;
-  /** `null` if it has not started, or was killed with its whole group. */
+  /**
+   * The exit code, or `null` if the script failed to start or was killed with its whole process
+   * group.
+   */
   readonly exitCode: number | null;
-  /** Why it has failed, if it has. */
+  /** The reason why the script failed, if it did. */
   readonly failure?: string;
 }
 
-/** Resolves when the script itself has ended. Never rejects: a script that cannot even start has failed. */
+/**
+ * Runs a script, and resolves when the script itself has exited. It never rejects: a script that
+ * cannot start is reported as failed.
+ */
 export function runScript(script: string, call: ScriptCall): Promise<ScriptResult> {
   return new Promise((resolve) => {
     try {
       const shell = process.platform === "win32" ? startCmd(script, call) : startSh(script, call);
       watch(shell, call, resolve);
     } catch (error) {
-      // Too many open files or processes, or too large an environment.
+      // Spawning throws if there are too many open files or processes, or if the environment is too
+      // large.
       const output = Buffer.alloc(0);
       const failure = (error as Error).message;
       resolve({ output, lastOutput: Promise.resolve(output), exitCode: null, failure });
@@ -75,24 +88,28 @@ export function runScript(script: string, call: ScriptCall): Promise<ScriptResul
 
 interface Shell {
   readonly child: ChildProcessWithoutNullStreams;
-  /** Comes before the status in the output. Without one, the child is the script itself. */
+  /**
+   * The marker that precedes the exit status in the output. If there is no marker, `child` is the
+   * script itself.
+   */
   readonly mark?: string;
-  /** Ends the script, and all that it has started. */
+  /** Kills the script and all the processes that it started. */
   kill(signal: NodeJS.Signals): void;
-  /** The agent needs no more of this stream. */
+  /** Releases a stream that the agent no longer reads. */
   release(stream: Socket): void;
 }
 
 function startSh(script: string, { environment }: ScriptCall): Shell {
   const mark = randomUUID();
-  // A group of its own, so that what the script has started ends with it.
+  // Use a separate process group, so that the script's children can be killed together with the
+  // script.
   const options = { env: environment, detached: true };
   const child = spawn("/bin/sh", ["-c", PIPES, "sh", script, mark], options);
   const kill = (signal: NodeJS.Signals): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, signal);
     } catch {
-      // All of it has ended.
+      // All processes in the group have already exited.
     }
   };
   return { child, mark, kill, release: (stream) => stream.destroy() };
@@ -129,7 +146,7 @@ function watch(
     if (hasEnded) return;
     hasEnded = true;
     clearTimeout(limit);
-    // Children may stay, unless their script has reached the limit.
+    // The script's children may keep running, unless the script reached its time limit.
     if (!isLate) clearTimeout(lastLimit);
     child.unref();
     child.stdin?.destroy();
@@ -151,7 +168,7 @@ function watch(
         finish(null, "the shell exited without reporting the script's status"),
       );
   });
-  // A child that could not start for lack of files has no streams.
+  // A child that failed to start for lack of file descriptors has no streams.
   for (const stream of [child.stdout, child.stderr]) {
     stream?.on("error", () => {});
     stream?.on("data", (chunk: Buffer) => {
@@ -159,7 +176,7 @@ function watch(
       if (status !== undefined) finish(status);
     });
   }
-  // Scripts need not read what they get.
+  // Ignore write errors, because a script does not have to read its input.
   child.stdin?.on("error", () => {}).end(input);
 }
 
@@ -172,7 +189,7 @@ async function atLatest(event: Promise<void>, ms: number): Promise<void> {
   if (isLate) await setImmediate();
 }
 
-/** The end of a script's output, without the mark. */
+/** The tail of a script's output, without the marker. */
 class Output {
   readonly #mark: string | undefined;
   #kept = Buffer.alloc(0);
@@ -185,10 +202,11 @@ class Output {
     return this.#kept.subarray(-MAX_OUTPUT_BYTES);
   }
 
-  /** @returns the script's status, if it has come with this chunk */
+  /** @returns the script's exit status, if it arrived with this chunk */
   take(chunk: Buffer): number | undefined {
     const all = Buffer.concat([this.#kept, chunk]);
-    // More than is needed: the end may turn out to be the start of the mark.
+    // Keep more than `MAX_OUTPUT_BYTES`, because the last bytes may turn out to be the start of the
+    // marker.
     this.#kept = all.subarray(-2 * MAX_OUTPUT_BYTES);
     if (this.#mark === undefined) return undefined;
     const start = all.indexOf(this.#mark);

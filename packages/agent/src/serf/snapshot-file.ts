@@ -1,13 +1,14 @@
 /**
- * The snapshot of Serf's agent: which members there were, so that a restarted agent finds its cluster again.
+ * The snapshot file of Serf's agent. It records the members, so that a restarted agent can find its
+ * cluster again.
  *
  *     alive: web-1 10.0.0.1:7946
  *     not-alive: web-2
  *     clock: 41
  *     leave
  *
- * Each change appends a line. A large file is compacted. Serf's agent reads what ours writes,
- * and the other way round.
+ * Each change appends a line, and the file is compacted when it grows large. Serf's agent and ours
+ * can read each other's snapshots.
  * @module
  */
 import { appendFileSync } from "node:fs";
@@ -16,10 +17,13 @@ import type { HearsayNode, Logger, MemberView } from "hearsay";
 import { readUpTo } from "../files/bounded-read.ts";
 import { replaceFile } from "../files/replace-file.ts";
 
-/** Interval of saving the Lamport clocks: Serf's clockUpdateInterval. */
+/** The interval at which the Lamport clocks are saved. This is Serf's clockUpdateInterval. */
 const CLOCKS_EVERY_MS = 500;
 
-/** The file is compacted above this size, and above this many bytes for each member. Both are Serf's. */
+/**
+ * The file is compacted when it exceeds both `MIN_BYTES` and `BYTES_A_MEMBER` per member. Both
+ * values are Serf's.
+ */
 const MIN_BYTES = 128 * 1024;
 const BYTES_A_MEMBER = 256;
 
@@ -31,7 +35,7 @@ export class SerfSnapshot {
   readonly #file: string;
   readonly #logger: Pick<Logger, "info" | "warn">;
   readonly #members: Map<string, string>;
-  /** The last times that were used, by the keywords of their lines. */
+  /** The last used Lamport time of each clock, keyed by the keyword of its line. */
   readonly #clocks: Map<string, number>;
   #offs: readonly (() => void)[] = [];
   #bytes: number;
@@ -39,14 +43,14 @@ export class SerfSnapshot {
   #hasFailed = false;
   /** Whether the file lacks lines, or ends in the middle of one. */
   #isIncomplete: boolean;
-  /** Another member is known, so no search is needed. */
+  /** Whether another member is already known, so that `rejoin` can stop trying. */
   #hasPeers = false;
   #isClosed = false;
 
   /**
-   * Reads the file, if there is one.
-   * @param rejoins whether the members are kept although this node has left them
-   * @throws CommandError if it cannot be read
+   * Reads the file, if it exists.
+   * @param rejoins whether to keep the recorded members even if this node left the cluster
+   * @throws CommandError if the file cannot be read
    */
   constructor(file: string, rejoins: boolean, logger: Pick<Logger, "info" | "warn">) {
     this.#file = file;
@@ -87,7 +91,10 @@ export class SerfSnapshot {
     this.#timer = setInterval(() => this.#noteClocks(node), CLOCKS_EVERY_MS).unref();
   }
 
-  /** @param hasLeft this node has left the cluster: Serf then does not join the old members by itself */
+  /**
+   * @param hasLeft whether this node has left the cluster, in which case Serf does not rejoin the
+   * old members automatically
+   */
   close(hasLeft: boolean): void {
     this.#isClosed = true;
     for (const off of this.#offs) off();
@@ -96,11 +103,13 @@ export class SerfSnapshot {
   }
 
   /**
-   * Lets a node that has just started go on where the last agent has ended: nothing is delivered twice.
-   * @param catchesUp whether its first join brings events that it has missed meanwhile
+   * Restores the clocks of the previous agent process in a node that has just started, so that
+   * nothing is delivered twice.
+   * @param catchesUp whether the node's first join replays the events that it missed while it was
+   * down
    */
   async resume({ name, serf }: SnapshotNode, catchesUp: boolean): Promise<void> {
-    // An agent that was killed soon after its join has written members, and no clock yet.
+    // An agent that was killed soon after joining has recorded members, but no clocks.
     if (this.#clocks.size > 0) {
       const next = (line: string): number => (this.#clocks.get(line) ?? 0) + 1;
       const [members, events, queries] = [next("clock"), next("event-clock"), next("query-clock")];
@@ -110,7 +119,10 @@ export class SerfSnapshot {
     if (catchesUp && hasOthers) await serf.replay();
   }
 
-  /** Joins a member that was alive last. One that answers is enough: it knows the others. */
+  /**
+   * Joins one of the members that were last recorded as alive. One responding member is enough,
+   * because it knows the others.
+   */
   async rejoin(node: SnapshotNode): Promise<void> {
     const previous = [...this.#members].filter(([name]) => name !== node.name);
     for (const [name, address] of previous.toSorted(() => Math.random() - 0.5)) {
@@ -120,7 +132,7 @@ export class SerfSnapshot {
         this.#logger.info({ name, address }, "joined a member from the snapshot");
         return;
       } catch {
-        // The next one may be there.
+        // Try the next member.
       }
     }
     if (previous.length === 0 || this.#isClosed) return;
@@ -167,7 +179,7 @@ export class SerfSnapshot {
   }
 }
 
-/** A name can hold a line end, which would begin a record of its own. */
+/** Replaces line breaks, because a line break in a member's name would start a new record. */
 function recordOf(line: string): string {
   return `${line.replaceAll(/[\r\n]/gu, " ")}\n`;
 }
@@ -191,14 +203,14 @@ function readSnapshot(file: string): string {
 }
 
 interface SnapshotContent {
-  /** Addresses by name, of those that were alive last. */
+  /** The addresses of the members that were last recorded as alive, keyed by name. */
   readonly members: Map<string, string>;
   readonly clocks: Map<string, number>;
-  /** The last thing that has happened is a leave. */
+  /** Whether this node left the cluster, and no member has been recorded since. */
   readonly hasLeft: boolean;
 }
 
-/** A line that was cut off does not count. */
+/** Parses a snapshot. An incomplete last line is ignored. */
 function contentOf(text: string, rejoins: boolean): SnapshotContent {
   let hasLeft = false;
   const members = new Map<string, string>();

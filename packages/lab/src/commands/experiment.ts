@@ -1,5 +1,5 @@
 /**
- * `hearsay experiment`.
+ * The `hearsay experiment` command.
  * @module
  */
 import type { Terminal } from "@hearsay/terminal";
@@ -8,7 +8,10 @@ import { Command } from "@hearsay/terminal/program";
 import type { End } from "@hearsay/terminal/program";
 import { descriptionOf, isProtocol, PROTOCOLS } from "../experiments/protocols.ts";
 
-/** The options of an experiment are its parameters: the experiment declares them itself. */
+/**
+ * Adds the command. It passes all options through, because each experiment declares its own
+ * parameters as options.
+ */
 export function addExperiment(program: Command, terminal: Terminal, end: End): void {
   program
     .command("experiment")

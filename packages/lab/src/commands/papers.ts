@@ -1,5 +1,5 @@
 /**
- * `hearsay papers`.
+ * The `hearsay papers` command.
  * @module
  */
 import type { Terminal } from "@hearsay/terminal";

@@ -1,5 +1,5 @@
 /**
- * `hearsay replay`.
+ * The `hearsay replay` command.
  * @module
  */
 import type { Terminal } from "@hearsay/terminal";

@@ -1,5 +1,6 @@
 /**
- * `hearsay sim`: clusters in virtual time. What the commands do is loaded when they are asked for.
+ * The `hearsay sim` commands, which run clusters in virtual time. The implementation of each
+ * command is loaded only when the command runs.
  * @module
  */
 import type { Terminal } from "@hearsay/terminal";

@@ -4,7 +4,10 @@
  */
 import type { Command } from "@hearsay/terminal/program";
 
-/** The arguments and options as they were given, for a reader who wants to run the same again. */
+/**
+ * Returns the arguments and options as the user gave them, so that a reader of the results can run
+ * the same command again.
+ */
 export function spelled(command: Command): string[] {
   const options = command.options.flatMap((option) => {
     const name = option.attributeName();

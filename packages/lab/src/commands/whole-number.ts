@@ -1,10 +1,10 @@
 /**
- * Numbers of the command line.
+ * Parses numeric command-line options.
  * @module
  */
 import { expected } from "@hearsay/terminal";
 
-/** A whole number of the command line, from `least` on. */
+/** Returns a parser for an option whose value is a whole number of at least `least`. */
 export function wholeNumber(flag: string, least: number): (text: string) => number {
   return (text) => {
     const value = Number(text);

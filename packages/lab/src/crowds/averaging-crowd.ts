@@ -1,5 +1,6 @@
 /**
- * An average in a crowd: node 7 begins with the number 7, and in each exchange two nodes take the mean of theirs.
+ * Computes an average in a crowd. Each node starts with its own number (node 7 with the value 7),
+ * and in each exchange two nodes replace their values with the mean of both.
  * @see Jelasity, Montresor, Babaoglu 2005
  * @module
  */
@@ -13,11 +14,13 @@ import type { CrowdProtocol, CrowdSetup, CrowdView } from "./crowd-protocol.ts";
 
 const AGGREGATE = "x";
 /**
- * Rounds until the protocol begins anew with the first numbers. Far more than convergence takes.
+ * The number of rounds after which the protocol restarts from the initial values. Convergence takes
+ * far fewer rounds.
  */
 const EPOCH = 1000;
 /**
- * Nodes agree when they differ by less than this, relative to the mean. Far above rounding errors.
+ * The nodes have converged when their values differ by less than this fraction of the mean. The
+ * value is far above rounding errors.
  */
 const PRECISION = 1e-6;
 
@@ -70,7 +73,7 @@ export class AveragingCrowd implements CrowdProtocol {
     return { states, values, text };
   }
 
-  /** The value of each node; for a dead one, the last. */
+  /** Returns a node's current value, or its last value if the node is dead. */
   #valueOf(node: PeerId): number {
     const machine = this.crowd.tenant(node, 0) as Averaging;
     return machine.result(AGGREGATE, this.crowd.now, true)?.mean ?? NaN;

@@ -1,5 +1,5 @@
 /**
- * Reads the commands of a crowd's scenario.
+ * Parses the commands of a crowd scenario.
  *
  *     crowd 400 rumor k=2 seed=7 loss=5%     any option of the protocol may follow
  *     publish n1 · kill n5 n7..n20
@@ -16,18 +16,20 @@ export type CrowdCommand =
       readonly size: number;
       readonly protocol: string;
       readonly seed: number;
-      /** Share of messages that are lost, in `0..1`. */
+      /** The fraction of messages that are lost, in `0..1`. */
       readonly loss: number;
-      /** Options of the protocol, as written. */
+      /** The protocol's options, as unparsed strings. */
       readonly settings: ReadonlyMap<string, string>;
     }
   | { readonly type: "publish"; readonly node: number }
   | { readonly type: "kill"; readonly nodes: readonly number[] }
   | { readonly type: "run"; readonly rounds: number; readonly untilOver: boolean };
 
-/** Most nodes of a crowd. Each has the tenants of a real node. */
+/**
+ * Nodes in a crowd, each of which runs the same tenants as a real node. A larger crowd is refused.
+ */
 export const MAX_CROWD_NODES = 100_000;
-/** Most rounds of one command. */
+/** Rounds in one `run` command of a crowd scenario. More are refused. */
 const MAX_ROUNDS = 100_000;
 
 /** @throws ScenarioError */
@@ -96,7 +98,10 @@ export function parseCrowdCommand({ number, text }: ScenarioLine): CrowdCommand 
   }
 }
 
-/** NaN for texts that are no number. */
+/**
+ * Parses a whole number. Returns NaN if the string is not a whole number, or if the number exceeds
+ * `most`.
+ */
 function wholeOf(text: string, most: number): number {
   const value = /^\d{1,10}$/u.test(text) ? Number(text) : NaN;
   return value <= most ? value : NaN;

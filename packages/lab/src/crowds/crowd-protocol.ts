@@ -1,6 +1,6 @@
 /**
- * What a crowd's scenario needs of the protocol that its nodes run, and what it shows after each
- * round.
+ * The interface between a crowd scenario and the protocol that its nodes run, including the view
+ * that the scenario shows after each round.
  * @module
  */
 import type { PeerId } from "hearsay/kernel";
@@ -8,7 +8,8 @@ import type { Crowd } from "hearsay/sim";
 import type { CrowdTraffic } from "./crowd-traffic.ts";
 
 /**
- * The first three are the states of an epidemic. `alive` is for protocols that spread no updates.
+ * The state of a node. The first three are the states of an epidemic. `alive` is used by protocols
+ * that spread no updates.
  */
 export type NodeState = "susceptible" | "infective" | "removed" | "alive" | "dead";
 
@@ -25,15 +26,18 @@ export interface CrowdMessage {
   readonly type: string;
 }
 
-/** The nodes after a round. They are numbered from 0 here, and named from `n1`. */
+/**
+ * The state of the nodes after a round. Nodes are numbered from 0 here, but their names start at
+ * `n1`.
+ */
 export interface CrowdView {
-  /** The line of the scenario's output. */
+  /** The line that the scenario prints for this round. */
   readonly text: string;
   readonly states: readonly NodeState[];
   /** The average that each node has computed. */
   readonly values?: readonly number[];
   readonly links?: readonly CrowdLink[];
-  /** Messages under way. */
+  /** The messages that are in flight. */
   readonly messages?: readonly CrowdMessage[];
 }
 
@@ -41,16 +45,19 @@ export interface CrowdView {
 export interface CrowdSetup {
   readonly size: number;
   readonly seed: number;
-  /** Share of messages that are lost. */
+  /** The fraction of messages that are lost. */
   readonly loss: number;
-  /** Options of the protocol, as written. */
+  /** The protocol's options, as unparsed strings. */
   readonly settings: ReadonlyMap<string, string>;
 }
 
 export interface CrowdProtocol {
   readonly crowd: Crowd;
   readonly traffic: CrowdTraffic;
-  /** One node publishes something. @throws HearsayError if that is not possible now */
+  /**
+   * Makes a node publish an update.
+   * @throws HearsayError if publishing is not possible at this point
+   */
   publish(node: PeerId): void;
   round(): void;
   /** Whether more rounds would change nothing. */
@@ -58,14 +65,17 @@ export interface CrowdProtocol {
   view(): CrowdView;
 }
 
-/** Ms of one round, for options in ms. Any length would do. */
+/**
+ * The length of a round in milliseconds, for options that are given in milliseconds. The value is
+ * arbitrary.
+ */
 export const ROUND_MS = 100;
 
 export function allNodes({ peers }: Crowd): readonly PeerId[] {
   return Array.from({ length: peers.size }, (_, node) => node as PeerId);
 }
 
-/** `392 susceptible     6 infective     2 removed` */
+/** Formats the number of nodes in each state: `392 susceptible     6 infective     2 removed`. */
 export function countsText(states: readonly NodeState[], shown: readonly NodeState[]): string {
   const width = String(states.length).length;
   const count = (state: NodeState): number => states.filter((one) => one === state).length;
@@ -73,7 +83,7 @@ export function countsText(states: readonly NodeState[], shown: readonly NodeSta
   return all.map((state) => `${String(count(state)).padStart(width)} ${state}`).join("   ");
 }
 
-/** Converts options to the types of their defaults: a number, or `on` and `off` for a switch. */
+/** Converts each option to the type of its default: a number, or a boolean from `on` or `off`. */
 export function optionsFrom<T extends object>(
   settings: ReadonlyMap<string, string>,
   defaults: T,

@@ -1,5 +1,6 @@
 /**
- * Scenarios of crowds: many nodes run one protocol in rounds, without membership.
+ * Runs crowd scenarios, in which many nodes run one protocol in rounds, without a membership
+ * protocol.
  *
  *     crowd 400 rumor k=2 seed=7
  *     publish n1
@@ -8,7 +9,8 @@
  *     round   1   398 susceptible     2 infective     0 removed
  *     …
  *
- * The machines are those of production. The same text gives the same lines in every engine.
+ * The nodes run the production state machines. A scenario produces the same output in every
+ * JavaScript engine.
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
@@ -32,17 +34,17 @@ const PROTOCOLS = {
 
 export type CrowdProtocolName = keyof typeof PROTOCOLS;
 
-/** A crowd after a round, with the commands since. */
+/** The state of a crowd after a round, including the effects of the commands since that round. */
 export interface CrowdMoment extends CrowdView {
   readonly protocol: CrowdProtocolName;
   readonly round: number;
-  /** Messages that nodes have sent so far. */
+  /** The number of messages that the nodes have sent so far. */
   readonly sent: number;
-  /** Bytes of these messages. */
+  /** The total size of those messages. */
   readonly bytes: number;
 }
 
-/** Receives each moment. A later one of the same round replaces the earlier one. */
+/** Receives each `CrowdMoment`. A later moment replaces an earlier moment of the same round. */
 export type CrowdWatch = (moment: CrowdMoment) => void;
 
 export class CrowdScenario {
@@ -56,7 +58,7 @@ export class CrowdScenario {
   }
 
   /**
-   * Carries out one line, and returns a line for each round.
+   * Executes one line of the scenario, and returns one line of output for each round.
    * @throws ScenarioError
    */
   run(line: ScenarioLine): string[] {
@@ -145,8 +147,8 @@ export function isCrowdScenario(text: string): boolean {
 }
 
 /**
- * The scenario with its results below each `----`.
- * @throws ScenarioError for a command that cannot be read or carried out
+ * Runs a scenario, and returns its text with the results below each `----`.
+ * @throws ScenarioError for a command that cannot be parsed or executed
  */
 export function runCrowdScenario(text: string, watch?: CrowdWatch): string {
   return runScenarioWith(text, new CrowdScenario(watch));

@@ -1,16 +1,17 @@
 /**
- * Counts the bytes that the nodes of a crowd send. A crowd passes messages on as objects, so their sizes are computed.
+ * Counts the bytes that the nodes of a crowd send. A crowd passes messages as objects, so their
+ * encoded sizes have to be computed.
  * @module
  */
 import type { Message, MessageType, PeerId, Tenant } from "hearsay/kernel";
 
 export class CrowdTraffic {
-  /** Of all messages so far, without the headers of packets. */
+  /** The total size of all messages so far, excluding packet headers. */
   bytes = 0;
   readonly #tenantOf: (node: PeerId) => Tenant;
   readonly #types = new Map<string, MessageType>();
 
-  /** @param tenantOf the tenant of a node that sends the messages */
+  /** @param tenantOf returns the tenant that sends a node's messages */
   constructor(tenantOf: (node: PeerId) => Tenant) {
     this.#tenantOf = tenantOf;
   }

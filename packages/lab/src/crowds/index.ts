@@ -1,5 +1,6 @@
 /**
- * Crowds: scenarios of one protocol among many nodes, for the command line and for the playground.
+ * Crowd scenarios, in which many nodes run one protocol. The command line and the playground use
+ * them.
  * @module
  */
 export type { CrowdLink, CrowdMessage, CrowdView, NodeState } from "./crowd-protocol.ts";

@@ -1,9 +1,9 @@
 /**
- * Plumtree in a crowd. A round is the time of a message on a link.
+ * Runs Plumtree in a crowd. A message takes one round to cross a link.
  *
- *     first message    floods all links, and leaves a tree of those that were first
- *     later messages   travel on the tree; the other links carry announcements
- *     a dead node      its neighbours request what was announced, and the tree is repaired
+ *     first message    floods all links; the links that deliver it first form a tree
+ *     later messages   travel along the tree; the other links carry only announcements
+ *     a dead node      its neighbours request the announced messages, which repairs the tree
  *
  * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees
  * @module
@@ -27,11 +27,11 @@ import type {
 } from "./crowd-protocol.ts";
 
 /**
- * `degree`: the links of a node. A node waits five rounds for an announced message, then requests
- * it.
+ * `degree` is the number of links per node. A node waits five rounds for an announced message
+ * before it requests the message.
  */
 const DEFAULTS = { ...PLUMTREE_DEFAULTS, degree: 4, graftAfterMs: 500, graftAgainMs: 200 };
-/** Rounds until all links are up. Two round trips. */
+/** The number of rounds until all links are up, which takes two round trips. */
 const FIRST_ROUNDS = 4;
 
 export class PlumtreeCrowd implements CrowdProtocol {
@@ -99,7 +99,10 @@ export class PlumtreeCrowd implements CrowdProtocol {
     this.crowd.run(ROUND_MS);
   }
 
-  /** While an announced message is missing, a round without messages is not the end. */
+  /**
+   * A round without messages does not end the broadcast while some nodes still wait for an
+   * announced message.
+   */
   isOver(): boolean {
     const { live } = this.crowd;
     const count = live.filter((node) => this.#reached.has(node)).length;
@@ -125,7 +128,10 @@ export class PlumtreeCrowd implements CrowdProtocol {
     return { states, links, messages: this.#messages, text: parts.join("   ") };
   }
 
-  /** Links between live nodes on which both ends send payloads. */
+  /**
+   * Returns the links between live nodes. A link belongs to the tree if both of its ends send
+   * payloads on it.
+   */
   #links(): CrowdLink[] {
     const eager = allNodes(this.crowd).map((node) =>
       this.crowd.isAlive(node) ? (this.crowd.tenant(node, 1) as Plumtree).eager : [],

@@ -1,9 +1,10 @@
 /**
- * Anti-entropy in a crowd: in each round, every node compares its store with that of one other.
+ * Runs anti-entropy in a crowd: in each round, every node compares its store with the store of one
+ * peer.
  *
- *     push       sends what the other lacks
- *     pull       fetches what it lacks itself
- *     pushPull   both
+ *     push       the node sends the entries that the peer lacks
+ *     pull       the node fetches the entries that it lacks
+ *     pushPull   the node does both
  *
  * @see Demers et al. 1987, section 1.3
  * @module
@@ -23,7 +24,7 @@ export class ReplicaCrowd implements CrowdProtocol {
   readonly crowd: Crowd;
   readonly traffic = new CrowdTraffic((node) => this.crowd.tenant(node, 0));
   readonly #replicas: Replicas;
-  /** Each publication is a key of its own. */
+  /** The number of updates published so far. Each update writes a new key. */
   #updates = 0;
 
   /** @throws HearsayError `ERR_OPTION` */

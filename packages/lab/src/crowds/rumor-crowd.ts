@@ -1,7 +1,8 @@
 /**
- * A rumor in a crowd. Each node has not received it, sends it on, or has stopped.
+ * Spreads a rumor in a crowd. A node is susceptible until it receives the rumor, infective while it
+ * forwards the rumor, and removed once it has stopped.
  *
- *     susceptible ── receives it ──▶ infective ── sends it to k that have it already ──▶ removed
+ *     susceptible ─ receives it ─▶ infective ─ sends it to k nodes that already have it ─▶ removed
  *
  * @see Demers et al. 1987, section 1.4
  * @module

@@ -1,15 +1,17 @@
 /**
- * Parses the parameters of experiments on the command line, by the kind of each in its table of
- * options.
+ * Parses an experiment's parameters from the command line. The experiment's option table gives the
+ * kind of each parameter.
  *
- *     whole    --n 128                        --n 100,1000    --k 1..5    --n 1000..5000:1000     a sweep
- *     number   --graft-after-ms 20            --graft-after-ms 2,5,10
- *     share    --loss 0.25, --loss 25%        --loss 0..0.5:0.1
+ *     kind     one value                           a sweep
+ *     whole    --n 128                             --n 100,1000   --k 1..5   --n 1000..5000:1000
+ *     number   --graft-after-ms 20                 --graft-after-ms 2,5,10
+ *     share    --loss 0.25, --loss 25%             --loss 0..0.5:0.1
  *     span     --latency-ms 1..10, --latency-ms 5
- *     word     --trouble stop                 --trouble stop,cut
+ *     word     --trouble stop                      --trouble stop,cut
  *     flag     --in-step
- *     membership: {}                          --config lifeguard, --set suspicionMult=5
  *
+ * An experiment with a `membership` parameter also accepts options such as `--config lifeguard` and
+ * `--set suspicionMult=5`.
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
@@ -23,7 +25,7 @@ import type { Experiment } from "./experiment.ts";
 import { tableOf } from "./option-table.ts";
 import type { OptionSpec, OptionTable } from "./option-table.ts";
 
-/** One set of parameters, and which of them are swept. */
+/** One combination of parameters. `swept` holds the parameters that vary within the sweep. */
 export interface Cell {
   readonly swept: Readonly<Record<string, unknown>>;
   readonly parameters: object;
@@ -31,10 +33,13 @@ export interface Cell {
 
 type Parameterised = Pick<Experiment, "defaults" | "choices" | "docs" | "options" | "check">;
 
-/** Most cells of one command. This catches a mistyped range. */
+/**
+ * Combinations of parameters in one experiment command. A larger sweep is refused, which catches a
+ * mistyped range.
+ */
 const MAX_CELLS = 1000;
 
-/** The options for an experiment's parameters, in their order. */
+/** Returns the command-line options for an experiment's parameters, in the order of declaration. */
 export function parameterOptions(experiment: Parameterised): Option[] {
   const options = Object.entries(ownTable(experiment)).flatMap(([name, spec]) => {
     const option = optionOf(name, spec);
@@ -72,7 +77,7 @@ export function cellsOf(
   return cells;
 }
 
-/** All parameters that are no options of membership. */
+/** Returns the table of all parameters except the membership options. */
 export function ownTable({ defaults, choices, docs, options }: Parameterised): OptionTable {
   if (options !== undefined) return options;
   const own = Object.entries(defaults).filter(([name]) => name !== "membership");
@@ -104,7 +109,10 @@ function offSwitch(name: string): Option {
   return new Option(`--no-${kebab(name)}`, "switches this off; by default it is on");
 }
 
-/** All values of an option's text. */
+/**
+ * Parses an option's argument, which may contain lists and ranges, into all the values that it
+ * denotes.
+ */
 function valuesOf(spec: OptionSpec, text: string, flag: string): unknown[] {
   return text.split(",").flatMap((part) => {
     const [, least, most, step] = /^(.+?)\.\.([^:]+)(?::(.+))?$/u.exec(part) ?? [];
@@ -117,7 +125,7 @@ function valuesOf(spec: OptionSpec, text: string, flag: string): unknown[] {
     const by = step === undefined ? 1 : parseNumber(step, flag);
     if (from > to) throw expected(flag, "the smaller value first", text);
     if (by === 0 || (to - from) / by > MAX_CELLS) throw expected(flag, "fewer steps", text);
-    // Multiplied, not added: 0.1 added three times is not 0.3.
+    // Multiply instead of adding repeatedly, because 0.1 + 0.1 + 0.1 is not 0.3 in floating point.
     const count = Math.floor((to - from) / by + 1e-9) + 1;
     return Array.from({ length: count }, (_, i) =>
       valueOfKind(spec, String(Number((from + i * by).toPrecision(12))), flag),
@@ -218,7 +226,7 @@ export function configurationOf(name: string): (typeof CONFIGURATIONS)[Configura
   return CONFIGURATIONS[name as ConfigurationName];
 }
 
-/** A number of 0 or more; `%` divides by 100. */
+/** Parses a non-negative number. A trailing `%` divides it by 100. */
 export function parseNumber(text: string, flag: string): number {
   const isPercent = text.endsWith("%");
   const digits = isPercent ? text.slice(0, -1) : text;

@@ -1,9 +1,10 @@
 /**
- * The configurations that are compared: SWIM alone, each part of Lifeguard alone, all of it, the
- * defaults of hearsay, and other detectors.
+ * The configurations that experiments compare: plain SWIM, SWIM with each single part of Lifeguard,
+ * full Lifeguard, hearsay's defaults, and other failure detectors.
  *
- * They only differ in options of membership: see docs/protocols/lifeguard.md. In all of them, a
- * node's host reads its sockets before its timers. Healing is on only in `hearsay`.
+ * The SWIM configurations differ only in their membership options: see docs/protocols/lifeguard.md.
+ * In all of them, a node's host reads its sockets before it fires its timers. Partition healing is
+ * enabled only in `hearsay`.
  * @module
  */
 import type { DetectorName } from "hearsay/detection";
@@ -16,7 +17,7 @@ export interface Configuration {
   readonly membership: MembershipOptions;
 }
 
-/** SWIM with suspicion on memberlist's wire format. */
+/** SWIM with its suspicion mechanism, using memberlist's wire format. */
 const SWIM: MembershipOptions = {
   awarenessMaxMultiplier: 1,
   nacks: false,
@@ -46,7 +47,7 @@ export const CONFIGURATIONS: Readonly<Record<ConfigurationName, Configuration>> 
 
 export const CONFIGURATION_NAMES = Object.keys(CONFIGURATIONS) as readonly ConfigurationName[];
 
-/** A column of a table: options of membership, or another detector. */
+/** The name of a table column: either a membership configuration or another failure detector. */
 export type ColumnName = ConfigurationName | DetectorName;
 
 const DETECTOR_TITLES: Readonly<Record<DetectorName, string>> = {

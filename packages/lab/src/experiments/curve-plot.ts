@@ -1,5 +1,6 @@
 /**
- * Measures over the course of runs as a plot: the mean of all runs, its standard error, and what a formula says.
+ * Plots how a measure develops during a run: the mean over all runs, its standard error, and the
+ * theoretical curve.
  * @module
  */
 import { curveOf } from "./experiment.ts";
@@ -7,19 +8,20 @@ import type { Curve, CurveSpec, Sample } from "./experiment.ts";
 import type { Plot, Series } from "../figures/plot.ts";
 import { figure, finiteOrNone } from "../figures/statistics.ts";
 
-/** One measure of the runs with one set of parameters. */
+/** One line of a plot, which shows one measure for the runs with one set of parameters. */
 export interface CurveLine {
   readonly name: string;
   readonly measure: string;
   readonly parameters: object;
   readonly values: Sample;
-  /** Number of its colour. */
+  /** The index of the line's colour. */
   readonly colour: number;
 }
 
 /**
- * @param measures what each measure means
- * @param yLabel empty where each line has a name of its own in the plot; else the legend of the page names them
+ * @param measures the description of each measure
+ * @param yLabel the label of the y axis. If it is empty, the plot has its own legend; otherwise the
+ * legend of the page names the lines.
  */
 export function curvePlot(
   spec: CurveSpec,

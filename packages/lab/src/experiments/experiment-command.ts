@@ -27,7 +27,7 @@ interface CommonFlags {
   readonly html?: string;
 }
 
-/** @param args the protocol, the experiment or nothing, and their options */
+/** @param args the protocol, optionally the name of an experiment, and the options */
 export async function runExperimentCommand(
   args: readonly string[],
   terminal: Terminal,
@@ -52,7 +52,8 @@ export async function runExperimentCommand(
     addExperiment(own, experiment).action(async (flags: CommonFlags) => {
       status = await run(protocol, experiment, flags, terminal, args);
     });
-    // Without a name this one runs, so its options are options of the protocol.
+    // The default experiment runs when no name is given, so the protocol's help also lists its
+    // options.
     if (isDefault) command.addHelpText("after", () => `\n${own.helpInformation()}`);
   }
   await program.parseAsync([protocol, ...rest], { from: "user" });

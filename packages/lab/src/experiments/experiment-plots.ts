@@ -1,11 +1,12 @@
 /**
- * The pictures of an experiment.
+ * The plots of an experiment.
  *
- *     curve        one measure over another, and what a formula predicts    a line for each set of parameters
- *     histogram    how often a measure has which value                      the same
- *     sweep        the mean of each measure over the swept option           one line
- *     tree         the links that carry payloads, in the first run
+ *     curve        one measure against another, with the theoretical prediction
+ *     histogram    the distribution of a measure's values
+ *     sweep        the mean of each measure against the swept option
+ *     tree         the links that carry payloads in the first run
  *
+ * Curves and histograms have one line for each set of parameters.
  * @module
  */
 import type { Cell } from "./arguments.ts";
@@ -20,8 +21,9 @@ import { figure, finiteOrNone, summary } from "../figures/statistics.ts";
 import { treePicture } from "./tree-picture.ts";
 
 /**
- * Whole numbers up to this many get a column each. Other values are grouped. This and the next
- * three are chosen by eye.
+ * Columns in a histogram of whole numbers that has one column per number. Beyond the limit, and for
+ * fractional values, the values are grouped into bins. This constant, `COLUMNS` and `FEW` were
+ * chosen by eye.
  */
 const MAX_COLUMNS = 64;
 const COLUMNS = 32;
@@ -38,7 +40,7 @@ export function experimentPlots({ experiment, cells }: ExperimentReport): Plot[]
   return [
     ...curves
       .flatMap((spec) => curvePlots(spec, experiment.measures, shown))
-      // A single point is no curve.
+      // A curve needs more than one point.
       .filter(({ x }) => x.length > 1),
     ...named.map(({ title, of }) => histogram(title, of, shown)),
     ...(cells.length > 1 ? sweepPlots(own, cells) : []),
@@ -48,7 +50,7 @@ export function experimentPlots({ experiment, cells }: ExperimentReport): Plot[]
   ];
 }
 
-/** The drawings of an experiment, for its first set of parameters. */
+/** Returns the tree diagrams of an experiment, for its first set of parameters. */
 export function experimentPictures({ experiment, cells }: ExperimentReport): Picture[] {
   const [{ values = {}, runs = 0 } = {}] = cells;
   return (experiment.plots ?? []).flatMap((spec) => {
@@ -60,8 +62,8 @@ export function experimentPictures({ experiment, cells }: ExperimentReport): Pic
 }
 
 /**
- * All measures of one run in one picture. If several sets of parameters are compared, a picture for
- * each measure.
+ * Draws all measures of a curve in one plot if there is a single set of parameters. If several sets
+ * are compared, each measure gets its own plot.
  */
 function curvePlots(
   spec: CurveSpec,
@@ -124,7 +126,7 @@ function histogram(title: string, of: string, cells: readonly MeasuredCell[]): P
   };
 }
 
-/** The next 1, 2 or 5 of a power of ten. */
+/** Rounds up to 1, 2 or 5 times a power of ten. */
 function roundStep(least: number): number {
   if (!(least > 0)) return 1;
   const ten = 10 ** Math.floor(Math.log10(least));
@@ -132,8 +134,8 @@ function roundStep(least: number): number {
 }
 
 /**
- * Each measure over the swept option. With several swept options, the first is the axis, and the
- * others are lines.
+ * Plots each measure against the swept option. If several options are swept, the first is the x
+ * axis, and each combination of the others is a line.
  */
 function sweepPlots(measures: readonly [string, string][], cells: readonly MeasuredCell[]): Plot[] {
   const [axis = ""] = Object.keys(cells[0]?.swept ?? {});
@@ -143,7 +145,7 @@ function sweepPlots(measures: readonly [string, string][], cells: readonly Measu
     return cellName({ swept: others });
   };
   const lines = [...new Set(cells.map(rest))].slice(0, COLOURS);
-  // Strings have no order that a line could show.
+  // Use bars for strings, because they have no order that a line could show.
   const bars = lines.length === 1 && typeof cells[0]?.swept[axis] !== "number";
   const plots = measures.map(([name, meaning]): Plot => ({
     title: meaning,
@@ -173,10 +175,13 @@ function sweepPlots(measures: readonly [string, string][], cells: readonly Measu
     .map((plot) => Object.assign(plot, { scale: bars ? "linear" : scaleFor(plot.series) }));
 }
 
-/** From this ratio on, small values would lie flat on the axis. Chosen by eye. */
+/**
+ * The ratio of the largest to the smallest value at which small values would lie flat on a linear
+ * axis. It was chosen by eye.
+ */
 const WIDE_RATIO = 50;
 
-/** A logarithmic axis where values span powers of ten. */
+/** Chooses a logarithmic axis if the values are all positive and span orders of magnitude. */
 export function scaleFor(series: readonly Pick<Series, "y">[]): Plot["scale"] {
   const values = series.flatMap(({ y }) => y.filter((value) => value !== null));
   const positive = values.filter((value) => value > 0);

@@ -1,8 +1,8 @@
 /**
- * The results of an experiment as text, as JSON, or as a page with plots.
+ * Formats the results of an experiment as text or as JSON.
  *
- *     one set of parameters    a row for each measure, curves below
- *     a sweep                  a row for each measure, a column for each set
+ *     one set of parameters    a row for each measure, followed by the curves
+ *     a sweep                  a row for each measure, and a column for each set of parameters
  *
  * @module
  */
@@ -15,20 +15,23 @@ import { figure, summary } from "../figures/statistics.ts";
 export interface ExperimentReport {
   readonly protocol: string;
   readonly experiment: Experiment;
-  /** Seed of the first run of each cell. */
+  /** The seed of the first run of each cell. */
   readonly seed: number;
   readonly cells: readonly MeasuredCell[];
 }
 
 export interface MeasuredCell extends Cell {
-  /** Runs that were completed. */
+  /** The number of runs that completed. */
   readonly runs: number;
   readonly values: Sample;
 }
 
-/** Sets of parameters, side by side. This and the next two are chosen to fit a terminal. */
+/**
+ * The number of parameter sets that are shown side by side. This constant and the next two are
+ * chosen to fit a terminal.
+ */
 const SETS_ABREAST = 6;
-/** Points of a curve in a terminal. */
+/** The maximum number of points of a curve that are printed. */
 const POINTS = 30;
 const BAR = 32;
 
@@ -63,7 +66,8 @@ export function reportJson({ protocol, experiment, seed, cells }: ExperimentRepo
 }
 
 /**
- * Measures that have values, and statistics of their own. The x of a curve is a place, not a value.
+ * Returns the measures that have values and get their own statistics. Measures that make up a curve
+ * or a tree are left out: the x of a curve, for example, is a position and not a measured value.
  */
 export function ownMeasures(
   { measures, plots = [] }: Experiment,

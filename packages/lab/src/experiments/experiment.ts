@@ -1,29 +1,35 @@
 /**
- * An experiment: a simulation that runs many times with different seeds, and measures something.
+ * An experiment is a simulation that runs many times with different seeds and takes measurements.
  *
  *     parameters + seed ──▶ run ──▶ Sample        { firstMs: [12100], fullMs: [12480] }
- *                       × runs, over threads
+ *                       × runs, on several threads
  *                       ──▶ merged ──▶ statistics, tables, plots, cases of the papers
  *
- * A run is a pure function. It uses production machines, with options that an application can set.
+ * A run is a pure function. It uses the production state machines, with options that an application
+ * can set.
  *
  * To add a protocol, write one file with these four parts, and add it to `experiments.ts`:
  *
  *     export const RUMOR_SPREAD = experiment(
- *       { n: whole(1000, "nodes"), k: whole(2, "…"), ...NETWORK_OPTIONS },          its options, one table
+ *       // 1. The table of options.
+ *       { n: whole(1000, "nodes"), k: whole(2, "…"), ...NETWORK_OPTIONS },
  *       {
  *         name: "spread", description: "…",
- *         measures: { residue: "share of nodes that …", hop: "…", reached: "…" },    what is measured
+ *         // 2. What is measured.
+ *         measures: { residue: "share of nodes that …", hop: "…", reached: "…" },
  *         plots: [{ kind: "curve", title: "infection", x: "hop", y: "reached", theory }],
  *         run: (parameters, seed) => {
- *           const crowd = new Crowd({ seed, size: parameters.n, ...networkOf(parameters), tenants });   how tenants are made
- *           …                                                                        what a run does
+ *           // 3. How the tenants are created.
+ *           const size = parameters.n;
+ *           const crowd = new Crowd({ seed, size, ...networkOf(parameters), tenants });
+ *           // 4. What a run does.
+ *           …
  *           return { residue: [0.06], hop: [0, 1, 2], reached: [0.001, 0.4, 0.94] };
  *         },
  *       },
  *     );
  *
- * A curve is two measures whose values belong together by their index. `flood/flood.ts` is a small
+ * A curve consists of two measures whose values are paired by index. `flood/flood.ts` is a small,
  * complete example.
  * @module
  */
@@ -31,14 +37,14 @@ import { summary } from "../figures/statistics.ts";
 import { defaultsOf } from "./option-table.ts";
 import type { OptionTable, ParametersOf } from "./option-table.ts";
 
-/** Values that a run has measured, by the name of the measure. */
+/** The values that a run has measured, keyed by the name of the measure. */
 export type Sample = Readonly<Record<string, readonly number[]>>;
 
 export interface Experiment<P extends object = object> {
   readonly name: string;
   /** What happens in a run, in one sentence. */
   readonly description: string;
-  /** What the pictures show, in some sentences. */
+  /** A few sentences that explain what the plots show. */
   readonly lesson?: string;
   /** The meaning of each measure, with its unit, in the order in which they are shown. */
   readonly measures: Readonly<Record<string, string>>;
@@ -46,19 +52,23 @@ export interface Experiment<P extends object = object> {
   readonly defaults: Readonly<P>;
   /** The allowed values of string parameters. */
   readonly choices?: Readonly<Partial<Record<keyof P & string, readonly string[]>>>;
-  /** The meaning of each parameter that is no option of membership, if there are no `options`. */
+  /**
+   * The description of each parameter, except the membership options. It is used only if `options`
+   * is absent.
+   */
   readonly docs?: Readonly<Partial<Record<keyof P & string, string>>>;
   /**
-   * Every parameter with its kind, bounds and meaning. Without it, kinds follow from the defaults.
+   * Every parameter with its kind, bounds and description. If this table is absent, the kinds are
+   * inferred from the defaults.
    */
   readonly options?: OptionTable;
-  /** The lesson of these parameters, if it is not the usual one. */
+  /** Returns the text that replaces `lesson` for these parameters, if there is one. */
   lessonOf?(parameters: P): string | undefined;
-  /** Pictures beside the distributions of the measures. */
+  /** The plots that are shown in addition to the distributions of the measures. */
   readonly plots?: readonly PlotSpec<P>[];
   /**
-   * Throws a `HearsayError` if these parameters do not go together. It creates what a run begins
-   * with.
+   * Validates the parameters by creating the initial state of a run. Throws a `HearsayError` if the
+   * parameters are inconsistent.
    */
   check?(parameters: P): object;
   run(parameters: P, seed: number): Sample;
@@ -66,42 +76,46 @@ export interface Experiment<P extends object = object> {
 
 export type PlotSpec<P extends object = object> = CurveSpec<P> | HistogramSpec | TreeSpec;
 
-/** The mean of one measure over another. Their values belong together by index. */
+/**
+ * A plot of the mean of one measure against another measure. The values of the two measures are
+ * paired by index.
+ */
 export interface CurveSpec<P extends object = object> {
   readonly kind: "curve";
   readonly title: string;
   readonly x: string;
   readonly y: string;
-  /** Other measures in the same picture. */
+  /** Further measures to draw in the same plot. */
   readonly with?: readonly string[];
-  /** Numbers of the colours, for `y` and the other measures. */
+  /** The colour indices for `y` and the measures in `with`. */
   readonly colours?: readonly number[];
   /** Use "log" for values that span several powers of ten. @default "linear" */
   readonly scale?: "linear" | "log";
   /**
-   * Whether `y` keeps its last value after the end of a curve, like the share of nodes that have a
-   * message. @default false
+   * Whether `y` keeps its last value after a run's curve has ended, as the fraction of nodes that
+   * have a message does.
+   * @default false
    */
   readonly stays?: boolean;
-  /** The values that a formula predicts at these places. */
+  /** The values that a formula predicts for the given values of x. */
   readonly theory?: {
     readonly name: string;
     at(parameters: P, x: readonly number[]): readonly number[];
   };
 }
 
-/** How often a measure has each value. */
+/** A plot of the distribution of a measure's values. */
 export interface HistogramSpec {
   readonly kind: "histogram";
   readonly title: string;
   readonly of: string;
 }
 
-/** The tree at the end of the first run. */
+/** A diagram of the broadcast tree at the end of the first run. */
 export interface TreeSpec {
   readonly kind: "tree";
   readonly title: string;
-  /** A measure with a value for each node: the number of its parent, or -1. */
+  /** The name of a measure that has one value per node: the number of the node's parent, or -1. */
   readonly parents: string;
 }
 
@@ -113,7 +127,7 @@ export function experiment<const T extends OptionTable>(
   return { ...rest, options, defaults: defaultsOf(options) };
 }
 
-/** Joins several samples: the values of all runs, one after the other. */
+/** Merges several samples by concatenating the values of each measure. */
 export function merge(samples: readonly Sample[]): Sample {
   const merged: Record<string, number[]> = {};
   for (const sample of samples) {
@@ -133,11 +147,11 @@ export function valuesOf(sample: Sample, measure: string): readonly number[] {
 export interface Curve {
   readonly x: readonly number[];
   readonly y: readonly number[];
-  /** Standard errors of the means; NaN for a single value. */
+  /** The standard error of each mean, or NaN where there is only one value. */
   readonly errors: readonly number[];
 }
 
-/** The mean of a measure at each `x`, in the order of `x`. */
+/** Returns the mean of a measure at each `x`, in ascending order of `x`. */
 export function curveOf(spec: CurveSpec, sample: Sample, measure: string = spec.y): Curve {
   const ys = valuesOf(sample, measure);
   const xs = valuesOf(sample, spec.x);
@@ -150,8 +164,8 @@ export function curveOf(spec: CurveSpec, sample: Sample, measure: string = spec.
   for (const [index, at] of xs.entries()) add(at, ys[index] as number);
   const x = [...values.keys()].toSorted((a, b) => a - b);
   if (spec.stays === true) {
-    // A curve ends where the next one begins. Without its last value, the mean would only cover the
-    // slow ones.
+    // One run's curve ends where `x` stops increasing. Extend the curve with its last value,
+    // because otherwise the means at later points would cover only the slow runs.
     for (const [index, at] of xs.entries()) {
       const next = xs[index + 1];
       if (next !== undefined && next > at) continue;

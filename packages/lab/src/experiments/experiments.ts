@@ -46,11 +46,11 @@ export const EXPERIMENTS: Readonly<Record<Protocol, readonly Experiment[]>> = {
   detection: [ROUNDS, DETECTOR_LIFE, DETECTOR_ANOMALIES] as never,
 };
 
-/** One run, as plain data for a thread. */
+/** The description of one run, as plain data that can be sent to a worker thread. */
 export interface Run {
   readonly protocol: string;
   readonly experiment: string;
-  /** Parameters. Missing ones have their defaults. */
+  /** The parameters of the run. Missing parameters take their defaults. */
   readonly parameters: object;
   readonly seed: number;
 }
@@ -68,8 +68,8 @@ export function findExperiment(protocol: string, name: string): Experiment | und
 }
 
 /**
- * Runs an experiment over threads. The samples are in the order of the runs; `undefined` if an
- * abort came first.
+ * Executes the runs on worker threads. The samples are returned in the order of the runs, with
+ * `undefined` for each run that had not finished when the signal aborted.
  */
 export async function doRuns(
   runs: readonly Run[],
@@ -90,14 +90,14 @@ export async function doRuns(
   );
 }
 
-/** Runs with the seeds from `seed` on. */
+/** Returns `count` runs with consecutive seeds, starting at `seed`. */
 export function seededRuns(run: Omit<Run, "seed">, count: number, seed: number): Run[] {
   return Array.from({ length: count }, (_, i) => ({ ...run, seed: seed + i }));
 }
 
 /**
- * The result of a thread. Errors lose their class on the way, so errors of the user are sent as
- * data.
+ * The result of a run in a worker thread. Errors lose their class when they cross threads, so
+ * errors that the user caused are sent as data.
  */
 type Outcome = { readonly sample: Sample } | { readonly failure: string };
 

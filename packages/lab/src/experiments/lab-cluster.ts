@@ -1,9 +1,10 @@
 /**
- * A virtual cluster for experiments: formed on a good network, and observed from outside.
+ * A simulated cluster for experiments. It forms on a network without loss, and is observed from
+ * outside.
  *
- *     form ──▶ every node knows all others ──▶ settle ──▶ the network of the experiment ──▶ …
- *              (counted from events, because reading n² views takes too long)
+ *     form ──▶ every node knows all others ──▶ settle ──▶ the experiment's packet loss begins
  *
+ * The views are tracked through events, because reading all n² entries would take too long.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -16,19 +17,22 @@ import type { ObservedEvent, WatchedCluster } from "./watched-cluster.ts";
 
 export type { ObservedEvent } from "./watched-cluster.ts";
 
-/** Options of every experiment with a cluster. */
+/** The options that all experiments with a cluster share. */
 export interface ClusterParameters {
-  /** Number of members. */
+  /** The number of members. */
   readonly n: number;
-  /** Probability that a datagram is lost, after the cluster has formed. */
+  /** The probability that a datagram is lost after the cluster has formed. */
   readonly loss: number;
-  /** Shortest and longest latency between two hosts. */
+  /** The shortest and the longest latency between two hosts. */
   readonly latencyMs: readonly [least: number, most: number];
-  /** Options of membership, for all nodes. */
+  /** The membership options of all nodes. */
   readonly membership: MembershipOptions;
 }
 
-/** Latency of a local network, far below the probe timeout. At this size, a run takes seconds. */
+/**
+ * The default latency is that of a local network, far below the probe timeout. At the default size,
+ * a run takes seconds.
+ */
 export const CLUSTER_DEFAULTS: ClusterParameters = {
   n: 100,
   loss: 0,
@@ -43,29 +47,30 @@ export const CLUSTER_DOCS = {
 } satisfies Partial<Record<keyof ClusterParameters, string>>;
 
 /**
- * Longest time for a cluster to form on a good network. Only a bound, so that a broken run ends.
+ * Milliseconds for a simulated cluster to form on a network without loss. A run that takes longer
+ * fails. The limit exists only so that a broken run ends.
  */
 const MAX_FORMING_MS = 300_000;
-/** Time until the joins are no longer gossiped. Many times what gossip needs. */
+/** The time to wait until the joins are no longer gossiped. It is many times what gossip needs. */
 const SETTLING_MS = 30_000;
 
 export interface LabOptions extends ClusterParameters {
   readonly seed: number;
-  /** Counts every message in every packet. Packets are encoded for that. */
+  /** A meter that counts every message in every packet. Packets have to be encoded for this. */
   readonly packets?: Meter;
-  /** Counts the bytes of streams. Packets are passed as objects. */
+  /** A meter that counts only the bytes of streams. Packets are then passed as objects. */
   readonly streams?: Meter;
 }
 
 export class LabCluster implements WatchedCluster {
   readonly cluster: Cluster;
   readonly world: World;
-  /** Random numbers of the experiment itself, for example for crashes. */
+  /** The random number generator for the experiment's own choices, such as which nodes crash. */
   readonly rng: Sfc32;
-  /** Ms from the start of all nodes until every node knew all others. */
+  /** The time from the start of all nodes until every node knew all other nodes. */
   formedMs = 0;
   readonly #options: LabOptions;
-  /** The members that each node knows, without itself. */
+  /** The members that each node knows, excluding the node itself. */
   readonly #views = new Map<string, Set<string>>();
   #seen = 0;
   #listener: ((observed: ObservedEvent) => void) | undefined;
@@ -80,9 +85,10 @@ export class LabCluster implements WatchedCluster {
       wire: packets === undefined ? "objects" : "bytes",
       ...(meter !== undefined && { envelopes: (node) => meter.envelopes(node) }),
       network: { latencyMs },
-      // Histories decide nothing, and are half of the memory of a large cluster.
+      // Member histories do not affect the protocol, and take half of the memory of a large
+      // cluster.
       membership: { historyEntries: 0, ...membership },
-      // There can be millions of events, so they are counted at once and not stored.
+      // There can be millions of events, so they are counted as they happen and not stored.
       keepEvents: false,
       onEvent: (event) => this.#hear(event),
     });
@@ -104,11 +110,15 @@ export class LabCluster implements WatchedCluster {
     this.world.network.setLoss(this.#options.loss);
   }
 
-  /** From now on, all members begin their probe rounds at the same moments, the first one now. */
+  /**
+   * Synchronizes the members, so that they all start their probe rounds at the same moments. The
+   * first of those rounds starts now.
+   */
   alignProbes(intervalMs: number): void {
     const { world, live } = this;
-    // A node that is late begins a round at once, and counts the next one from there. If it was in the middle of a round, it waits
-    // for the ack first. So a second pause follows, between two rounds.
+    // After a pause, a node starts its overdue round at once, and times the next round from there.
+    // But a node that was paused in the middle of a round first waits for its ack. A second pause
+    // therefore follows, which falls between two rounds.
     for (const thenMs of [2.5 * intervalMs, 0]) {
       for (const name of live) world.pause(name);
       world.run(2 * intervalMs);
@@ -126,12 +136,12 @@ export class LabCluster implements WatchedCluster {
     this.cluster.join(name, [via]);
   }
 
-  /** The members that `node` sees alive or suspect, without itself. */
+  /** Returns the members that `node` considers alive or suspect, excluding the node itself. */
   view(node: string): ReadonlySet<string> {
     return this.#viewOf(node);
   }
 
-  /** How many of these nodes see `about` as a member. */
+  /** Counts how many of `nodes` consider `about` a member. */
   knowing(about: string, nodes: readonly string[]): number {
     return nodes.reduce((sum, node) => sum + (this.#viewOf(node).has(about) ? 1 : 0), 0);
   }
@@ -142,7 +152,7 @@ export class LabCluster implements WatchedCluster {
   }
 
   #hear({ at, node, event }: WorldEvent): void {
-    // Other events are about members, too, but report no change.
+    // Some other events also have a `member`, but report no membership change.
     if (!("member" in event && "reason" in event)) return;
     const { type, member } = event as MembershipEvent;
     const { name } = member;

@@ -1,10 +1,11 @@
 /**
- * Counts what nodes send, in the simulator and on sockets: packets, their messages by type, bytes.
+ * Counts the packets, the messages by type, and the bytes that nodes send, in the simulator or on
+ * real sockets.
  *
- *     node ─ packet ─▶ MeteredEnvelope ─▶ …     by type of each message in it
- *          ─ stream ─▶ MeteredStreams  ─▶ …     bytes
+ *     node ─ packet ─▶ MeteredEnvelope ─▶ …     counts each message in the packet by type
+ *          ─ stream ─▶ MeteredStreams  ─▶ …     counts bytes
  *
- * In the simulator's objects mode packets have no envelope, so only streams are counted here.
+ * In the simulator's `objects` mode, packets have no envelope, so only streams are counted here.
  * @module
  */
 import {
@@ -18,7 +19,10 @@ import type { Envelope, StreamRole, WrappedStream } from "hearsay/codec";
 import { MEMBERSHIP_MESSAGES } from "hearsay/membership";
 import type { NodeEnvelopes } from "hearsay/sim";
 
-/** One message in a packet: its type, and where its body is. */
+/**
+ * Receives each message of a packet, with the message's type and the position of its body in
+ * `bytes`.
+ */
 export type MessageListener = (
   node: string,
   type: string,
@@ -33,7 +37,7 @@ export class Meter {
   packets = 0;
   packetBytes = 0;
   streamBytes = 0;
-  /** Messages by type. A packet has one or more. */
+  /** The number of messages of each type. A packet contains one or more messages. */
   readonly messages: Map<string, number> = new Map();
   readonly #onMessage: MessageListener | undefined;
 
@@ -41,7 +45,7 @@ export class Meter {
     this.#onMessage = onMessage;
   }
 
-  /** The envelopes of a world, with counters. */
+  /** Returns envelopes for a node that count what the node sends. */
   envelopes(node: string): NodeEnvelopes {
     return {
       packets: new MeteredEnvelope((packet, bytes) => this.packet(node, packet, bytes)),
@@ -49,7 +53,7 @@ export class Meter {
     };
   }
 
-  /** `datagramBytes` is the size of the packet with its envelope. */
+  /** Counts a packet. `datagramBytes` is the size of the packet including its envelope. */
   packet(node: string, packet: Uint8Array, datagramBytes: number): void {
     this.packets++;
     this.packetBytes += datagramBytes;

@@ -1,21 +1,22 @@
 /**
- * The options of an experiment as one table: name, kind, default and meaning of each.
+ * Declares the options of an experiment in one table, with the name, kind, default and description
+ * of each option.
  *
  *     const OPTIONS = {
- *       n:         whole(1000, "nodes", { least: 2 }),           --n 5000        --n 100,1000,10000
- *       fanout:    whole(3, "peers in a round"),                 --fanout 4      --fanout 1..5
- *       loss:      share(0, "of messages that are lost"),        --loss 0.1      --loss 10%      --loss 0..0.5:0.1
- *       latencyMs: span([1, 10], "of a message, ms"),            --latency-ms 1..10
- *       style:     word("push", ["push", "pull"], "direction"),  --style pull    --style push,pull
- *       feedback:  flag(false, "stop only after useless ones"),  --feedback
+ *       n:         whole(1000, "nodes", { least: 2 }),           --n 5000, --n 100,1000,10000
+ *       fanout:    whole(3, "peers in a round"),                 --fanout 4, --fanout 1..5
+ *       loss:      share(0, "share of lost messages"),           --loss 10%, --loss 0..0.5:0.1
+ *       latencyMs: span([1, 10], "latency of a message, ms"),    --latency-ms 1..10
+ *       style:     word("push", ["push", "pull"], "direction"),  --style pull, --style push,pull
+ *       feedback:  flag(false, "count only useless contacts"),   --feedback
  *     };
  *
  * The command line, its help, sweeps and the type of an experiment's parameters (`ParametersOf`)
  * all come from this table. With `satisfies Record<keyof SomeConfig, OptionSpec>`, the compiler
  * checks that no option of a protocol is missing.
  *
- * A default that is a plain number shows the effect in a short run, and a bound
- * catches a mistake. The settings of the papers are in `papers/`.
+ * Where a default is a literal number, it is chosen to show the effect in a short run. Bounds are
+ * there to catch mistakes. The settings that the papers use are in `papers/`.
  * @module
  */
 
@@ -38,17 +39,17 @@ interface Bounds {
   readonly most?: number;
 }
 
-/** A number that counts something. */
+/** Declares an option that is a whole number, such as a count. */
 export function whole(value: number, doc: string, bounds: Bounds = {}): OptionSpec<number> {
   return { kind: "whole", default: value, doc, ...bounds };
 }
 
-/** A number of 0 or more, such as a time. */
+/** Declares an option that is a non-negative number, such as a duration. */
 export function number(value: number, doc: string, bounds: Bounds = {}): OptionSpec<number> {
   return { kind: "number", default: value, doc, ...bounds };
 }
 
-/** A share or probability, in `0..1`. */
+/** Declares an option that is a fraction or a probability, in `0..1`. */
 export function share(value: number, doc: string): OptionSpec<number> {
   return { kind: "share", default: value, doc };
 }
@@ -72,16 +73,19 @@ export function flag(value: boolean, doc: string): OptionSpec<boolean> {
   return { kind: "flag", default: value, doc };
 }
 
-/** Only the defaults. */
+/** Returns the default value of each option in a table. */
 export function defaultsOf<const T extends OptionTable>(table: T): ParametersOf<T> {
   const values = Object.entries(table).map(([name, spec]) => [name, spec.default]);
   return Object.fromEntries(values) as ParametersOf<T>;
 }
 
-/** Shares and times can be fractions. All other numbers are whole. */
+/**
+ * Matches the names of options that can be fractional: the loss rate and durations. All other
+ * numeric options are whole numbers.
+ */
 const BROKEN = /^loss$|Ms$|[sS]econds$/u;
 
-/** Makes a table from plain defaults. The kind of each option follows from its value. */
+/** Builds a table from plain default values. The kind of each option is inferred from its value. */
 export function tableOf(
   defaults: object,
   docs: Readonly<Record<string, string | undefined>> = {},

@@ -1,6 +1,6 @@
 /**
- * The protocols that have experiments. This list is separate, because loading the experiments would
- * delay the help.
+ * The protocols that have experiments. This list is a separate module, because loading the
+ * experiments would slow down `--help`.
  * @module
  */
 

@@ -1,5 +1,6 @@
 /**
- * The tree of an experiment as a drawing: a ring for each link that a message crosses.
+ * Draws the broadcast tree of an experiment as concentric rings, with one ring per hop from the
+ * publisher.
  * @module
  */
 import type { Picture } from "../figures/plot.ts";
@@ -8,10 +9,13 @@ import { treeLayout } from "../figures/tree-layout.ts";
 /** Sizes in the SVG, chosen by eye. */
 const SIZE = 800;
 const RADIUS = 380;
-/** More show nothing and weigh much: of a larger tree, the picture has only the inner rings. */
+/**
+ * Nodes in the drawing of a tree. For a larger tree, only the inner rings are drawn, because more
+ * nodes would be illegible and would make the file large.
+ */
 const MAX_NODES = 3000;
 
-/** @param parents the parent of each node; -1 for the root and for nodes without one */
+/** @param parents the parent of each node, or -1 for the root and for nodes outside the tree */
 export function treePicture(title: string, parents: readonly number[]): Picture | undefined {
   const children = parents.map((): number[] => []);
   for (const [node, parent] of parents.entries()) children[parent]?.push(node);
@@ -40,7 +44,7 @@ export function treePicture(title: string, parents: readonly number[]): Picture 
   return { title, text, svg };
 }
 
-/** Nodes by the number of links to them. */
+/** Groups the nodes by their number of hops from the root. */
 function ringsFrom(children: readonly (readonly number[])[], root: number): number[][] {
   const rings: number[][] = [];
   let ring = [root];

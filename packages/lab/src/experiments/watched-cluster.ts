@@ -1,5 +1,6 @@
 /**
- * A cluster observed from outside, with the same questions for SWIM and for other detectors.
+ * The interface through which experiments observe a cluster from outside. It is the same for SWIM
+ * and for the other failure detectors.
  * @module
  */
 import type { JudgementEvent } from "hearsay/detection";
@@ -7,13 +8,13 @@ import type { Sfc32 } from "hearsay/kernel";
 import type { MembershipEvent } from "hearsay/membership";
 import type { World } from "hearsay/sim";
 
-/** The event of another detector, in the form of membership's events. */
+/** An event of a detector other than SWIM, converted to the form of a membership event. */
 export interface DetectorVerdict {
   readonly type: "suspect" | "fail" | "alive";
   readonly reason: JudgementEvent["reason"];
 }
 
-/** An event of a node about a member. */
+/** An event that a node has emitted about a member. */
 export interface ObservedEvent<E = MembershipEvent> {
   readonly at: number;
   readonly node: string;
@@ -25,18 +26,21 @@ export type ClusterVerdict = ObservedEvent<MembershipEvent | DetectorVerdict>;
 
 export interface WatchedCluster {
   readonly world: World;
-  /** Random numbers of the experiment itself, for example for crashes. */
+  /** The random number generator for the experiment's own choices, such as which nodes crash. */
   readonly rng: Sfc32;
-  /** Nodes whose process runs. */
+  /** The nodes whose process is running. */
   readonly live: readonly string[];
-  /** The members that `node` sees, without itself. */
+  /** Returns the members that `node` sees, excluding the node itself. */
   view(node: string): ReadonlySet<string>;
-  /** How many of these nodes see `about` as a member. */
+  /** Counts how many of `nodes` consider `about` a member. */
   knowing(about: string, nodes: readonly string[]): number;
   /** Calls `listener` for every event about a member. There is only one listener at a time. */
   listen(listener: ((observed: ClusterVerdict) => void) | undefined): void;
-  /** Lets all members begin their probe rounds at the same moments, if they have rounds. */
+  /**
+   * Makes all members start their probe rounds at the same moments. It is absent if the detector
+   * has no probe rounds.
+   */
   alignProbes?(intervalMs: number): void;
-  /** Restarts a crashed node, and lets it join through another. */
+  /** Restarts a crashed node, and lets it join through the node `via`. */
   comeBack(name: string, via: string): void;
 }

@@ -1,8 +1,8 @@
 /**
- * Plots and tables as a single file, with their data.
+ * Renders plots and tables, together with their data, as a single HTML file.
  *
- * It contains uPlot unchanged. Colours follow `prefers-color-scheme`. Without scripts, the tables
- * remain.
+ * The file embeds an unmodified copy of uPlot. Its colours follow `prefers-color-scheme`. The
+ * tables remain readable if scripts are disabled.
  * @module
  */
 import { readFileSync } from "node:fs";
@@ -14,14 +14,14 @@ import type { Picture, Plot } from "./plot.ts";
 
 export interface Page {
   readonly title: string;
-  /** What the pictures show, in plain sentences. */
+  /** A few plain sentences that explain what the plots show. */
   readonly lesson?: string;
-  /** How the data were made. */
+  /** A description of how the data were produced. */
   readonly about: string;
-  /** The command that made it. */
+  /** The command that produced the page. */
   readonly command: string;
   readonly machine: Machine;
-  /** Names of the series that all plots share, in the order of their colours. */
+  /** The names of the series that all plots share, in the order of their colours. */
   readonly legend: readonly string[];
   readonly plots: readonly Plot[];
   readonly pictures?: readonly Picture[];
@@ -57,7 +57,7 @@ export function htmlPage(page: Page): string {
     return `<section><h2>${escaped(group)}</h2><div class="plots">${own.join("")}</div></section>`;
   });
   const drawings = pictures.map(pictureFigure);
-  // They belong to the curves, which come first.
+  // The drawings belong to the curves, so they follow the first section, which holds the curves.
   if (drawings.length > 0) sections.splice(1, 0, `<section>${drawings.join("")}</section>`);
   const tables = page.tables.map(htmlTable);
   return htmlDocument({
@@ -82,7 +82,7 @@ ${tables.join("\n")}
 
 export interface HtmlDocument {
   readonly title: string;
-  /** Drawn where the body has their `plotPlace`. */
+  /** The plots, each of which is drawn where the body contains its `plotPlace`. */
   readonly plots: readonly Plot[];
   readonly data: unknown;
   readonly body: string;
@@ -105,7 +105,7 @@ ${body}
 `;
 }
 
-/** @param index of the plot in the document */
+/** @param index the index of the plot in the document's `plots` */
 export function plotPlace(index: number): string {
   return `<figure data-plot="${index}"></figure>`;
 }
@@ -114,7 +114,7 @@ export function pictureFigure({ title, text, svg }: Picture): string {
   return `<figure class="picture"><h3>${escaped(title)}</h3><p>${escaped(text)}</p>${svg}</figure>`;
 }
 
-/** How a page was made. */
+/** Renders the note that says which command and which machine produced the page. */
 export function origin(command: string, { node, cpu, cores }: Machine): string {
   return `<p class="made"><code>${escaped(command)}</code><br>Node ${escaped(node)}, ${cores} × ${escaped(cpu)}</p>`;
 }
@@ -143,7 +143,7 @@ export function escaped(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;");
 }
 
-/** JSON must not end the script that contains it. */
+/** Escapes `<`, so that the JSON cannot close the script element that contains it. */
 function inScript(json: string): string {
   return json.replaceAll("<", "\\u003c");
 }

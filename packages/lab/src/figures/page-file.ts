@@ -1,12 +1,13 @@
 /**
- * The file that `--html` names.
+ * Writes the output file of the `--html` option.
  * @module
  */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { CommandError } from "@hearsay/terminal";
 
 /**
- * Checks that the file can be written: before the runs, not after an hour.
+ * Checks that the file can be written, so that a command fails before its runs and not an hour
+ * later.
  * @throws CommandError
  */
 export function checkPageFile(file: string): void {

@@ -1,5 +1,5 @@
 /**
- * The style and script of a report, which set up uPlot.
+ * The stylesheet of an HTML report, and the script that draws its plots with uPlot.
  * @module
  */
 
@@ -68,7 +68,10 @@ td.text { text-align: left; white-space: normal; }
 thead th { color: var(--dim); font-weight: 500; }
 `;
 
-/** Plain JavaScript for the page. It can use uPlot and the data, but no module. */
+/**
+ * The plain JavaScript that is embedded in the page. It can use uPlot and the page's data, but
+ * cannot import modules.
+ */
 export const PAGE_SCRIPT = `
 const { plots } = JSON.parse(document.getElementById("report").textContent);
 const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();

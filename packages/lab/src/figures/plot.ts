@@ -1,40 +1,44 @@
 /**
- * A plot as data: lines over labelled positions.
+ * The data of a plot: series of values at labelled positions on the x axis.
  * @module
  */
 export interface Plot {
   readonly title: string;
-  /** Plots of one group are side by side, below its name. */
+  /** The name of the plot's group. The plots of a group are shown side by side under this name. */
   readonly group: string;
   readonly xLabel: string;
   readonly yLabel: string;
-  /** Positions, and their labels. */
+  /** The positions on the x axis. `xNames` holds their labels. */
   readonly x: readonly number[];
   readonly xNames: readonly string[];
   readonly series: readonly Series[];
-  /** `wide`: values span several powers of ten, and can be zero. */
+  /**
+   * The scale of the y axis. `wide` is for values that span several powers of ten and can be zero.
+   */
   readonly scale: "linear" | "wide" | "log";
-  /** Whether its lines have names of their own, not those of the page's legend. */
+  /** Whether the plot has its own legend, instead of using the legend of the page. */
   readonly hasLegend?: boolean;
-  /** Whether it is drawn as columns. */
+  /** Whether the plot is drawn as a bar chart. */
   readonly bars?: boolean;
 }
 
 export interface Series {
   readonly name: string;
   readonly y: readonly (number | null)[];
-  /** Standard errors, for bars above and below. */
+  /** The standard errors, which are drawn as error bars. */
   readonly errors?: readonly (number | null)[];
-  /** Where it is not of a run: what it is, such as `theory`. */
+  /**
+   * The label of a series that was not measured, such as `theory`. Such a series is drawn dashed.
+   */
   readonly dashed?: string;
-  /** Number of its colour. By default, each series has its own. */
+  /** The index of the series' colour. By default, each series has a different colour. */
   readonly colour?: number;
 }
 
-/** Series that have a colour of their own. More cannot be distinguished. */
+/** The number of series that get a distinct colour. More colours could not be told apart. */
 export const COLOURS = 10;
 
-/** A finished drawing. */
+/** A drawing that is already rendered as SVG. */
 export interface Picture {
   readonly title: string;
   readonly text: string;

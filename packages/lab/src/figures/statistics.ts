@@ -8,9 +8,9 @@
 export interface Summary {
   readonly count: number;
   readonly mean: number;
-  /** Standard deviation of one value, with n - 1. */
+  /** The sample standard deviation, with n - 1 as the divisor. */
   readonly deviation: number;
-  /** Standard error of the mean. */
+  /** The standard error of the mean. */
   readonly standardError: number;
   readonly p50: number;
   readonly p99: number;
@@ -38,7 +38,10 @@ export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }
 
-/** The least value that at least this share of all values does not exceed. */
+/**
+ * Returns the smallest value such that at least the fraction `share` of all values is less than or
+ * equal to it.
+ */
 export function quantile(values: readonly number[], share: number): number {
   return quantileOfSorted(Float64Array.from(values).sort(), share);
 }
@@ -47,7 +50,7 @@ function quantileOfSorted(sorted: Float64Array, share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? NaN;
 }
 
-/** A number with so many digits, or a dash for NaN. */
+/** Formats a number with `digits` significant digits. NaN becomes a dash. */
 export function figure(value: number, digits = 3): string {
   if (Number.isNaN(value)) return "–";
   if (!Number.isFinite(value)) return "∞";
@@ -57,7 +60,10 @@ export function figure(value: number, digits = 3): string {
   return size >= 0.001 ? String(Number(value.toPrecision(digits))) : value.toExponential(1);
 }
 
-/** A number for a plot, where what there is no value of leaves a gap. */
+/**
+ * Converts a number for a plot. A value that is not finite becomes `null`, which leaves a gap in
+ * the line.
+ */
 export function finiteOrNone(value: number): number | null {
   return Number.isFinite(value) ? value : null;
 }

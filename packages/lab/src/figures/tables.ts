@@ -1,5 +1,5 @@
 /**
- * Writes a table of a page as text.
+ * Formats a `PageTable` as plain text or as Markdown.
  * @module
  */
 import { columns } from "@hearsay/terminal/tables";

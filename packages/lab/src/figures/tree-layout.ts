@@ -1,15 +1,15 @@
 /**
- * Places the nodes of a tree: the root in the middle, each other node at a distance that grows with
- * its number of links to the root.
+ * Computes a radial layout of a tree. The root is in the centre, and the distance of every other
+ * node grows with its depth.
  * @module
  */
 
-/** Coordinates from -1 to 1. */
+/** The position of a node. Both coordinates range from -1 to 1. */
 export type TreePlace = readonly [x: number, y: number];
 
 /**
- * Positions by node; `undefined` for nodes that the root does not reach.
- * @param neighbours parents and children of each node
+ * Returns the position of each node, or `undefined` for a node that is not reachable from the root.
+ * @param neighbours the parent and the children of each node
  */
 export function treeLayout(
   neighbours: readonly (readonly number[])[],
@@ -18,7 +18,8 @@ export function treeLayout(
   const { order, children } = branchesFrom(neighbours, root);
   const leaves: number[] = [];
   const depths: number[] = [];
-  // From the leaves to the root, and back. A recursion would fail with a chain of a million nodes.
+  // Iterate from the leaves to the root, and then back. Recursion would overflow the stack on a
+  // chain of a million nodes.
   for (const node of order.toReversed()) {
     const below = children[node] ?? [];
     leaves[node] = Math.max(
@@ -43,7 +44,9 @@ export function treeLayout(
   return places;
 }
 
-/** The children of each node, and all nodes in the order of their distance from the root. */
+/**
+ * Returns the children of each node, and all nodes in the order of their distance from the root.
+ */
 function branchesFrom(
   neighbours: readonly (readonly number[])[],
   root: number,

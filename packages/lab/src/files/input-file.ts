@@ -1,5 +1,6 @@
 /**
- * Reads a recording or a scenario in blocks, so that a wrong file is refused before it fills the memory. The file may be a pipe.
+ * Reads a recording or a scenario in blocks, so that a wrong file is refused before it fills the
+ * memory. The file may be a pipe.
  * @module
  */
 import { constants } from "node:buffer";
@@ -7,15 +8,21 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { UsageError } from "@hearsay/terminal";
 
 export interface InputFormat {
-  /** For messages, such as "a scenario". */
+  /** The name of the format in error messages, such as "a scenario". */
   readonly name: string;
-  /** Throws if a large file begins wrongly. A small file is left to its parser. */
+  /**
+   * Throws if the first block of a large file does not have this format. Small files are checked
+   * only by the parser.
+   */
   checkStart(block: Buffer): void;
-  /** Matches the first characters of a line that may have any length. */
+  /** Matches the start of lines that are exempt from the length limit. */
   readonly longLine?: RegExp;
 }
 
-/** Bytes of a line in a scenario file. In a recording, only a record can be longer. */
+/**
+ * Bytes of a line in a scenario file or a recording. A file with a longer line is refused, unless
+ * that line is a record in a recording.
+ */
 const MAX_INPUT_LINE_BYTES = 4 << 20;
 const LINE_START_BYTES = 16;
 
@@ -66,7 +73,7 @@ function* blocksOf(file: string): Generator<Buffer> {
   );
 }
 
-/** Only the last block of a file is short. */
+/** Reads a full block. Only the last block of a file can be shorter. */
 function readBlock(descriptor: number): Buffer {
   const block = Buffer.allocUnsafe(MAX_INPUT_LINE_BYTES);
   let length = 0;

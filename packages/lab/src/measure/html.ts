@@ -1,5 +1,5 @@
 /**
- * A report as a page.
+ * Renders a measurement report as an HTML page.
  * @module
  */
 import { configurationTitle } from "../experiments/configurations.ts";

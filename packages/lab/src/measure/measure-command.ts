@@ -1,5 +1,6 @@
 /**
- * `hearsay sim measure`: the tables and plots of a cluster's quality.
+ * The `hearsay sim measure` command, which produces tables and plots of how well a cluster
+ * performs.
  * @module
  */
 import { EXIT, expected } from "@hearsay/terminal";
@@ -17,12 +18,12 @@ import type { Axes } from "./report.ts";
 import { reportTables } from "./tables.ts";
 import { withProgress } from "../workers/progress.ts";
 
-/** The options as commander gives them. Lists are still text. */
+/** The options as commander provides them. Lists are still unparsed strings. */
 export interface MeasureFlags {
   readonly n: string;
   readonly loss: string;
   readonly configs: string;
-  /** Detectors to compare, instead of `configs`. */
+  /** The detectors to compare. This option replaces `configs`. */
   readonly detector?: string;
   readonly trouble: string;
   readonly troubled: string;
@@ -62,7 +63,7 @@ function axesOf(flags: MeasureFlags): Axes {
   const { of, seeds, seed, crashes, seconds } = flags;
   const loss = list(flags.loss, (text) => {
     const value = parseNumber(text, "--loss");
-    // "5" means 5 %, as in the heads of the tables.
+    // "5" means 5 %, as in the table headings.
     const share = text.endsWith("%") ? value : value / 100;
     if (share < 1) return share;
     throw expected("--loss", "a percentage below 100", text);
@@ -101,7 +102,7 @@ function columnsOf({ configs, detector }: MeasureFlags): ColumnName[] {
   });
 }
 
-/** The parts between commas. "none" is an empty list. */
+/** Parses a comma-separated list. "none" is the empty list. */
 function list<T>(text: string, parse: (part: string) => T): T[] {
   return text === "none" ? [] : text.split(",").map((part) => parse(part.trim()));
 }

@@ -1,5 +1,5 @@
 /**
- * The plots of a report: one for each measure, with a line for each configuration.
+ * The plots of a report. Each measure has its own plots, with one line per configuration.
  * @module
  */
 import { configurationTitle } from "../experiments/configurations.ts";
@@ -81,7 +81,7 @@ export function reportPlots(report: Report): Plot[] {
       });
     }
   }
-  // The plots of one group are side by side.
+  // Order the plots by group, because the plots of a group are shown side by side.
   const groups = [...new Set(plots.map(({ group }) => group))];
   return groups.flatMap((group) => plots.filter((plot) => plot.group === group));
 }

@@ -1,8 +1,11 @@
 /**
- * The data of `hearsay sim measure`: cells, their measured values, and the machine.
+ * Collects the data of `hearsay sim measure`: the table cells with their measured values, and a
+ * description of the machine. There are two sets of cells:
  *
- *     life      configurations × sizes × loss       one cluster for all: detection, updates, joins, traffic
- *     trouble   configurations × kinds × how many   false positives while some nodes are in trouble
+ *     life      configurations × sizes × loss rates
+ *               detection, updates, joins and traffic, all measured on one cluster
+ *     trouble   configurations × kinds of anomaly × numbers of impaired nodes
+ *               false positives while some nodes are impaired
  *
  * @module
  */
@@ -23,22 +26,22 @@ export interface Axes {
   readonly loss: readonly number[];
   readonly trouble: readonly Trouble[];
   readonly troubled: readonly number[];
-  /** Members of the clusters in which some nodes are in trouble. */
+  /** The size of the clusters in which some nodes are impaired. */
   readonly of: number;
   readonly seeds: number;
   readonly seed: number;
-  /** Crashes in each cell of `life`, shared by its seeds. */
+  /** The number of crashes in each cell of `life`. They are divided among the cell's seeds. */
   readonly crashes: number;
-  /** Seconds at rest, and seconds with trouble. */
+  /** The duration of the steady-state phase. Runs with impaired nodes last twice as long. */
   readonly seconds: number;
 }
 
-/** Values of one cell: for each measure, the statistics that make sense. */
+/** One table cell, with the relevant statistics of each measure. */
 export interface TableCell {
   readonly config: ColumnName;
   readonly n: number;
   readonly loss: number;
-  /** `none` in the cells of `life`. */
+  /** The kind of anomaly. It is `none` in the cells of `life`. */
   readonly trouble: Trouble | "none";
   readonly troubled: number;
   readonly values: Readonly<Record<string, number>>;
@@ -49,16 +52,19 @@ export interface Report {
   readonly machine: Machine;
   readonly life: readonly TableCell[];
   readonly trouble: readonly TableCell[];
-  /** Cells that were not run because of an interruption. */
+  /** The number of cells that did not complete because the command was interrupted. */
   readonly missing: number;
 }
 
-/** Crashes of healthy nodes in a run with trouble. More would make a run longer. */
+/**
+ * The number of healthy nodes that crash in a run with impaired nodes. More crashes would make a
+ * run longer.
+ */
 const TROUBLED_CRASHES = 4;
 
 type Place = Omit<TableCell, "values">;
 
-/** Measures all cells, over threads. */
+/** Measures all cells, using worker threads. */
 export async function measureAll(
   axes: Axes,
   options: RunOptions & { onPlan?: (runs: number) => void },
@@ -71,7 +77,7 @@ export async function measureAll(
   ];
   const runs = planned.flatMap((cell) => cell.runs);
   options.onPlan?.(runs.length);
-  // The longest first, so that no thread is left with a long one at the end.
+  // Start the longest runs first, so that no thread is still busy with a long run at the end.
   const order = runs.toSorted((a, b) => weight(b) - weight(a));
   const samples = await doRuns(order, options);
   const byRun = new Map<Run, Sample | undefined>(order.map((run, index) => [run, samples[index]]));
@@ -103,7 +109,8 @@ function places(axes: Axes, part: "life" | "trouble"): Place[] {
     );
   }
   return kinds.flatMap((trouble, index) =>
-    // Without troubled nodes, the kind of trouble does not matter.
+    // Without impaired nodes, the kind of anomaly does not matter, so that cell is measured only
+    // once.
     counts
       .filter((troubled) => troubled > 0 || index === 0)
       .flatMap((troubled) => configs.map((config) => ({ config, n, loss: 0, trouble, troubled }))),
@@ -127,7 +134,10 @@ function troubleRuns(axes: Axes, { config, n, trouble, troubled }: Place): Run[]
   return seededRuns({ protocol: protocolOf(config), experiment, parameters }, seeds, seed);
 }
 
-/** The experiments for other detectors have the same names. */
+/**
+ * Returns the protocol that provides a column's experiments. The experiments have the same names in
+ * both protocols.
+ */
 function protocolOf(config: ColumnName): "detection" | "swim" {
   return isDetector(config) ? "detection" : "swim";
 }
@@ -154,7 +164,7 @@ function lifeValues(all: Sample): Record<string, number> {
     firstP99: first.p99 / 1000,
     fullP50: full.p50 / 1000,
     fullP99: full.p99 / 1000,
-    /** Crashes that some member never noticed. */
+    /** The number of crashes that at least one member never noticed. */
     incomplete: valuesOf(all, "crashMissed").filter((missed) => missed > 0).length,
     falsePositives: total("falsePositives") / total("nodeHours"),
     newsP50: news.p50 / 1000,

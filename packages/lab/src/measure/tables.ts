@@ -1,5 +1,6 @@
 /**
- * A report as tables: a row for each size and loss, a column for each configuration.
+ * Formats a report as tables, with a row for each combination of size and loss rate, and a column
+ * for each configuration.
  * @module
  */
 import { configurationTitle } from "../experiments/configurations.ts";

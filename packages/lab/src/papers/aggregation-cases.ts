@@ -1,19 +1,23 @@
 /**
- * Values of Jelasity et al. about averaging, and of Kempe et al. about push-sum.
+ * Cases that reproduce the results of Jelasity et al. on averaging, and of Kempe et al. on
+ * push-sum.
  *
- * The factor depends on the selector: it is 1/e for random pairs, and 1 / (2 √e) if each node
- * begins one exchange in a new random order every cycle. Nodes that run freely keep their order,
- * which is faster.
+ * The convergence factor depends on the selector. It is 1/e for random pairs, and 1 / (2 √e) if
+ * every node starts one exchange per cycle, in a new random order each time. Nodes with independent
+ * timers keep the same order in every cycle, which converges faster.
  * @module
  */
 import type { PaperCase, PaperValue, Results } from "./paper-case.ts";
 
-/** Nodes of a full run and of a quick one. They limit the time of a run. */
+/**
+ * The number of nodes in a full run (`N`) and in a quick run (`FEW`). Both are chosen to limit the
+ * running time.
+ */
 const N = 10_000;
 const FEW = 1000;
 type Variants = Readonly<Record<string, object>>;
 
-/** The same with fewer nodes. */
+/** Returns the same variants with the smaller size of a quick run. */
 function few(variants: Variants): Variants {
   return Object.fromEntries(
     Object.entries(variants).map(([name, options]) => [name, { ...options, n: FEW }]),
@@ -28,7 +32,7 @@ function factor(
   bound?: "most",
 ): PaperValue {
   const ours = (results: Results) => results.mean("factor", variant);
-  // With few nodes, the variance depends more on chance.
+  // With few nodes the variance fluctuates more, so a quick run needs a wider tolerance.
   const quick = { expected, tolerance: tolerance + 0.02 };
   const limit = bound === undefined ? {} : { bound };
   return { what: `factor, ${variant}`, paper, expected, tolerance, ...limit, quick, ours };

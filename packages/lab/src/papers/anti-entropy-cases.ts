@@ -1,5 +1,6 @@
 /**
- * Values of Demers et al. about death certificates, and known values for Merkle trees and ranges.
+ * Cases that reproduce the results of Demers et al. on death certificates, and known values for
+ * Merkle trees and range-based reconciliation.
  * @module
  */
 import { STRATEGIES } from "hearsay/anti-entropy";
@@ -10,23 +11,26 @@ const OWN =
 
 const SETS = { protocol: "reconcile", experiment: "reconcile" } as const;
 
-/** Replicas of 100,000 keys, or fewer. One of them lacks so many. */
+/** Returns the parameters for two replicas of `n` keys, one of which lacks `differing` keys. */
 function sets(differing: number, parameters: object, n = 100_000): object {
   return { n, differing, ...parameters };
 }
 
-/** Numbers of differing keys. Powers of ten, to show how the cost grows. */
+/** The numbers of differing keys. They are powers of ten, to show how the cost grows. */
 const COUNTS = [1, 10, 100, 1000] as const;
-/** A tenth of a full run. */
+/** The number of keys in a quick run, which is a tenth of the number in a full run. */
 const QUICK_KEYS = 10_000;
 const countName = (count: number): string => `${count} differ`;
-/** If few keys differ, some of them are in one range by chance. */
+/**
+ * The relative tolerance for each of `COUNTS`. When few keys differ, the cost depends on how many
+ * of them happen to fall into the same range.
+ */
 const TOLERANCES = [0, 0.15, 0.08, 0.05] as const;
 const QUICK_TOLERANCES = [0, 0.2, 0.12, 0.08] as const;
 
 /**
- * Sums for each difference, if 1, 10, 100 or 1000 keys differ: among 100,000 keys, and among
- * 10,000.
+ * Returns the expected number of checksums per difference when 1, 10, 100 and 1000 keys differ.
+ * `values` are for 100,000 keys, and `quick` for 10,000 keys.
  */
 function each(values: readonly number[], quick: readonly number[], leeway = 1): PaperValue[] {
   return COUNTS.map((count, i) => {
@@ -189,7 +193,8 @@ const SET_CASES: readonly PaperCase[] = [
     "Ranges halved down to single entries: more messages, fewer sums",
     "Meyer 2022",
     { strategy: "ranges", branching: 2, listed: 1 },
-    // Only one side lacks keys here, so it lists the rest a little sooner.
+    // The tolerance is doubled. Only one replica lacks keys here, so it switches to listing entries
+    // a little sooner.
     each([33, 26.5, 20, 13.3], [29, 21, 14.2, 7.39], 2),
   ),
   perDifference(

@@ -55,7 +55,10 @@ export const QUICK_SECONDS: Readonly<Record<string, number>> = {
   SB3: 5,
 };
 
-/** The mean of the cases that take less than a second, which are not listed. */
+/**
+ * The duration assumed for the cases that are not listed. They all take less than a second, and
+ * this is their mean.
+ */
 const SHORT_SECONDS = 0.3;
 
 interface CaseCost {
@@ -63,7 +66,10 @@ interface CaseCost {
   readonly seconds: number;
 }
 
-/** For each of `cases`, the runs that no earlier case has done, and their duration. */
+/**
+ * Returns, for each of `cases`, the number of runs that no earlier case has already done, and their
+ * duration.
+ */
 export function caseCosts(
   paper: Paper,
   cases: readonly PaperCase[],

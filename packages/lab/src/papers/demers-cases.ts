@@ -1,32 +1,35 @@
 /**
- * What Demers et al. say of rumors and of mail, looked for in our machines in synchronous rounds.
+ * Cases that check the claims of Demers et al. about rumor mongering and direct mail against
+ * hearsay's state machines, in synchronous rounds.
  *
- * The equation s = e^(−(k+1)(1−s)) holds for contacts that are judged and counted at once, without the reset of table 1.
+ * The equation s = e^(−(k+1)(1−s)) holds if each contact is evaluated and counted immediately, and
+ * the counter is not reset as it is in table 1.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance
  * @module
  */
 import { DEMERS_TABLES } from "./demers-tables.ts";
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
-/** As in tables 1 to 3 of Demers et al. */
+/** The number of nodes in tables 1 to 3 of Demers et al. */
 const N = 1000;
 const PULL = { n: N, direction: "pull" };
 
 const OWN = "the paper has no number; the expected value was measured";
 
-/** −ln s / m, from the means of all runs. */
+/** Estimates −ln s / m from the mean residue s and the mean traffic m of all runs. */
 function exponent(results: Results): Estimate {
   const residue = results.mean("residue");
   const traffic = results.mean("traffic").value;
   const value = -Math.log(residue.value) / traffic;
-  // A single run has no deviation. This one assumes that sites are left out by chance.
+  // A single run has no standard error, so estimate it by assuming that the rumor misses sites at
+  // random.
   const error = Number.isNaN(residue.standardError)
     ? 1 / Math.sqrt(results.mean("missing").value)
     : residue.standardError / residue.value;
   return { value, standardError: error / traffic };
 }
 
-/** The share of sites that s = e^(−(k+1)(1−s)) leaves out. */
+/** Solves s = e^(−(k+1)(1−s)) for the residue s, the fraction of sites that the rumor misses. */
 function left(k: number): number {
   let s = 0.1;
   for (let i = 0; i < 200; i++) s = Math.exp(-(k + 1) * (1 - s));
@@ -59,8 +62,8 @@ const EQUATION: readonly PaperCase[] = [1, 2, 3, 4, 5].flatMap((k) =>
 const EXPONENT: readonly PaperCase[] = (["blind", "feedback"] as const).flatMap((response) =>
   (["coin", "counter"] as const).flatMap((interest) =>
     [1, 2, 3, 4]
-      // A coin with k = 1 and no feedback stops after the first contact in any case: a chain, not
-      // an epidemic.
+      // Without feedback and with k = 1, a node always stops after its first contact. That makes a
+      // chain, not an epidemic.
       .filter((k) => response === "feedback" || k > 1)
       .map((k) => ({
         id: `D5.${response === "blind" ? "b" : "f"}${interest === "coin" ? "c" : "k"}${k}`,
@@ -100,7 +103,7 @@ function difference(
   return { value: first.value - second.value, standardError };
 }
 
-/** How much higher the residue of one variant is than that of another. */
+/** Expects that the residue of the variant `one` is at least that of the variant `other`. */
 function above(one: keyof typeof LIMITS, other: keyof typeof LIMITS): PaperValue {
   return {
     what: `residue: ${one} − ${other}`,
@@ -239,7 +242,7 @@ export const DEMERS_CASES: readonly PaperCase[] = [
       tolerance: 0.05,
       ours: (results) => {
         const law = results.sum(["tailLaw"], variant);
-        // Each of the few sites is left out by chance.
+        // The standard error assumes that each of the few remaining sites is missed at random.
         return { value: results.sum(["tail"], variant) / law, standardError: 1 / Math.sqrt(law) };
       },
     })),

@@ -1,14 +1,16 @@
 /**
- * Tables 1 to 3 of Demers et al.: what rumors leave out, send and take, for each k.
+ * Cases that reproduce tables 1 to 3 of Demers et al.: the residue, the traffic and the delay of
+ * rumor mongering for each k.
  *
- * Table 1 holds for a site that judges its contacts by the state at the start of the cycle, sets its counter back
- * on a useful one, and counts one in vain for each cycle at most: the defaults.
+ * Table 1 holds if a site evaluates its contacts by the state at the start of the cycle, resets its
+ * counter after a useful contact, and counts at most one unnecessary contact per cycle. These are
+ * the defaults.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance
  * @module
  */
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
-/** As in tables 1 to 3 of Demers et al. */
+/** The number of nodes in tables 1 to 3 of Demers et al. */
 const N = 1000;
 const FEEDBACK = { n: N };
 const BLIND = { n: N, response: "blind", interest: "coin" };
@@ -35,7 +37,8 @@ function rowCase(
   const value = (what: string, measure: string, cell: Row["last"], unit?: string): PaperValue => {
     const [paper, expected, tolerance] = cell;
     const ours = (results: Results): Estimate => results.mean(measure);
-    // So few runs often agree by chance, and then seem more exact than they are.
+    // Widen the tolerance in quick mode, because its few runs often agree by chance, which makes
+    // the standard error too small.
     const quick = { expected, tolerance: 3 * tolerance };
     return { what, paper, expected, tolerance, quick, ours, ...(unit !== undefined && { unit }) };
   };

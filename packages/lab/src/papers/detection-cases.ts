@@ -1,13 +1,13 @@
 /**
- * Values of Hayashibara et al. and Cassandra about phi accrual, and of van Renesse et al. about
- * gossiped heartbeats.
+ * Cases that reproduce the results of Hayashibara et al. and of Cassandra on phi accrual, and of
+ * van Renesse et al. on gossiped heartbeats.
  * @module
  */
 import type { PaperCase, PaperValue } from "./paper-case.ts";
 
 /**
- * The silence after which φ has each value, with heartbeats every 1000 ± 100 ms and the normal
- * model.
+ * The length of silence at which φ reaches each value in the normal model, with heartbeats every
+ * 1000 ± 100 ms.
  */
 const NORMAL: readonly (readonly [phi: number, ms: number])[] = [
   [1, 1128.2],
@@ -18,19 +18,25 @@ const NORMAL: readonly (readonly [phi: number, ms: number])[] = [
   [10, 1636.1],
   [12, 1703.4],
 ];
-/** The same with the exponential model, in multiples of the mean: φ · ln 10. */
+/**
+ * The length of silence at which φ reaches each value in the exponential model. It is φ · ln 10
+ * times the mean interval.
+ */
 const EXPONENTIAL: readonly (readonly [phi: number, paper: string])[] = [
   [5, "11.51"],
   [8, "18.42"],
   [12, "27.63"],
 ];
-/** Enough sizes and losses to show the growth, in a short run. */
+/** These sizes and loss rates are enough to show the growth, and keep the run short. */
 const SIZES = [32, 64, 128, 256] as const;
 const LOSSES = [0.1, 0.2, 0.5] as const;
 const sizeName = (n: number): string => `n = ${n}`;
 const lossName = (loss: number): string => `${Math.round(100 * loss)} % lost`;
 
-/** Rounds since a member's last newer heartbeat. Rare values can differ by one by chance. */
+/**
+ * Expects a quantile of the number of rounds since a member's heartbeat last increased. The
+ * tolerance is one round, because rare values can vary that much by chance.
+ */
 function age(measure: "p99" | "p999", variant: string, expected: number, why?: string): PaperValue {
   const share = measure === "p99" ? "99" : "99.9";
   return {
@@ -86,8 +92,8 @@ export const DETECTION_CASES: readonly PaperCase[] = [
       what: `share of wrong intervals, φ = ${threshold}`,
       paper: String(paper),
       expected,
-      // The window contains the last 1000 intervals, not the exact deviation. Its errors only cause
-      // more mistakes.
+      // The detector estimates the deviation from the last 1000 intervals instead of knowing it
+      // exactly. Errors in that estimate can only increase the rate of mistakes.
       tolerance: 0.05 * expected + 1e-4,
       ours: (results) => results.mean("mistakes", `φ = ${threshold}`),
     })),

@@ -1,19 +1,22 @@
 /**
- * Values of HyParView's paper, with flooding.
+ * Cases that reproduce the results of the HyParView paper, using flooding for the broadcasts.
  * @see Leitão, Pereira, Rodrigues 2007, HyParView, section 5
  * @module
  */
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
-/** The paper's settings: 10,000 nodes, all through one contact, views of 5 and 30, 50 cycles. */
+/**
+ * The paper's settings: 10,000 nodes that all join through one contact, views of 5 and 30 peers,
+ * and 50 cycles.
+ */
 const PAPER = { n: 10_000, settleCycles: 50 };
 const QUICK = { n: 1000, settleCycles: 10 };
 /**
- * Messages right after each other, before any cycle. Links to dead nodes break at once, before the
- * messages.
+ * The broadcasts are sent back to back, before any membership cycle runs. Links to dead nodes break
+ * immediately, before the broadcasts.
  */
 const CLOSE = { senders: "any", pauseMs: 20, spreadMs: 20, restCycles: 0 };
-/** Links break after the broadcast, and then membership has its cycle. */
+/** Links to dead nodes break only after the broadcast, and then a membership cycle runs. */
 const CYCLES = { senders: "any", broadcasts: 4, brokenAfterMs: 2000 };
 
 /**
@@ -24,7 +27,10 @@ function paperClustering({ n }: { readonly n: number }): number {
   return (0.00092 * PAPER.n) / n;
 }
 
-/** More messages if few nodes are left to send them. */
+/**
+ * Returns a variant for each fraction of crashed nodes. Variants with few surviving nodes send more
+ * broadcasts.
+ */
 function failures(quick: boolean): Record<string, object> {
   const base = quick ? QUICK : PAPER;
   const shares: readonly [number, number][] = [

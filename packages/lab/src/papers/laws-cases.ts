@@ -1,20 +1,21 @@
 /**
- * Laws of gossip that belong to no single paper, measured with rumor mongering.
+ * Cases for general laws of gossip that belong to no single paper. They are measured with rumor
+ * mongering.
  *
- * Infect and die: each node that receives the rumor sends it to f others, once. The options are
- * blind, counter, k = 1, and f peers in a cycle.
+ * In the "infect and die" model, each node that receives the rumor sends it once to f other nodes.
+ * This corresponds to the options blind, counter, k = 1, and a fanout of f.
  * @see Kermarrec, Massoulié, Ganesh 2003, Probabilistic reliable dissemination in large-scale
  * systems
  * @module
  */
 import type { PaperCase } from "./paper-case.ts";
 
-/** The size of the cases from Demers et al. */
+/** The same number of nodes as in the cases from Demers et al. */
 const N = 1000;
 const DIE = { n: N, response: "blind", interest: "counter", k: 1 };
 /**
- * The law holds for infinitely many nodes. These are the values for a thousand, where they were
- * measured.
+ * The probability of reaching all nodes, for each fanout. The law holds only for infinitely many
+ * nodes, so these values were measured with 1,000 nodes.
  */
 const ALL: readonly (readonly [fanout: number, measured: number])[] = [
   [6, 0.076],

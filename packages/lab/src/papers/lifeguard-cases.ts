@@ -1,5 +1,6 @@
 /**
- * Values of Lifeguard's paper: SWIM alone, its three parts, and all of them.
+ * Cases that reproduce the results of the Lifeguard paper for plain SWIM, for each of Lifeguard's
+ * three parts, and for all parts together.
  * @see Dadgar, Phillips, Currey 2017
  * @module
  */
@@ -8,7 +9,7 @@ import type { ConfigurationName } from "../experiments/configurations.ts";
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
 const LIFEGUARD = CONFIGURATIONS.lifeguard.membership;
-/** α = 5 and β = 6, as in the paper; memberlist's own default is 4. */
+/** α = 5 and β = 6, as in the paper. memberlist's own default for α is 4. */
 const ALPHA_5 = { ...LIFEGUARD, suspicionMult: 5 };
 const SWIM_5 = { ...CONFIGURATIONS.swim.membership, suspicionMult: 5 };
 
@@ -22,8 +23,9 @@ const TIMES: readonly [string, number, number][] = [
 ];
 
 /**
- * Short and long anomalies of few and many members. Only long ones cause false positives. The one
- * of a quick run is near the mean.
+ * Returns a grid of short and long anomalies that affect few or many members. Only long anomalies
+ * cause false positives. Quick mode uses a single grid point whose results are near the mean of the
+ * grid.
  */
 function grid(name: ConfigurationName, quick: boolean): readonly object[] {
   const downs = quick ? [32_768] : [8192, 32_768];
@@ -264,13 +266,13 @@ function falsePositives(variant: string, paper: string, most: number): PaperValu
   };
 }
 
-/** @param expected where it is not the paper's */
+/** @param expected the expected value, if it differs from the paper's value */
 function messages(variant: string, paper: string, expected?: number): PaperValue {
   return {
     what: `${variant}, %`,
     paper,
     expected: expected ?? Number(paper),
-    // Neighbouring cells differ this much.
+    // Neighbouring cells of the grid differ by this much.
     tolerance: 15,
     ...(expected !== undefined && { why: BLOCKED }),
     ours: (results) => results.percent(["messages"], variant, "SWIM"),

@@ -1,11 +1,14 @@
 /**
- * A case: one claim of a paper, and how it is measured with the production machines.
+ * A case describes one claim of a paper, and how that claim is measured with the production state
+ * machines.
  *
- *     case ─ variants × runs ─▶ experiment ─▶ Results ─▶ value ─▶ within tolerance?      reproduced, or not
- *                                                              └▶ or: differs, and why   with an expected value of our own
+ *     case ─ variants × runs ─▶ experiment ─▶ Results ─▶ value ─▶ within tolerance?
  *
- * The cases of a protocol are a list of these. They run experiments of `hearsay experiment`, with
- * parameters that everyone can set.
+ * A value is compared with the paper's value. If it is known to differ from the paper, the case
+ * gives the reason and its own expected value instead.
+ *
+ * Each paper has a list of cases. They run the experiments of `hearsay experiment`, with parameters
+ * that any user can set.
  * @module
  */
 import type { Experiment, Sample } from "../experiments/experiment.ts";
@@ -13,21 +16,25 @@ import { valuesOf } from "../experiments/experiment.ts";
 import { summary, sum } from "../figures/statistics.ts";
 
 export interface PaperCase {
-  /** A short name for the command line, which does not change. */
+  /** A short, stable name that selects the case on the command line. */
   readonly id: string;
   readonly claim: string;
-  /** The place in the paper. */
+  /** The section, table or figure of the paper that makes the claim. */
   readonly source: string;
   /** The protocol of the experiment. @default the paper's own protocol */
   readonly protocol?: string;
   readonly experiment: string;
   /**
-   * Parameters by name. A case compares the results of one set or of several. A list is a grid.
+   * The named sets of parameters whose results the case evaluates. A variant that is a list is a
+   * grid, whose results are merged.
    */
   readonly variants: Readonly<Record<string, object | readonly object[]>>;
   /** Smaller variants for `--quick`, if a grid takes too long. */
   readonly quickVariants?: Readonly<Record<string, object | readonly object[]>>;
-  /** Runs of each set of parameters, each with its own seed; and with `--quick`. */
+  /**
+   * The number of runs of each set of parameters, each with its own seed. `quickRuns` is the number
+   * with `--quick`.
+   */
   readonly runs: number;
   readonly quickRuns: number;
   readonly values: readonly PaperValue[];
@@ -37,23 +44,27 @@ export interface PaperValue {
   readonly what: string;
   readonly unit?: string;
   /**
-   * The paper's value, as printed or read off its figure. Missing if the paper only has a rule.
+   * The paper's value, as printed or as read off a figure. It is absent if the paper gives only a
+   * rule.
    */
   readonly paper?: string;
   /** The expected value. */
   readonly expected: number;
   /**
-   * The allowed difference: this, or four standard errors of the measured value, whichever is
-   * larger.
+   * The allowed difference from `expected`. Four standard errors of the measured value are allowed
+   * instead, if that is more.
    */
   readonly tolerance: number;
-  /** Whether smaller values, or greater ones, are fine as well. */
+  /**
+   * Makes `expected` a one-sided bound: `most` accepts any smaller value, and `least` accepts any
+   * greater value.
+   */
   readonly bound?: "most" | "least";
-  /** The expected value for smaller `quickVariants`. */
+  /** The expected value and the tolerance that apply to the smaller `quickVariants`. */
   readonly quick?: { readonly expected: number; readonly tolerance: number };
   /**
-   * Why the paper's value is not expected here. `expected` is then our own value, so that a change
-   * is noticed.
+   * The reason why the paper's value is not expected here. If it is set, `expected` is our own
+   * value, so that a change is still noticed.
    */
   readonly why?: string;
   readonly ours: (results: Results) => Estimate | number;
@@ -66,8 +77,8 @@ export interface Estimate {
 }
 
 /**
- * The standard error of a median, relative to that of the mean, for normally distributed values. It
- * is √(π/2).
+ * The ratio of the standard error of the median to that of the mean, for normally distributed
+ * values. It is √(π/2).
  */
 const MEDIAN_ERROR = 1.2533;
 
@@ -79,12 +90,12 @@ export class Results {
     this.#samples = samples;
   }
 
-  /** Without a name: the first variant. */
+  /** Returns the values of a measure. `variant` defaults to the first variant. */
   values(measure: string, variant?: string): readonly number[] {
     return valuesOf(this.sample(variant), measure);
   }
 
-  /** All that was measured in a variant. */
+  /** Returns all measurements of a variant. */
   sample(variant?: string): Sample {
     const sample =
       variant === undefined ? [...this.#samples.values()][0] : this.#samples.get(variant);
@@ -97,7 +108,10 @@ export class Results {
     return { value: mean, standardError };
   }
 
-  /** The mean of zeros and ones. Its error assumes that `expected` is the true share. */
+  /**
+   * Returns the mean of a measure whose values are 0 or 1. The standard error assumes that
+   * `expected` is the true proportion.
+   */
   share(measure: string, expected: number, variant?: string): Estimate {
     const values = this.values(measure, variant);
     const standardError = Math.sqrt((expected * (1 - expected)) / values.length);
@@ -121,7 +135,10 @@ export class Results {
     return -Math.max(...this.values(measure, variant).map((value) => -value));
   }
 
-  /** The values of `y` at one `x` of a curve. */
+  /**
+   * Returns the mean of the measure `y` at the point of a curve where the measure `x` equals
+   * `place`.
+   */
   at(x: string, place: number, y: string, variant?: string): Estimate {
     const ys = this.values(y, variant);
     const places = this.values(x, variant);
@@ -133,7 +150,10 @@ export class Results {
     return sum(measures.flatMap((measure) => this.values(measure, variant)));
   }
 
-  /** The sum of some measures in one variant, in per cent of the same sum in another. */
+  /**
+   * Returns the sum of some measures in `variant`, as a percentage of the same sum in the variant
+   * `of`.
+   */
   percent(measures: readonly string[], variant: string, of: string): number {
     return (100 * this.sum(measures, variant)) / this.sum(measures, of);
   }
@@ -142,21 +162,21 @@ export class Results {
 export interface Verdict {
   readonly value: PaperValue;
   readonly ours: number;
-  /** What chance may have added to it; NaN after a single run. */
+  /** The standard error of `ours`, or NaN if there was only a single run. */
   readonly standardError: number;
   /** The allowed difference from the expected value. */
   readonly allowed: number;
   readonly passed: boolean;
 }
 
-/** A case after its runs. */
+/** The results of a case whose runs are complete. */
 export interface CaseOutcome {
   readonly paperCase: PaperCase;
   readonly experiment: Experiment;
   readonly results: Results;
-  /** Of each set of parameters. */
+  /** The number of runs of each set of parameters. */
   readonly runs: number;
-  /** Describes the number of runs, and what `--quick` has reduced. */
+  /** A description of the number of runs, and of what `--quick` has reduced. */
   readonly size: string;
   readonly verdicts: readonly Verdict[];
 }
@@ -170,7 +190,7 @@ export function judge(given: PaperValue, results: Results, quick: boolean): Verd
   const chance = Number.isNaN(standardError) ? 0 : 4 * standardError;
   const allowed = Math.max(value.tolerance, chance);
   const away = ours - value.expected;
-  // A millionth, because another order of additions can change the last digits.
+  // Allow an extra millionth, because a different order of additions can change the last digits.
   const limit = allowed + 1e-6 * Math.abs(value.expected);
   const passed =
     value.bound === "most"

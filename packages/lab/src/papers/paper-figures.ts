@@ -1,11 +1,11 @@
 /**
- * The pictures of a paper's lesson, drawn from the runs of its cases.
+ * The figures of a paper's lesson, drawn from the runs of the paper's cases.
  *
- *     values    what cases came to, side by side, with what the paper says
- *     curve     a measure over the course of the runs
- *     tree      the tree that a run ended with
+ *     values    the results of several cases side by side, together with the paper's values
+ *     curve     the development of a measure during the runs
+ *     tree      the broadcast tree at the end of a run
  *
- * A picture of which no case has run is left out.
+ * A figure is left out if none of its cases has run.
  * @module
  */
 import { curvePlot } from "../experiments/curve-plot.ts";
@@ -16,7 +16,7 @@ import type { Picture, Plot, Series } from "../figures/plot.ts";
 import { finiteOrNone } from "../figures/statistics.ts";
 import type { CaseOutcome } from "./paper-case.ts";
 
-/** A value of a case, by its name there. */
+/** Identifies a value by the ID of its case and by its `what`. */
 export type ValuePlace = readonly [caseId: string, what: string];
 
 export interface ValuesFigure {
@@ -25,11 +25,14 @@ export interface ValuesFigure {
   readonly xLabel: string;
   readonly yLabel: string;
   readonly x: readonly string[];
-  /** A value for each `x`. */
+  /** The lines by name. Each line has one value for each `x`. */
   readonly lines: Readonly<Record<string, readonly ValuePlace[]>>;
   /** @default "linear" */
   readonly scale?: Plot["scale"];
-  /** For things that have no order. @default false */
+  /**
+   * Whether to draw bars, which suits categories that have no order.
+   * @default false
+   */
   readonly bars?: boolean;
 }
 
@@ -38,15 +41,18 @@ export interface CurveFigure {
   readonly spec: CurveSpec;
   readonly yLabel: string;
   readonly lines: Readonly<Record<string, CurvePlace>>;
-  /** Numbers of the colours of the lines. @default their order */
+  /**
+   * The colour index of each line.
+   * @default the index of the line
+   */
   readonly colours?: readonly number[];
 }
 
 export interface CurvePlace {
   readonly of: string;
-  /** @default the first of the case */
+  /** @default the first variant of the case */
   readonly variant?: string;
-  /** @default that of the figure */
+  /** @default the `y` measure of the figure's `spec` */
   readonly measure?: string;
 }
 

@@ -1,5 +1,6 @@
 /**
- * What each paper teaches: a sentence, why it is so, and the pictures that show it.
+ * The lessons of each paper. A lesson consists of a one-sentence finding, its explanation, and the
+ * figures that show it.
  * @module
  */
 import { AVERAGING } from "../experiments/aggregation/averaging.ts";
@@ -7,18 +8,18 @@ import type { CurveSpec } from "../experiments/experiment.ts";
 import type { PaperFigure, ValuePlace } from "./paper-figures.ts";
 
 export interface PaperLesson {
-  /** The one thing to remember. */
+  /** The main finding, in one sentence. */
   readonly title: string;
   readonly text: string;
   readonly figures: readonly PaperFigure[];
 }
 
-/** The same value of one case, or of several, for each of these. */
+/** Maps each item to the case value that is plotted for it. */
 function each<T>(items: readonly T[], place: (item: T) => ValuePlace): readonly ValuePlace[] {
   return items.map((item) => place(item));
 }
 
-/** Each list of numbers in this file repeats the variants of the cases that its picture shows. */
+/** Each list of numbers in this file must match the variants of the cases that its figure shows. */
 const SIZES = [16, 56, 128] as const;
 const GROUPS = [16, 28, 56, 100] as const;
 const LOSSES = [2, 10, 20] as const;
@@ -373,7 +374,7 @@ const LAWS: readonly PaperLesson[] = [
   },
 ];
 
-/** By the names of `hearsay papers`. */
+/** The lessons, keyed by the paper names that `hearsay papers` accepts. */
 export const PAPER_LESSONS = {
   swim: SWIM,
   lifeguard: LIFEGUARD,

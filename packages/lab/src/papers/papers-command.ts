@@ -1,5 +1,6 @@
 /**
- * `hearsay papers`: runs the cases of a paper and compares each value.
+ * The `hearsay papers` command, which runs the cases of a paper and compares each result with its
+ * expected value.
  * @module
  */
 import { availableParallelism } from "node:os";
@@ -29,9 +30,9 @@ export interface PapersFlags {
 }
 
 /**
- * @param name nothing is all papers
- * @param ids of cases; none is all
- * @param args the command's, for the page
+ * @param name the paper to run, or `undefined` for all papers
+ * @param ids the cases to run, or an empty list for all cases
+ * @param args the command's arguments, which the HTML page shows
  */
 export async function runPapersCommand(
   name: string | undefined,
@@ -63,7 +64,7 @@ export async function runPapersCommand(
       if (html !== undefined) page.add(one, paper, outcomes);
       const isWhole = outcomes.length === cases.length;
       allPassed &&= isWhole && outcomes.every(hasPassed);
-      // Interrupted.
+      // The command was interrupted.
       if (!isWhole) break;
     }
   };

@@ -1,6 +1,6 @@
 /**
- * The results of a paper's cases as a section of a Markdown page: a row with the claim of each
- * case, and below it a row for each value.
+ * Formats the results of a paper's cases as a section of a Markdown page. Each case has a row with
+ * its claim, followed by a row for each value.
  * @module
  */
 import { figure } from "../figures/statistics.ts";
@@ -47,7 +47,7 @@ function row(id: string, what: string, verdict: Verdict): string {
   return `| ${id} | ${what} | ${value.paper ?? ""} | ${figure(ours, 4)} | ${acceptedRange(verdict)}${mark} |`;
 }
 
-/** The accepted range. */
+/** Formats the range of values that a verdict accepts. */
 export function acceptedRange({ value, allowed }: Verdict): string {
   const { expected, bound } = value;
   if (bound === "most") return `≤ ${figure(expected, 4)}`;
@@ -55,7 +55,7 @@ export function acceptedRange({ value, allowed }: Verdict): string {
   return allowed === 0 ? figure(expected, 4) : `${figure(expected, 4)} ± ${figure(allowed)}`;
 }
 
-/** Each reason once, with the cases that it is for. */
+/** Lists each reason for an expected difference once, with the cases that it applies to. */
 function reasons(outcomes: readonly Judged[]): string[] {
   const cases = new Map<string, Set<string>>();
   for (const { paperCase, verdicts } of outcomes) {

@@ -1,6 +1,6 @@
 /**
- * The results of papers as a page: what each paper teaches, with pictures, and below it each value beside the
- * published one.
+ * Renders the results of the papers as an HTML page. It shows each paper's lessons with their
+ * figures, followed by each measured value next to the published value.
  * @module
  */
 import {
@@ -22,14 +22,17 @@ import type { Paper } from "./papers.ts";
 const ABOUT =
   "The protocol code is the same as in production, and runs in virtual time with the parameters of each paper. A value is accepted if it is within the rounding of the published value, or within four standard errors.";
 
-/** Collects papers as they are done: what their runs have measured is not kept. */
+/**
+ * Builds the page incrementally as papers finish, so that the raw measurements of their runs need
+ * not be kept.
+ */
 export class PapersPage {
   readonly #plots: Plot[] = [];
   readonly #sections: string[] = [];
   readonly #contents: string[] = [];
   #title = "";
 
-  /** @param name of the paper on the command line */
+  /** @param name the paper's name on the command line */
   add(name: string, paper: Paper, outcomes: readonly CaseOutcome[]): void {
     const verdicts = outcomes.flatMap((outcome) => outcome.verdicts);
     const failed = verdicts.filter(({ passed }) => !passed).length;
@@ -91,7 +94,10 @@ function table(outcomes: readonly CaseOutcome[]): string {
   return `<div class="wide"><table class="cases"><thead><tr>${head}</tr></thead>${bodies.join("")}</table></div>`;
 }
 
-/** @param shown reasons that stand above, with the case that has them */
+/**
+ * @param shown the reasons that the table already shows, each with the ID of the case under which
+ * it appears
+ */
 function rows({ paperCase, size, verdicts }: CaseOutcome, shown: Map<string, string>): string {
   const { id, claim, source } = paperCase;
   const head = `<tr class="claim"><th scope="rowgroup" colspan="5"><b>${escaped(id)}</b> ${escaped(claim)} <small>${escaped(source)}; ${size}</small></th></tr>`;
@@ -116,7 +122,7 @@ function row(verdict: Verdict): string {
 
 const [MARK_WIDTH, MARK_HEIGHT] = [64, 12];
 
-/** Where the value lies in the accepted range. */
+/** Draws a small marker that shows where the value lies within the accepted range. */
 function rangeMark({ value, ours, allowed }: Verdict): string {
   if (allowed === 0 || value.bound !== undefined) return "";
   const part = Math.min(1, Math.max(-1, (ours - value.expected) / allowed));

@@ -25,7 +25,7 @@ import { SWIM_CASES } from "./swim-cases.ts";
 
 export interface Paper {
   readonly title: string;
-  /** The protocol of its experiments. */
+  /** The protocol whose experiments the paper's cases run by default. */
   readonly protocol: string;
   readonly lessons: readonly PaperLesson[];
   readonly cases: readonly PaperCase[];
@@ -98,8 +98,8 @@ export interface PaperOptions extends RunOptions {
 }
 
 /**
- * Runs the cases, one after the other, and the runs of each over threads. An abort leaves out the
- * rest.
+ * Runs the cases one after another, and the runs of each case in parallel on worker threads. After
+ * an abort, the remaining cases are skipped.
  */
 export async function runPaper(
   paper: Paper,

@@ -1,8 +1,10 @@
 /**
- * Values of Plumtree's paper, with our Plumtree over our HyParView.
+ * Cases that reproduce the results of the Plumtree paper, using hearsay's Plumtree over its
+ * HyParView.
  *
- * The paper's cycle: some nodes fail, one broadcast runs to its end, then membership has its turn
- * and notices the failed nodes. The latency is 1 ms, so that ms are hops.
+ * In each of the paper's cycles, some nodes fail, one broadcast runs to completion, and then the
+ * membership protocol runs and notices the failed nodes. The latency is 1 ms, so that milliseconds
+ * equal hops.
  * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 4
  * @module
  */
@@ -19,7 +21,7 @@ const STEADY = { unmeasured: 2, broadcasts: 30 };
 const LATE = { brokenAfterMs: 2000 };
 const MASSIVE = { ...PLAIN, ...LATE, unmeasured: 3, broadcasts: 3 };
 
-/** Percent of the nodes that fail. */
+/** The percentages of nodes that fail. */
 const SHARES = [10, 30, 50, 60, 70, 80] as const;
 
 const OWN_LEAST =

@@ -1,9 +1,11 @@
 /**
- * The graphs of the peer sampling paper, and those of Cyclon as measured in HyParView's paper.
+ * Cases that reproduce the graph properties from the peer sampling paper, and those of Cyclon as
+ * measured in the HyParView paper.
  *
- * The paper's own results are curves. The expected values come from a simulation of its rules: N =
- * 10^4, c = 30, from a random start, after 300 cycles. There, a dead peer stays in a view until the
- * rules of selection remove it (`removesSilent: no`). The results of our default are beside it.
+ * The peer sampling paper gives its results only as curves, so the expected values come from a
+ * simulation of its rules with N = 10^4 and c = 30, after 300 cycles from a random start. In that
+ * simulation, a dead peer stays in a view until the view selection rules remove it
+ * (`removesSilent: no`). The results with hearsay's default are shown as well.
  * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, sections 4 and 5; Leitão et al.
  * 2007, section 5, table 1
  * @module
@@ -11,14 +13,20 @@
 import type { PaperCase, PaperValue, Results } from "./paper-case.ts";
 
 const PAPER = { n: 10_000, viewSize: 30, removesSilent: "no" };
-/** The cycles of the simulation named above. The cycles of healing are not from that source. */
+/**
+ * `settleCycles` matches the simulation that is described above. `healCycles` does not come from
+ * that simulation.
+ */
 const FULL = { settleCycles: 300, killShare: 0.5, healCycles: 50 };
-/** Cycles after which the in-degrees of healer and swapper are stable. */
+/** After this many settling cycles, the in-degrees of the healer and swapper presets are stable. */
 const QUICK = { settleCycles: 60, killShare: 0.5, healCycles: 40 };
-/** The same without any rule, which takes longer. */
+/** The blind preset neither heals nor swaps, so it takes longer to stabilize. */
 const BLIND_QUICK = { ...QUICK, settleCycles: 120, healCycles: 20 };
 
-/** Fewer cycles, because healing does not depend on them. */
+/**
+ * These variants settle for fewer cycles, because their healing does not depend on the settling
+ * time.
+ */
 const REMOVED_QUICK = { ...QUICK, settleCycles: 20, removesSilent: "yes" };
 
 const HEALER = { ...PAPER, preset: "healer" };
@@ -113,7 +121,8 @@ export const SAMPLING_CASES: readonly PaperCase[] = [
         ours: (results) => deadAfter(results, 25),
       },
       {
-        // Twelve if a failed exchange is noticed at once. Ours needs a cycle to be sure.
+        // The value would be 12 if a failed exchange were noticed at once, but hearsay needs a
+        // whole cycle to be sure.
         what: "cycles until none is left, if silent peers are removed",
         expected: 14,
         tolerance: 3,
@@ -206,7 +215,10 @@ function less(better: string, worse: string, expected: number): PaperValue {
   };
 }
 
-/** Of the first variant, unless another is named. */
+/**
+ * Returns the number of dead entries per view after a cycle. `variant` defaults to the first
+ * variant.
+ */
 function deadAfter(results: Results, cycle: number, variant?: string): number {
   return results.values("dead", variant)[cycle] ?? NaN;
 }

@@ -1,14 +1,17 @@
 /**
- * Values of van Renesse et al. about Scuttlebutt, and of Cassandra about gossip targets.
+ * Cases that reproduce the results of van Renesse et al. on Scuttlebutt, and Cassandra's choice of
+ * gossip targets.
  * @module
  */
 import type { PaperCase } from "./paper-case.ts";
 
-/** As in van Renesse et al. 2008: 128 participants with 64 keys each, and 100 deltas in a message. */
+/**
+ * As in van Renesse et al. 2008: 128 participants with 64 keys each, and 100 deltas in a message.
+ */
 const LOAD = { n: 128, keys: 64, deltas: 100 };
 /**
- * Numbers of live members, dead ones and seeds. Each rule of Cassandra's has a chance well between
- * 0 and 1.
+ * The numbers of live members, dead members and seeds. They give each of Cassandra's rules a
+ * probability that is well away from 0 and 1.
  */
 const TARGETS = { live: 20, dead: 5, seeds: 3 };
 

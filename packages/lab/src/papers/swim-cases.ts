@@ -1,5 +1,6 @@
 /**
- * Values of SWIM's paper, with everything switched off that is not SWIM.
+ * Cases that reproduce the results of the SWIM paper. All features that are not part of SWIM are
+ * disabled.
  * @see Das, Gupta, Motivala 2002
  * @module
  */
@@ -8,15 +9,19 @@ import { CONFIGURATIONS } from "../experiments/configurations.ts";
 import type { Estimate, PaperCase, Results } from "./paper-case.ts";
 
 const SWIM = CONFIGURATIONS.swim.membership;
-/** Options under which only packet loss decides, with no messages but SWIM's. */
+/**
+ * With these options, only packet loss determines whether a probe fails, and only SWIM's own
+ * messages are sent.
+ */
 const LONG_SUSPICION = { ...SWIM, suspicionMult: 64 };
 /**
- * Updates only travel on pings and acks, and often enough for λ = 2: 8, 9 and 10 times for 2 ln n.
+ * Updates are only piggybacked on pings and acks. Each node sends an update 8 times, or 12 times at
+ * n = 100. That is enough for the paper's λ = 2, which calls for about 2 ln n times.
  */
 const INFECTION = { ...SWIM, gossipNodes: 0 };
 /**
- * k = 1, T' = 2 s, a suspicion of 15 periods, updates sent 14 times; no state exchanges and no
- * healing.
+ * The settings of figure 4: k = 1, T' = 2 s, a suspicion timeout of 15 periods, and 14
+ * transmissions of each update. There are no state exchanges and no partition healing.
  */
 const FIGURE_4: MembershipOptions = {
   ...INFECTION,
@@ -26,7 +31,7 @@ const FIGURE_4: MembershipOptions = {
   suspicionMult: 12,
   pushPullIntervalMs: 86_400_000,
 };
-/** The formulas count periods, so latency must not matter. */
+/** The paper's formulas count protocol periods, so the latency must be negligible. */
 const NEAR = { latencyMs: [1, 1] };
 
 const PHASES =
@@ -34,7 +39,7 @@ const PHASES =
 const OURS =
   "the paper has a curve without numbers; the expected value was measured, and is close to x(t) = n/(1 + (n − 1)e^−(2 − 1/n)t)";
 
-/** Sizes of the group in the paper's experiments, and a greater one. */
+/** The group sizes of the paper's experiments, plus one larger size. */
 const SIZES = [16, 28, 56, 100] as const;
 
 export const SWIM_CASES: readonly PaperCase[] = [
@@ -264,7 +269,10 @@ function crashesIn(parameters: object): Record<string, object> {
   );
 }
 
-/** Mean periods until some member probes a given one, if each chooses at random. */
+/**
+ * Returns the mean number of periods until some member probes a given member, if every member
+ * chooses its target at random.
+ */
 function expectedPeriods(n: number): number {
   return 1 / (1 - (1 - 1 / (n - 1)) ** (n - 1));
 }

@@ -1,12 +1,13 @@
 /**
- * Where a replay stops: `fail`, `b=suspect`, `b=*`, or the number of an input.
+ * Parses the condition at which a replay stops: `fail`, `b=suspect`, `b=*`, or the number of an
+ * input.
  * @module
  */
 import type { NodeEvent } from "hearsay/kernel";
 import type { ReplayStep } from "hearsay/recording";
 import { UsageError } from "@hearsay/terminal";
 
-/** Changes of a member. */
+/** The types of membership events that a condition can name. */
 const CHANGES: readonly string[] = [
   "join",
   "suspect",

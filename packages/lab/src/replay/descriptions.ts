@@ -1,8 +1,8 @@
 /**
- * Writes a replay as lines for people.
+ * Formats a replay as human-readable lines.
  *
  *       812ms  a  sees b join, incarnation 1763712000            an event
- *       913ms  #17  timeout                                      an input, if every one is shown
+ *       913ms  #17  timeout                                      an input, if inputs are shown
  *              → 127.0.0.1:7951  ping  23 bytes                  an effect
  *
  * @module
@@ -14,24 +14,24 @@ import type { RecordedInput, RecordedOutput } from "hearsay/recording";
 import { sentence } from "hearsay/sim";
 import { printable } from "@hearsay/terminal/printable";
 
-/** Room for a day in ms, with the unit. */
+/** The width of the time column. It fits a day in milliseconds, including the unit. */
 const TIME_CHARS = 10;
 
 export type NameOf = (address: Address) => string;
 
-/** Ms since the recording began, padded to one width. */
+/** Formats the milliseconds since the start of the recording, padded to a fixed width. */
 export function formatTime(ms: number): string {
   return `${Math.round(ms)}ms`.padStart(TIME_CHARS);
 }
 
-/** `undefined` for an event that is not worth reporting. */
+/** Describes an event in a sentence, or returns `undefined` if the event is not worth reporting. */
 export function describeEvent(node: string, event: NodeEvent, nameOf: NameOf): string | undefined {
   const description =
     describeOwnEvent(event) ?? sentence({ node, event, at: 0 as Instant }, nameOf);
   return description === undefined ? undefined : printable(description);
 }
 
-/** Events for which the transcript of a simulated cluster has no sentence. */
+/** Describes the events that the transcript of a simulated cluster has no sentence for. */
 function describeOwnEvent(event: NodeEvent): string | undefined {
   const known = event as unknown as Readonly<Record<string, unknown>>;
   switch (event.type) {
@@ -75,7 +75,7 @@ export function describeInput(input: RecordedInput): string {
   }
 }
 
-/** `undefined` for events that have a sentence. */
+/** Describes an output. Returns `undefined` for events, because `describeEvent` describes them. */
 export function describeOutput(output: RecordedOutput): string | undefined {
   switch (output.type) {
     case "datagram":
@@ -91,7 +91,10 @@ export function describeOutput(output: RecordedOutput): string | undefined {
   }
 }
 
-/** The types of the messages in a packet, as far as they can be read. */
+/**
+ * Lists the types of the messages in a packet, or returns "unreadable" if the packet cannot be
+ * decoded.
+ */
 function messagesIn(bytes: Uint8Array): string {
   try {
     return typesIn(describePacket(bytes)).join(" ");

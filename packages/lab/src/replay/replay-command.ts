@@ -1,8 +1,9 @@
 /**
- * `hearsay replay FILE`: runs a recorded node again. A trace, or a recording with another
- * `RECORDING_VERSION` or with a state that this build cannot restore, is only printed.
+ * The `hearsay replay FILE` command, which runs a recorded node again. A file is only printed, and
+ * not run, if it is a trace, if it has a different `RECORDING_VERSION`, or if this build cannot
+ * restore its state.
  *
- *     go ──▶ step ──▶ step ┄┄▶ a stop: --step, a --break ──▶ questions ──▶ go ┄┄▶ the end
+ *     start ──▶ step ──▶ step ┄┄▶ pause (--step or --break) ──▶ prompt ──▶ continue ┄┄▶ end
  *
  * @module
  */
@@ -24,22 +25,27 @@ import { describeEvent, describeInput, describeOutput, formatTime } from "./desc
 import type { NameOf } from "./descriptions.ts";
 
 export interface ReplayFlags {
-  /** Stop at every input. */
+  /** Whether to stop at every input. */
   readonly step?: boolean;
   readonly break?: readonly string[];
-  /** Show every input and its effects, not only events. */
+  /** Whether to show every input and its effects, and not only events. */
   readonly verbose?: boolean;
   readonly json?: boolean;
-  /** For a trace: only this node. */
+  /** The only node whose records are shown from a trace. */
   readonly node?: string;
 }
 
-/** A line of an answer at a stop. More than a person types. */
+/**
+ * Characters in a line that is typed at the prompt of a replay. A longer line is ignored, and the
+ * help is shown. The limit is more than a person would type.
+ */
 const MAX_ANSWER_CHARS = 1000;
 
 /**
- * @returns the exit status: 1 if something differs from the recording, or its state cannot be restored
- * @throws UsageError also for a file that is no recording, or of another version
+ * @returns the exit status, which is 1 if the replay differs from the recording or the recorded
+ * state cannot be restored
+ * @throws UsageError for invalid options, and for a file that is not a recording or has an
+ * unsupported version
  */
 export async function runReplay(
   file: string,
@@ -72,7 +78,8 @@ export async function runReplay(
   } catch (error) {
     const hasState = recording.records.some(({ record }) => record === "state");
     if (!(error instanceof UsageError) || hasStops || !hasState) throw error;
-    // Builds between two releases share a version, but not always the fields of their state.
+    // Builds between two releases have the same recording version, but their state may have
+    // different fields.
     terminal.stderr.write(`hearsay: ${error.message}. The recording is shown, but not run again\n`);
     await printTrace(recording, flags, terminal);
     return EXIT.failed;
@@ -80,7 +87,10 @@ export async function runReplay(
   return new Replay(node, flags, breaks, terminal).run(recording);
 }
 
-/** Empty for a trace, whose inputs name their nodes. */
+/**
+ * Returns the name of the recorded node. It is empty for a trace, in which each input names its own
+ * node.
+ */
 function recordedName({ config }: Recording["head"]): string {
   return (config as { readonly name?: string } | undefined)?.name ?? "";
 }
@@ -95,7 +105,9 @@ function checkNode({ head, records }: Recording, node: string): void {
   throw new UsageError(printable(`--node: expected a node of this file (${known}), got "${node}"`));
 }
 
-/** Why a recording cannot be run again; `undefined` if it can. */
+/**
+ * Returns the reason why a recording can only be printed, or `undefined` if it can be run again.
+ */
 function printedAlone({ head: { kind, version } }: Recording): string | undefined {
   if (kind === "world") return "a trace";
   if (version === RECORDING_VERSION) return undefined;
@@ -145,7 +157,8 @@ class Replay {
     this.#terminal = terminal;
     this.#nameOf = namesAt(node);
     this.#stops = flags.step ?? false;
-    // With stops, the time left is that of the user.
+    // Show progress only if the replay never stops, because otherwise the remaining time depends on
+    // the user.
     const isWhole = !this.#stops && breaks.length === 0;
     if (isWhole && terminal.stderr.isTTY === true) {
       this.#progress = new ProgressLine(terminal, node.replayer.length, " inputs");
@@ -179,7 +192,7 @@ class Replay {
     return first === undefined ? EXIT.ok : EXIT.failed;
   }
 
-  /** False when the output was closed. */
+  /** Prints a step. Resolves to false if the output stream has been closed. */
   #show(step: ReplayStep, begin: number, stops: boolean): Promise<boolean> {
     const { number, at, input, outputs, events, difference } = step;
     if (this.#flags.json === true) {
@@ -197,7 +210,10 @@ class Replay {
     return lines.length === 0 ? Promise.resolve(true) : this.#say(lines.join("\n"));
   }
 
-  /** Answers questions until the next step is wanted; false for the end. */
+  /**
+   * Runs the prompt until the user resumes the replay. Resolves to false if the user quits or the
+   * input ends.
+   */
   async #ask(questions: AsyncGenerator<string | undefined>): Promise<boolean> {
     const { replayer } = this.#node;
     for (;;) {
@@ -256,7 +272,9 @@ function differenceLines({ number, difference }: ReplayStep): string[] {
   ];
 }
 
-/** The events of a world's nodes, or of the recorded node, in the order of time. */
+/**
+ * Prints the events of all nodes of a simulation, or of the recorded node, in chronological order.
+ */
 async function printTrace(
   { head, records }: Recording,
   { node, verbose, json }: ReplayFlags,
@@ -264,7 +282,7 @@ async function printTrace(
 ): Promise<number> {
   const inputs = records.filter((record) => record.record === "input");
   const recorded = recordedName(head);
-  // A world's time begins at 0, a node's with its process.
+  // Simulated time starts at 0, but the clock of a real node starts with its process.
   const begin = head.kind === "world" ? 0 : (inputs[0]?.at ?? 0);
   for (const input of inputs) {
     const record = { ...input, name: input.name ?? recorded, at: (input.at - begin) as Instant };

@@ -43,7 +43,7 @@ export function answer(line: string, { membership, replayer }: ReplayedHearsayNo
   }
 }
 
-/** Replaces addresses by the names of their members. */
+/** Returns a function that maps an address to the name of the member at that address. */
 export function namesAt(node: ReplayedHearsayNode): (address: Address) => string {
   return (address) => {
     const member = node.membership.members().find((one) => one.address === address);

@@ -1,5 +1,6 @@
 /**
- * `hearsay sim campaign`: runs many seeds of faults under all checkers, over threads.
+ * The `hearsay sim campaign` command, which runs random fault scenarios for many seeds on worker
+ * threads, with all checkers enabled.
  * @module
  */
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -24,18 +25,18 @@ import { wireOf } from "./wire-option.ts";
 export interface CampaignFlags {
   readonly seeds: number;
   readonly seed: number;
-  /** `2..64` */
+  /** The range of cluster sizes, such as `2..64`. */
   readonly nodes: string;
   readonly workers?: number;
-  /** The queue of workers, which replace threads. */
+  /** The URL of a queue. If it is set, remote workers run the seeds instead of local threads. */
   readonly queue?: string;
   readonly wire?: string;
-  /** What nodes have beside membership: `maps,state` */
+  /** The protocols that the nodes run in addition to membership, such as `maps,state`. */
   readonly with?: string;
   readonly shrink: boolean;
   readonly out?: string;
   readonly json?: boolean;
-  /** Whether progress is also shown without a terminal. */
+  /** Whether to show progress even if the output is not a terminal. */
   readonly progress?: boolean;
 }
 
@@ -52,7 +53,8 @@ export async function runCampaignCommand(
   const { workers, queue, json, out } = flags;
   const nodes = nodesOf(flags.nodes);
   const jobs = seedJobsOf(flags, nodes);
-  // Report this error now, not after a night.
+  // Create the folder first, so that an error is reported at once and not after an overnight
+  // campaign.
   if (out !== undefined) inFolder(out, () => mkdirSync(out, { recursive: true }));
   const watch = new Stopwatch();
   const work = async ({ signal, step, expect }: Progress): Promise<(SeedResult | undefined)[]> => {
@@ -79,7 +81,9 @@ export interface WorkerFlags {
   readonly workers?: number;
 }
 
-/** `hearsay sim worker`: runs the seeds of other machines' campaigns. */
+/**
+ * The `hearsay sim worker` command, which runs seeds for campaigns that other machines have queued.
+ */
 export async function runWorkerCommand(flags: WorkerFlags, terminal: Terminal): Promise<number> {
   const { queue, workers = availableParallelism() } = flags;
   const { queueHostOf, workOnQueue } = await import("./seed-queue.ts");
@@ -99,10 +103,16 @@ function seedJobsOf(flags: CampaignFlags, nodes: readonly [number, number]): See
   return jobsOf(flags, { nodes, wire, parts, shrinks });
 }
 
-/** Our estimate of how many times as long a seed takes with this part. It only orders the jobs. */
+/**
+ * The estimated extra running time of a seed with each part, relative to membership alone. It is
+ * used only to order the jobs.
+ */
 const LOADS: Readonly<Record<string, number>> = { state: 6, aggregates: 3, maps: 2, topics: 1 };
 
-/** The estimated cost of a seed: it grows with its nodes and parts, and with packets as bytes. */
+/**
+ * Estimates the cost of a seed. The cost grows with the number of nodes and parts, and doubles if
+ * packets are encoded as bytes.
+ */
 function costOf({ seed, nodes, wire, parts }: SeedJob): number {
   const plan = planSeed(seed, { nodes, ...(wire !== undefined && { wire }), ...parts });
   const load = plan.carried.reduce((sum, part) => sum + (LOADS[part] ?? 0), 1);

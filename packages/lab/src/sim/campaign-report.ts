@@ -9,20 +9,27 @@ import type { SeedResult } from "./seed-work.ts";
 import type { Elapsed } from "./stopwatch.ts";
 
 export interface CampaignReport {
-  /** Seeds that were run. */
+  /** The number of seeds that were run. */
   readonly seeds: number;
-  /** Seeds that were not run because of an interruption. */
+  /** The number of seeds that were not run because the campaign was interrupted. */
   readonly missing: number;
-  /** Delivered packets and parts of streams, and due deadlines. */
+  /**
+   * The number of simulation events: delivered packets, delivered stream chunks and expired timers.
+   */
   readonly steps: number;
-  /** The only values here that do not follow from the seeds. */
+  /**
+   * The speed of the campaign. It is the only part of the report that the seeds do not determine.
+   */
   readonly speed: Speed;
   readonly virtualHours: number;
-  /** Ms from the last fault until all agreed, over all seeds that waited for it. */
+  /**
+   * The milliseconds from the last fault until all nodes agreed, over all seeds that waited for
+   * agreement.
+   */
   readonly agreement: { readonly p50: number; readonly p99: number; readonly most: number };
-  /** Number of seeds with each class of faults. */
+  /** The number of seeds with each class of fault. */
   readonly faults: Readonly<Record<string, number>>;
-  /** Counters of network faults. */
+  /** How often each network fault occurred. */
   readonly fired: Readonly<Record<string, number>>;
   /** The number of comparisons that each checker made. */
   readonly looks: Readonly<Record<string, number>>;
@@ -30,9 +37,9 @@ export interface CampaignReport {
 }
 
 export interface Speed extends Elapsed {
-  /** Events per second of real time. */
+  /** The number of events per second of real time. */
   readonly eventsPerSecond: number;
-  /** Virtual time per real time. */
+  /** The ratio of virtual time to real time. */
   readonly timesRealTime: number;
 }
 

@@ -1,11 +1,11 @@
 /**
- * Checks the value of a shared counter: all that running processes have added, and no more than was
- * ever requested.
+ * Checks the value of a shared counter. The value must include every increment of the processes
+ * that are still running, and must not exceed the number of increments that were ever requested.
  * @module
  */
 import type { HearsayNode } from "hearsay";
 
-/** Error codes of a node that cannot count now. */
+/** The error codes with which a node refuses an increment that it cannot accept at the moment. */
 const REFUSALS: ReadonlySet<unknown> = new Set(["ERR_STATE", "ERR_QUEUE_FULL"]);
 
 export class Counts {

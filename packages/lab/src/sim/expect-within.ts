@@ -1,5 +1,6 @@
 /**
- * Waits as `cluster.until` does. Its error has a description in place of the condition's code, which the bundler makes unreadable.
+ * Waits for a condition, like `cluster.until`. The timeout error quotes a description instead of
+ * the condition's source code, which the bundler makes unreadable.
  * @module
  */
 import type { VirtualCluster } from "hearsay/sim";

@@ -1,9 +1,10 @@
 /**
- * Parses the option for what the nodes of a campaign have beside membership.
+ * Parses the `--with` option, which selects the protocols that the nodes of a campaign run in
+ * addition to membership.
  *
- *     none given       each part in one seed of eight
- *     maps,state       these in every seed, and no other
- *     none             only membership
+ *     option absent    each part runs in one of every eight seeds
+ *     maps,state       exactly these parts run in every seed
+ *     none             only membership runs
  *
  * @module
  */

@@ -1,7 +1,9 @@
 /**
- * A power cut of all machines, after which shared maps must have the same content as before.
+ * Simulates a power failure of all machines, after which the shared maps must have the same content
+ * as before.
  *
- *     snapshots are written ─▶ all processes end ─▶ disks are damaged ─▶ all start ─▶ the same content
+ *     snapshots are written ─▶ all processes are killed ─▶ disks are damaged
+ *       ─▶ all processes restart ─▶ the content is compared
  *
  * @module
  */
@@ -9,17 +11,26 @@ import type { HearsayNode } from "hearsay";
 import type { VirtualCluster } from "hearsay/sim";
 import { expectWithin } from "./expect-within.ts";
 
-/** Longer than the time between two snapshots, and between two tries to read or write one. */
+/**
+ * The time to wait for snapshots to be written. It is longer than the interval between snapshots,
+ * and longer than the interval between attempts to read or write a snapshot.
+ */
 const WRITTEN_AFTER = "12s";
-/** How long a disk denies access after the start. Several tries to read fail. */
+/**
+ * How long a disk denies access after the restart. It is long enough for several read attempts to
+ * fail.
+ */
 const DENIED = "8s";
 
 type Damage = (cluster: VirtualCluster, names: readonly string[]) => void;
 
-/** What happens to the disks. Where the data of one machine is lost, the others have it. */
+/**
+ * The ways in which the disks can be damaged. If one machine loses its data, the other machines
+ * still have it.
+ */
 const DAMAGES: Readonly<Record<string, Damage>> = {
   none: () => {},
-  /** One bit of the latest snapshot, on every machine. The snapshots before are whole. */
+  /** Flips one bit of the latest snapshot on every machine. The earlier snapshots stay intact. */
   bits: (cluster, names) => {
     for (const name of names) {
       const disk = cluster.disk(name);
@@ -41,13 +52,13 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
 };
 
 interface PowerCut {
-  /** What the maps of a node have, without what `touch` changes. */
+  /** Returns the content of a node's maps, excluding whatever `touch` changes. */
   readonly contentOf: (node: HearsayNode) => string;
-  /** Changes a map, so that there are two snapshots with the same content. */
+  /** Changes a map without affecting `contentOf`, so that two snapshots have the same content. */
   readonly touch: (node: HearsayNode) => Promise<void>;
 }
 
-/** @throws HearsayError `ERR_TIMEOUT` if a node does not get the former content back */
+/** @throws Error if a node does not recover the former content in time */
 export async function cutPower(
   cluster: VirtualCluster,
   { contentOf, touch }: PowerCut,

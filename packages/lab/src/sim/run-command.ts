@@ -1,5 +1,6 @@
 /**
- * `hearsay sim run`: carries out a scenario file and compares the results with those in the file.
+ * The `hearsay sim run` command, which runs a scenario file and compares the results with the
+ * expected results in the file.
  * @module
  */
 import { existsSync, statSync, writeFileSync } from "node:fs";
@@ -17,7 +18,10 @@ import { wireOf } from "./wire-option.ts";
 export interface RunFlags {
   readonly update?: boolean;
   readonly json?: boolean;
-  /** How packets travel. @default "bytes", as in tests */
+  /**
+   * How packets are transported.
+   * @default "bytes", as in tests
+   */
   readonly wire?: string;
   /** The file for a trace of every input and output. */
   readonly trace?: string;
@@ -74,14 +78,14 @@ export function runScenarioCommand(file: string, flags: RunFlags, terminal: Term
 }
 
 /**
- * Without spaces at the ends of lines and empty lines at the end of the file, which editors add and
- * remove.
+ * Removes trailing spaces from each line and empty lines from the end of the file, because editors
+ * add and remove them.
  */
 function tidy(text: string): string {
   return text.replaceAll(/[^\S\n]+$/gmu, "").trimEnd();
 }
 
-/** Marks lines that are expected but missing, and those that came instead. */
+/** Returns a diff that marks the expected lines with `-` and the actual lines with `+`. */
 function difference(expected: string, played: string): string {
   const left = expected.split("\n");
   const right = played.split("\n");
@@ -118,7 +122,7 @@ function read(file: string): string {
   return fileText(file, readInputFile(file, { name: "a scenario", checkStart }));
 }
 
-/** Also recognizes links and other spellings of a path. */
+/** Whether two paths refer to the same file, even through a link or a different spelling. */
 function isSameFile(first: string, second: string): boolean {
   if (!existsSync(first) || !existsSync(second)) return false;
   const [a, b] = [statSync(first, { bigint: true }), statSync(second, { bigint: true })];

@@ -1,10 +1,10 @@
 /**
- * Shows how far a scenario is, and the time left: by the virtual time of its `run` commands, or by
- * the rounds of a crowd.
+ * Shows the progress of a scenario and the estimated time left. Progress is measured in the virtual
+ * time of the scenario's `run` commands, or in the rounds of a crowd.
  *
- *     run 24h ─▶ run 14m24s · run 14m24s · …      the same events, with a look at the clock between them
- *     check   ─▶ the same virtual time once more  now its whole length is known
- *
+ * A long command such as `run 24h` is split into parts (`run 14m24s`, `run 14m24s`, …), which
+ * produce the same events but allow progress updates in between. The second pass, with the
+ * checkers, covers the same virtual time, so its total length is known in advance.
  * @module
  */
 import { hearPassage, parseCommand } from "hearsay/sim";
@@ -14,16 +14,21 @@ import { parseCrowdCommand } from "../crowds/crowd-command.ts";
 import { ProgressLine } from "../workers/progress-line.ts";
 import { simulatedText } from "../workers/progress.ts";
 
-/** A long `run` is cut into parts of one percent of the whole. */
+/**
+ * A long `run` command is split into parts, each of which is one percent of the scenario's length.
+ */
 const PARTS = 100;
 
 export class ScenarioProgress {
   readonly #terminal: Terminal;
-  /** Virtual ms, or rounds. */
+  /** The total length of the scenario, in virtual milliseconds or in rounds. */
   readonly #all: number;
   #line: ProgressLine;
   #done = 0;
-  /** Virtual ms of the whole run, with those in which the cluster formed. */
+  /**
+   * The virtual milliseconds that have passed in the first pass, including the time in which the
+   * cluster formed.
+   */
   #passedMs = 0;
 
   constructor(text: string, isCrowd: boolean, terminal: Terminal) {
@@ -32,7 +37,10 @@ export class ScenarioProgress {
     this.#line = new ProgressLine(terminal, this.#all, " run");
   }
 
-  /** Carries out the same lines, long runs in parts. */
+  /**
+   * Wraps a runner, so that it executes long `run` commands in parts and reports progress after
+   * each part.
+   */
   runner(inner: LineRunner): LineRunner {
     const part = Math.max(1, Math.ceil(this.#all / PARTS));
     return {
@@ -50,15 +58,16 @@ export class ScenarioProgress {
     };
   }
 
-  /** So many virtual ms, or rounds, are over. */
+  /** Reports that `done` virtual milliseconds or rounds are complete. */
   reach(done: number): void {
     this.#done = done;
-    // The end of `run until agreed` is not known, so the virtual time is shown too.
+    // The length of `run until agreed` is not known in advance, so the elapsed virtual time is
+    // shown too.
     const passed = { ms: this.#passedMs, rounds: 0, leastLeftMs: 0 };
     this.#line.reach(done, simulatedText(passed, false));
   }
 
-  /** Shows the run of the scenario, and measures its length. */
+  /** Shows the progress of the first pass of the scenario, and measures its length. */
   first<T>(run: () => T): T {
     return this.#withProgress(run, (ms) => {
       this.#passedMs += ms;
@@ -67,7 +76,7 @@ export class ScenarioProgress {
     });
   }
 
-  /** Shows a second run, under checkers. */
+  /** Shows the progress of the second pass, which runs with the checkers. */
   second<T>(run: () => T): T {
     this.#line = new ProgressLine(this.#terminal, this.#passedMs, " check");
     let passed = 0;
@@ -99,14 +108,17 @@ function roundsOf(text: string): number {
   });
 }
 
-/** Lines that are no commands, such as expected results, count nothing. */
+/**
+ * Sums a value over the `run` commands of a scenario. All other lines, such as expected results,
+ * count as zero.
+ */
 function sumOf(text: string, of: (line: { number: number; text: string }) => number): number {
   return text.split("\n").reduce((sum, line, index) => {
     if (!/^\s*run\s/u.test(line)) return sum;
     try {
       return sum + of({ number: index + 1, text: line });
     } catch {
-      // The run itself reports it.
+      // The syntax error is reported when the scenario runs.
       return sum;
     }
   }, 0);

@@ -1,5 +1,6 @@
 /**
- * The commands of scenario files, with examples. `hearsay sim run --help` and docs/scenarios.md list them.
+ * The commands of scenario files, with examples. `hearsay sim run --help` and docs/scenarios.md
+ * list them.
  * @module
  */
 import { columns } from "@hearsay/terminal/tables";
@@ -13,7 +14,7 @@ function usage(effect: string, ...examples: readonly string[]): ScenarioUsage {
   return { effect, examples };
 }
 
-/** Commands of a scenario that begins with `cluster`. */
+/** The commands of a scenario that begins with `cluster`. */
 export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
   usage(
     "starts a cluster in which all nodes have joined the first node; accepts any membership option",
@@ -184,7 +185,7 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
   ),
 ];
 
-/** Commands of a scenario that begins with `crowd`. */
+/** The commands of a scenario that begins with `crowd`. */
 export const CROWD_USAGE: readonly ScenarioUsage[] = [
   usage("a rumor; accepts any option of rumor mongering", "crowd 400 rumor k=2 direction=pull"),
   usage(
@@ -211,7 +212,7 @@ export const CROWD_USAGE: readonly ScenarioUsage[] = [
   ),
 ];
 
-/** Both lists for a terminal. */
+/** Formats both lists of commands for a terminal. */
 export function scenarioUsageText(): string {
   const table = (usages: readonly ScenarioUsage[]): string => {
     const rows = usages.map(({ examples, effect }) => [`  ${examples.join("\n  ")}`, effect]);

@@ -1,12 +1,13 @@
 /**
- * Push-pull averaging cycle by cycle: how fast the variance between nodes falls, and how exactly
- * they count themselves.
+ * Measures push-pull averaging cycle by cycle: how fast the variance between nodes falls, and how
+ * accurately the nodes estimate their number.
  *
- *     cycle     0      1      2    …          each: rounds in which pairs exchange, chosen by the selector
+ *     cycle     0      1      2    …
  *     variance  1/12   0.30×  0.30×
  *
- * A selector of the paper is a sampler that gives a node its partner, or none if it is not its
- * turn. The machine is the one that nodes run.
+ * A cycle consists of rounds in which the pairs that the selector has chosen exchange their values.
+ * Each of the paper's selectors is implemented as a sampler that returns a node's partner, or no
+ * partner if it is not the node's turn. The state machine is the one that real nodes run.
  * @see Jelasity, Montresor, Babaoglu 2005, sections 3 and 7
  * @module
  */
@@ -62,8 +63,8 @@ const THEORY = {
 };
 
 /**
- * Rounds over which the random pairs of a cycle are spread. Must be less than the bits of an
- * integer. A node rarely has more pairs.
+ * The number of rounds over which the random pairs of a cycle are spread. It must be less than the
+ * number of bits in an integer. A node is rarely in more pairs than this.
  */
 const PAIR_ROUNDS = 16;
 
@@ -71,7 +72,7 @@ class AveragingLab {
   readonly #crowd: Crowd;
   readonly #parameters: Parameters;
   readonly #rng: Sfc32;
-  /** The partner of each node in the present round. A node without one is silent. */
+  /** The partner of each node in the current round. A node without a partner starts no exchange. */
   readonly #partners: Int32Array | undefined;
   readonly #means: Float64Array;
 
@@ -81,7 +82,7 @@ class AveragingLab {
     this.#rng = new Sfc32(seed, 3);
     this.#means = new Float64Array(n);
     this.#partners = selector === "each" ? undefined : new Int32Array(n).fill(NO_PEER);
-    // One epoch that is longer than the run.
+    // Use a single epoch that outlasts the experiment.
     const config = resolveAveragingConfig({
       intervalMs: cycleMs,
       replyMs,
@@ -96,7 +97,10 @@ class AveragingLab {
     });
   }
 
-  /** One machine acts for all nodes. A million objects would take twice the time. */
+  /**
+   * One state machine acts for all nodes, because a million separate objects would take twice as
+   * long.
+   */
   #machine(oracle: PeerSampler, config: AveragingConfig): Averaging {
     const { n, linkFailure } = this.#parameters;
     const chosen = this.#partners === undefined ? oracle : new Partners(this.#partners);
@@ -165,8 +169,9 @@ class AveragingLab {
   }
 
   /**
-   * Random pairs, drawn with replacement. A node has one turn in a round, so each pair goes into a
-   * round in which its first node is free. The order of several exchanges of a node is thus random.
+   * Runs exchanges between random pairs, drawn with replacement. A node can start only one exchange
+   * per round, so each pair is assigned to a round in which its first node is free. The exchanges
+   * of a node therefore happen in random order.
    */
   #randomPairs(count: number): void {
     const { n, cycleMs } = this.#parameters;
@@ -198,7 +203,7 @@ class AveragingLab {
     return machine.result(AGGREGATE, this.#crowd.now, true) as AggregateResult;
   }
 
-  /** Mean and variance of the nodes' values. */
+  /** Returns the mean and the variance of the nodes' values. */
   #moments(): readonly [mean: number, variance: number] {
     const crowd = this.#crowd;
     const means = this.#means;
@@ -218,10 +223,10 @@ class AveragingLab {
   }
 }
 
-/** Gives each node the partner of the present round, or none. */
+/** A sampler that returns a node's partner in the current round, if the node has one. */
 class Partners implements PeerSampler {
   readonly #partners: Int32Array;
-  /** The node that asks. */
+  /** The node for which `sample` is called. */
   self = 0;
 
   constructor(partners: Int32Array) {
@@ -238,7 +243,10 @@ class Partners implements PeerSampler {
   }
 }
 
-/** The machine for all nodes, if they have partners. */
+/**
+ * The shared state machine for selectors that assign partners. It tells the sampler which node is
+ * acting.
+ */
 class Paired extends Averaging {
   readonly #partners: Partners;
 
@@ -253,7 +261,10 @@ class Paired extends Averaging {
   }
 }
 
-/** A sampler that finds no peer with some probability, like the failing links of the paper. */
+/**
+ * A sampler that returns no peer with a given probability. It models the link failures in the
+ * paper.
+ */
 class Failing implements PeerSampler {
   readonly #inner: PeerSampler;
   readonly #probability: number;

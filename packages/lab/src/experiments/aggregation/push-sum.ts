@@ -1,6 +1,6 @@
 /**
- * Push-sum round by round: how fast all nodes approach the mean, and whether sums and weights stay
- * the same.
+ * Measures push-sum round by round: how fast all nodes converge to the mean, and whether the totals
+ * of the sums and the weights are conserved.
  * @see Kempe, Dobra, Gehrke 2003, section 2
  * @module
  */
@@ -29,7 +29,10 @@ const OPTIONS = {
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
-/** Rounds for which the factor is measured. After more, the precision of numbers is the limit. */
+/**
+ * The number of rounds over which the convergence factor is measured. In later rounds,
+ * floating-point precision limits the convergence.
+ */
 const MEASURED = 40;
 
 function machinesOf(parameters: Parameters, seed: number): Crowd {

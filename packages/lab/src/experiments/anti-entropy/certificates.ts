@@ -1,7 +1,9 @@
 /**
- * A deletion while one node is away with an old copy: does the deleted value come back?
+ * Deletes a key while a node with an old copy is unreachable, and measures whether the deleted
+ * value reappears when that node returns.
  *
- *     set ─ all have it ─ one node goes away ─ delete ─ … awayCycles … ─ it comes back ─ … ─ which nodes have it now?
+ *     set ─ all nodes have the key ─ one node is cut off ─ delete ─ awayCycles
+ *         ─ the node returns ─ settleCycles ─ count the nodes that have the key
  *
  * @see Demers et al. 1987, section 2
  * @module
@@ -39,7 +41,10 @@ const OPTIONS = {
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const KEY = "k";
-/** Cycles until all nodes have the value. About twice what push-pull needs for 1,000 nodes. */
+/**
+ * The number of cycles allowed for the value to reach all nodes. It is about twice what push-pull
+ * needs for 1,000 nodes.
+ */
 const FIRST_CYCLES = 20;
 const AWAY = 0 as PeerId;
 

@@ -1,5 +1,6 @@
 /**
- * Two replicas of many keys, some of which differ: the messages until they are equal.
+ * Measures the messages that two replicas with many keys exchange until they are equal, when some
+ * of the keys differ.
  * @see Meyer 2022, Range-based set reconciliation; DeCandia et al. 2007 (Dynamo), section 4.7
  * @module
  */
@@ -35,7 +36,10 @@ const OPTIONS = {
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const HOUR = 3_600_000;
-/** Ms between two writes, so that writes of an hour ago are not recent. The most keys take 40 s. */
+/**
+ * The time between two writes. It is short enough that the writes of an hour ago do not count as
+ * recent: writing the maximum number of keys takes 40 s.
+ */
 const WRITE_EVERY_MS = 0.01;
 
 class TwoReplicas {
@@ -95,7 +99,7 @@ class TwoReplicas {
     return { rng: this.#rng, wallMs, maxBytes: this.#parameters.maxBytes };
   }
 
-  /** Entries that both replicas have, and those that only one has. */
+  /** Writes the entries that both replicas have, and the entries that only one replica has. */
   #fill(): void {
     const { n, differing, difference, age } = this.#parameters;
     const [first, second] = this.#stores;
@@ -115,7 +119,8 @@ class TwoReplicas {
     if (age === "old") differ();
     share(keys.slice(chosen.length));
     if (age === "fresh") {
-      // Up to here nothing is missing. After a gap, the vector of a replica stays at the gap.
+      // The second replica has every write so far, so its version vector can advance. With old
+      // differences it could not, because a vector stops at the first missing write.
       for (const [origin, time] of first.vector) second.raise(origin, time);
     }
     this.#wallMs += HOUR;

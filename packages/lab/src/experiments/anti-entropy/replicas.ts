@@ -1,8 +1,8 @@
 /**
- * A crowd of replicas. Each node hosts one keyed store, and compares it in rounds with any other
- * node that is not away.
+ * A crowd of replicas. Each node hosts one keyed store, and in every round compares it with the
+ * store of a random peer. A node in `away` takes part in no exchanges.
  *
- *     node   sampler ─▶ AntiEntropy ─▶ store "db"      a node that is away has no exchanges
+ *     node   sampler ─▶ AntiEntropy ─▶ store "db"
  *
  * @module
  */
@@ -20,7 +20,10 @@ import type { CrowdNetworkOptions } from "hearsay/sim";
 import type { Places } from "../crowd/places.ts";
 
 export const STORE = "db";
-/** Bytes of the largest message. A crowd has no streams. Just below the limit of a UDP datagram. */
+/**
+ * Bytes in one message between the replicas of an experiment. A crowd has no streams, so the limit
+ * is just below the maximum size of a UDP datagram.
+ */
 const MAX_BYTES = 65_000;
 
 export interface ReplicasOptions {
@@ -32,7 +35,7 @@ export interface ReplicasOptions {
   readonly network?: CrowdNetworkOptions;
   readonly comparison: KeyedComparisonOptions;
   readonly store?: Partial<KeyedStoreOptions<string>>;
-  /** @default every node is as near as any other */
+  /** @default all nodes are equally close to each other */
   readonly places?: Places | undefined;
 }
 
@@ -74,7 +77,10 @@ export class Replicas {
     });
   }
 
-  /** Opens the store on every node. In rounds, this needs one round first. */
+  /**
+   * Opens the store on every node. A crowd that runs in synchronous rounds needs one initial round
+   * before that.
+   */
   open(inRounds: boolean): void {
     if (inRounds) this.crowd.round(0);
     for (const node of this.crowd.live) {
@@ -93,7 +99,10 @@ export class Replicas {
     return machine.store(STORE) as unknown as KeyedStore<string>;
   }
 
-  /** How many nodes have a value of this key, or this value. */
+  /**
+   * Counts the nodes that have this key, or only those that have it with `value`, if `value` is
+   * given.
+   */
   having(key: string, value?: string): number {
     return this.crowd.live.filter((node) => {
       const known = this.store(node).get(key);

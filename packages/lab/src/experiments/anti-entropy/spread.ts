@@ -1,5 +1,6 @@
 /**
- * Changes at some of many replicas: the time and the cost until all replicas have all changes.
+ * Writes changes at a few of many replicas, and measures the time and the cost until every replica
+ * has every change.
  * @see Demers et al. 1987, sections 1.2 and 1.3
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * How two keyed stores are compared, as options of an experiment.
+ * The experiment options that control how two keyed stores are compared.
  * @module
  */
 import { STRATEGIES } from "hearsay/anti-entropy";

@@ -1,10 +1,12 @@
 /**
- * Broadcasts over an overlay, one after the other, while nodes die. All protocols that spread over
+ * Sends a series of broadcasts over an overlay while nodes crash. All protocols that broadcast over
  * links share this experiment.
  *
- *     form ──▶ cycle: kill (pauseMs) ─ publish, spread (spreadMs) ─ membership (restCycles) ──▶ … ──▶ cycle
+ *     form the overlay ──▶ cycle ──▶ … ──▶ cycle
+ *     cycle: kill (pauseMs) ─ publish and spread (spreadMs) ─ membership (restCycles)
  *
- * A protocol adds its options and makes its tenant: `flood/flood.ts`, `plumtree/plumtree.ts`.
+ * Each protocol adds its own options and creates its own tenant: see `flood/flood.ts` and
+ * `plumtree/plumtree.ts`.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -41,14 +43,17 @@ interface Broadcaster<T extends OptionTable> {
   readonly name: string;
   readonly description: string;
   readonly options: T;
-  /** Makes the tenants of all nodes, which share what never changes. */
+  /** Returns the factory for the tenants of all nodes. The tenants share their immutable data. */
   tenants(parameters: ParametersOf<T>, overlay: string): (context: CrowdContext) => Tenant;
-  /** Types of messages with payloads. All others are control messages. */
+  /** The message types that carry payloads. All other types are control messages. */
   readonly payloads: readonly string[];
   readonly plots?: readonly PlotSpec<BroadcastParameters>[];
-  /** What the pictures show, in sentences. */
+  /** A few sentences that explain what the plots show. */
   readonly lesson?: string;
-  /** Neighbours to which a node sends payloads, if the protocol builds a tree. */
+  /**
+   * Returns the neighbours to which a node sends payloads. It is defined only for protocols that
+   * build a tree.
+   */
   readonly eager?: (tenant: Tenant) => readonly PeerId[];
 }
 
@@ -117,10 +122,13 @@ export function broadcastExperiment<const T extends OptionTable>(
   return made as unknown as Experiment<ParametersOf<T> & BroadcastParameters>;
 }
 
-/** Nodes of a small crowd that checks the parameters. It is made at once. */
+/**
+ * The size of the crowd that is built only to validate the parameters. A crowd of this size is
+ * built quickly.
+ */
 const FEW = 100;
 
-/** The present broadcast. */
+/** The counters of the current broadcast. */
 class Watch {
   reached = 0;
   payloads = 0;
@@ -128,7 +136,7 @@ class Watch {
   control = 0;
   overlay = 0;
   lastAt = 0;
-  /** Nodes by their distance in links. */
+  /** The number of nodes reached, indexed by hop count. */
   readonly hops: number[] = [];
 }
 
@@ -209,7 +217,10 @@ class BroadcastLab<T extends OptionTable> {
     return this.#values;
   }
 
-  /** Links that carry payloads in both directions, followed from the publisher. */
+  /**
+   * Returns each node's parent in the tree, by following from the publisher the links that carry
+   * payloads in both directions.
+   */
   #parents(eagerOf: (tenant: Tenant) => readonly PeerId[]): number[] {
     const crowd = this.#crowd;
     const parents = Array.from({ length: crowd.peers.size }, () => -1);
@@ -271,8 +282,9 @@ class BroadcastLab<T extends OptionTable> {
 }
 
 /**
- * The share of nodes within so many links of a node, in a random regular graph. A node is missed
- * with the probability that none of its neighbours is within one link less.
+ * Computes the fraction of nodes within each number of hops of a node in a random regular graph.
+ * The probability that a node is not within h hops is the probability that none of its neighbours
+ * is within h - 1 hops.
  */
 function randomGraphCurve(
   { n, overlay, activeSize, degree: fixed }: BroadcastParameters,

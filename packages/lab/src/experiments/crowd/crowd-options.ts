@@ -1,5 +1,6 @@
 /**
- * Options of every experiment on a crowd: its network, and which nodes die.
+ * The options that all experiments on a crowd share: the behaviour of the network, and which nodes
+ * crash.
  *
  *     options: { n: whole(1000, "nodes"), ...NETWORK_OPTIONS, ...FAILURE_OPTIONS, … }
  *     run:     new Crowd({ seed, size: n, ...networkOf(parameters), tenants })
@@ -41,7 +42,7 @@ export function networkOf(parameters: NetworkParameters): CrowdNetworkOptions {
   return { latencyMs, loss, brokenLinks, brokenAfterMs };
 }
 
-/** Kills so many random live nodes. At least one stays alive. */
+/** Kills `count` random live nodes, but leaves at least one node alive. */
 export function killSome(crowd: Crowd, count: number, rng: Rng): void {
   const live = [...crowd.live];
   shuffle(live, rng);

@@ -1,9 +1,11 @@
 /**
- * Fixed topologies by name, and an overlay that keeps the links of one.
+ * Named fixed topologies, and an overlay whose links are those of such a topology.
  *
- *     line        ●─●─●─●             ring         with degree/2 neighbours to either side
- *     grid        nearly square                    regular      degree random neighbours
- *     smallWorld  a ring in which some links lead to random nodes
+ *     line         ●─●─●─●
+ *     ring         each node has degree/2 neighbours on either side
+ *     grid         a nearly square grid
+ *     regular      each node has degree random neighbours
+ *     smallWorld   a ring in which some links lead to random nodes
  *
  * @module
  */
@@ -16,9 +18,9 @@ export type TopologyName = "line" | "ring" | "grid" | "regular" | "smallWorld";
 
 export interface TopologyParameters {
   readonly n: number;
-  /** Links of a node, if the topology allows different numbers. */
+  /** The number of links per node, for topologies in which it can be chosen. */
   readonly degree: number;
-  /** Share of the links of a small world that lead to random nodes. */
+  /** The fraction of links in a small-world graph that lead to random nodes. */
   readonly rewiring: number;
 }
 
@@ -45,7 +47,7 @@ export function topologyOf(
   }
 }
 
-/** Name of the overlay in signals. */
+/** The name that identifies this overlay in signals. */
 export const FIXED_LINKS = "fixedLinks";
 
 /**

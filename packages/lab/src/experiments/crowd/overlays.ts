@@ -1,7 +1,8 @@
 /**
- * Overlays for broadcasts: how the nodes of a crowd get neighbours.
+ * The overlays that broadcasts run on, which determine how the nodes of a crowd get their
+ * neighbours.
  *
- *     hyparview      nodes join one after the other through the first, then shuffle for some cycles
+ *     hyparview      nodes join one by one through the first node, then shuffle for some cycles
  *     randomLinks    a few links to random live nodes, as in a cluster with full membership
  *     line, ring, …  the links of a fixed graph
  *
@@ -77,14 +78,14 @@ export const OVERLAY_OPTIONS = {
 
 type OverlayParameters = ParametersOf<typeof OVERLAY_OPTIONS> & { readonly n: number };
 
-/** An overlay of a crowd: the first tenant of each node. */
+/** The overlay of a crowd. It runs as the first tenant of each node. */
 export interface Overlay {
   /** The name of the overlay in signals. */
   readonly name: string;
-  /** Nodes of the crowd at the beginning. The others join later. */
+  /** The initial number of nodes in the crowd. The remaining nodes join later. */
   readonly size: number;
   readonly tenant: (context: CrowdContext) => Tenant;
-  /** Lets the overlay form. */
+  /** Runs the crowd until the overlay has formed. */
   form(crowd: Crowd, pick: () => PeerId): void;
 }
 
@@ -126,7 +127,10 @@ export function overlayOf(parameters: OverlayParameters, rng: Rng): Overlay {
 export type HyParViewParameters = ParametersOf<typeof HYPARVIEW_OPTIONS>;
 export type OverlayJoinParameters = ParametersOf<typeof JOIN_OPTIONS>;
 
-/** Makes the tenants of all nodes, which share what never changes. */
+/**
+ * Returns the factory for the HyParView tenants of all nodes. The tenants share their immutable
+ * configuration.
+ */
 export function hyparviewTenants(
   parameters: HyParViewParameters,
   options: { readonly rejoinMs?: number } = {},
@@ -161,7 +165,10 @@ export function joinAll(
   crowd.run(settleCycles * shuffleIntervalMs);
 }
 
-/** The view of each live node, as indices in the crowd's list of live nodes; -1 for dead ones. */
+/**
+ * Returns the view of each live node. A peer is given as its index in the crowd's list of live
+ * nodes, or as -1 if it is dead.
+ */
 export function viewsOf(crowd: Crowd, view: "active" | "passive", index = 0): Graph {
   const places = new Map(crowd.live.map((node, place) => [node, place]));
   return crowd.live.map((node) =>

@@ -1,13 +1,13 @@
 /**
- * Where nodes stand, and which peers they choose.
+ * The positions of nodes in a network topology, and how nodes choose their peers in it.
  *
- *     all                  every node is as near as any other
- *     line, ring, grid …   a graph of links
- *         neighbours       a node only knows those
- *         distance, rank   it knows all, and prefers near ones: see `SpatialSampler`
+ *     all                  all nodes are equally close to each other
+ *     line, ring, grid …   the nodes are connected by a graph of links
+ *         neighbours       a node knows only its neighbours in the graph
+ *         distance, rank   a node knows all nodes, and prefers nearby ones: see `SpatialSampler`
  *
- * A message between distant nodes passes over all links of a shortest path. So the choice of peers
- * decides how much each link carries.
+ * A message between distant nodes crosses every link of a shortest path, so the choice of peers
+ * determines the load on each link.
  * @see Demers et al. 1987, section 3
  * @module
  */
@@ -48,10 +48,13 @@ export const PLACE_MEASURES = {
   busiestLink: "messages over the busiest link in a cycle",
 } as const;
 
-/** Each node has a weight for each other. Four million weights. */
+/**
+ * Nodes in an experiment that chooses peers by distance or rank. More are refused, because each
+ * node stores a weight for every other node, which makes four million weights at the limit.
+ */
 const MAX_WEIGHED = 2000;
 
-/** @returns nothing if every node is as near as any other */
+/** @returns `undefined` if all nodes are equally close to each other */
 export function placesOf(parameters: PlaceParameters, rng: Rng): Places | undefined {
   const { n, topology, choice } = parameters;
   if (choice !== "neighbours") {
@@ -66,9 +69,9 @@ export function placesOf(parameters: PlaceParameters, rng: Rng): Places | undefi
 export class Places {
   readonly #graph: Graph;
   readonly #parameters: PlaceParameters;
-  /** For each node: the last one before each other, on the path there. */
+  /** The cached result of `pathsFrom` for each sender. */
   readonly #paths = new Map<number, Int32Array>();
-  /** Messages by link. */
+  /** The number of messages that each link has carried. */
   readonly #carried = new Map<number, number>();
 
   constructor(graph: Graph, parameters: PlaceParameters) {
@@ -76,7 +79,7 @@ export class Places {
     this.#parameters = parameters;
   }
 
-  /** The peers that a node chooses. */
+  /** Returns the sampler with which a node chooses its peers. */
   samplerOf(self: PeerId, isAlive: (peer: PeerId) => boolean): PeerSampler {
     const { choice, exponent } = this.#parameters;
     if (choice === "neighbours") {
@@ -98,7 +101,10 @@ export class Places {
     }
   }
 
-  /** The load of the links, over so many cycles. */
+  /**
+   * Returns the mean and the maximum number of messages per link and cycle, given the number of
+   * cycles that have passed.
+   */
   load(cycles: number): { readonly linkLoad: number[]; readonly busiestLink: number[] } {
     const links = this.#graph.reduce((sum, neighbours) => sum + neighbours.length, 0) / 2;
     let [sum, most] = [0, 0];
@@ -110,7 +116,7 @@ export class Places {
   }
 }
 
-/** The node before each other on a shortest path from `start`. */
+/** Returns each node's predecessor on a shortest path from `start`. */
 function pathsFrom(graph: Graph, start: number): Int32Array {
   const before = new Int32Array(graph.length).fill(-1);
   const queue = [start];

@@ -1,10 +1,12 @@
 /**
- * Nodes that only exchange heartbeats: a detector without SWIM.
+ * A cluster whose nodes only exchange heartbeats, to measure a failure detector without SWIM.
  *
- *     Roster   all nodes are members, and none is reported dead     HeartbeatDetection   finds dead ones
+ *     Roster               lists all nodes as members, and never reports one as dead
+ *     HeartbeatDetection   detects dead nodes
  *
- * Heartbeats go to random nodes, also dead ones, because only the detector could tell. So only
- * heartbeats find crashed and troubled nodes, and only the detector's traffic is counted.
+ * Heartbeats go to random nodes, including dead ones, because nothing but the detector knows which
+ * nodes are dead. Crashed and impaired nodes are therefore detected by heartbeats alone, and only
+ * the detector's traffic is counted.
  * @module
  */
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "hearsay/detection";
@@ -19,7 +21,10 @@ import type { DetectorVerdict, ClusterVerdict, WatchedCluster } from "../watched
 export interface DetectorClusterOptions {
   readonly seed: number;
   readonly n: number;
-  /** Probability that a datagram is lost, after every node has heartbeats of all others. */
+  /**
+   * The probability that a datagram is lost. Loss begins once every node has received heartbeats
+   * from all other nodes.
+   */
   readonly loss: number;
   readonly latencyMs: readonly [least: number, most: number];
   readonly detection: DetectionOptions;
@@ -30,17 +35,26 @@ const VERDICT_TYPES: Readonly<Record<JudgementEvent["state"], DetectorVerdict["t
   failed: "fail",
   alive: "alive",
 };
-/** Only a bound, so that a broken run ends. */
+/**
+ * Milliseconds for a simulated detector cluster to form. A run that takes longer fails. The limit
+ * exists only so that a broken run ends.
+ */
 const MAX_FORMING_MS = 300_000;
-/** Ms for a detector to learn the usual intervals. Many heartbeats. */
+/**
+ * The time that the detectors get to learn the typical heartbeat intervals. It spans many
+ * heartbeats.
+ */
 const SETTLING_MS = 30_000;
-/** How often the forming cluster is checked. No measure depends on it closely. */
+/** The interval at which the forming cluster is checked. No measure is sensitive to it. */
 const STEP_MS = 100;
 
 export class DetectorCluster implements WatchedCluster {
   readonly world: World;
   readonly rng: Sfc32;
-  /** Ms from the start of all nodes until every node had heartbeats of all others. */
+  /**
+   * The time from the start of all nodes until every node had received heartbeats from all other
+   * nodes.
+   */
   formedMs = 0;
   readonly #options: DetectorClusterOptions;
   readonly #names: readonly string[];
@@ -68,7 +82,10 @@ export class DetectorCluster implements WatchedCluster {
     return world.names.filter((name) => world.isAlive(name) && !world.isPaused(name));
   }
 
-  /** Starts all nodes, and sets the packet loss when every node has heartbeats of all others. */
+  /**
+   * Starts all nodes, and enables packet loss once every node has received heartbeats from all
+   * other nodes.
+   */
   form(): void {
     const { world } = this;
     for (const [index, name] of this.#names.entries()) {
@@ -104,7 +121,7 @@ export class DetectorCluster implements WatchedCluster {
     this.#listener = listener;
   }
 
-  /** A new process needs no other node to join, because all know it already. */
+  /** A restarted node does not need to join, because all nodes already know it. */
   comeBack(name: string): void {
     this.world.restart(name);
   }

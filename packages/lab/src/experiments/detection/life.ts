@@ -1,8 +1,9 @@
 /**
- * The experiments `swim life` and `swim anomalies` for detectors by heartbeats: the same functions
- * on a cluster without SWIM.
+ * The `swim life` and `swim anomalies` experiments for heartbeat detectors. They run the same
+ * functions on a cluster without SWIM.
  *
- *     start together ─▶ rest ─▶ crashes ─▶ come and go            nodes in trouble: cut off, stopped, slow
+ *     life        start together ─▶ steady state ─▶ crashes ─▶ churn
+ *     anomalies   some nodes are cut off, paused or slow
  *
  * @module
  */
@@ -38,7 +39,10 @@ const LIFE_OPTIONS = {
   ...DETECTION_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
-/** Longest wait for a detection, because φ is slow. Only a bound, so that a broken run ends. */
+/**
+ * Milliseconds that an experiment waits for a crash to be detected, after which the crash counts as
+ * missed. The limit is high because φ is slow, and exists only so that a broken run ends.
+ */
 const MAX_MS = 120_000;
 
 function life(parameters: ParametersOf<typeof LIFE_OPTIONS>, seed: number): Sample {
@@ -76,7 +80,10 @@ function clusterOf(
   return new DetectorCluster({ seed, n, loss, latencyMs, detection: detectionOf(parameters) });
 }
 
-/** Measures of `swim life` that apply here: detectors carry no updates, and no node joins. */
+/**
+ * The measures of `swim life` that apply here. The others do not apply, because detectors carry no
+ * updates and no node joins.
+ */
 const MEASURED = [
   "formedMs",
   "falsePositives",

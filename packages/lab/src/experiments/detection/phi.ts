@@ -1,10 +1,10 @@
 /**
- * Phi accrual with random arrivals: how long a silence must be, and how often it is that long by
- * chance.
+ * Measures the phi accrual detector with random heartbeat arrivals: how long a silence must last to
+ * cross the threshold, and how often a silence is that long by chance.
  *
- *     ┬───┬────┬──┬───┬─ ┄┄┄ ┄┄┄┄┄┄┄┄┄┄┄     heartbeats, some lost, then none
- *                 └ φ just before each: a mistake if it is above the threshold
- *                         └ when it rises above it after the last one: the detection time
+ *     ┬───┬────┬──┬───┬─ ┄┄┄ ┄┄┄┄┄┄┄┄┄┄┄     heartbeats arrive, some are lost, and then they stop
+ *                 │       └ detection time: φ crosses the threshold after the last heartbeat
+ *                 └ mistake: φ is above the threshold just before a heartbeat arrives
  *
  * @see Hayashibara et al. 2004, sections 3 and 4
  * @module
@@ -18,7 +18,7 @@ import type { Experiment, Sample } from "../experiment.ts";
 import { number, share, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
-/** Options of a phi detector, for every experiment that has one. */
+/** The options of a phi detector, shared by all experiments that use one. */
 export const PHI_OPTIONS = {
   model: word(
     PHI_DEFAULTS.model,
@@ -61,10 +61,16 @@ const ARRIVAL_OPTIONS = {
 type ArrivalParameters = ParametersOf<typeof ARRIVAL_OPTIONS>;
 
 const NAME = "x";
-/** Longest search for the end of a silence. Above any useful timeout. */
+/**
+ * Milliseconds that are searched for the time at which φ crosses the threshold. Later times are not
+ * found. The limit is above any useful timeout.
+ */
 const MAX_SEARCH_MS = 1e9;
 
-/** Leaves out options of the experiment, because the detector would refuse them. */
+/**
+ * Creates a detector from its own options only, because it would reject the experiment's other
+ * options.
+ */
 function detectorOf(parameters: PhiConfig): PhiDetector {
   const { model, threshold, windowSize, initialIntervalMs, leastDeviationMs } = parameters;
   return new PhiDetector({ model, threshold, windowSize, initialIntervalMs, leastDeviationMs });
@@ -114,12 +120,12 @@ function intervalOf({ spread, meanMs, deviationMs }: ArrivalParameters, rng: Sfc
   return Math.max(0.001, drawn);
 }
 
-/** The method of Box and Muller. */
+/** Draws from the standard normal distribution with the Box–Muller transform. */
 function normal(rng: Sfc32): number {
   return Math.sqrt(-2 * Math.log(1 - rng.unit())) * Math.cos(2 * Math.PI * rng.unit());
 }
 
-/** The time at which a growing level reaches a limit, by bisection. */
+/** Finds by bisection the time at which an increasing level reaches a limit. */
 function crossing(level: (at: number) => number, limit: number, from: number): number {
   let [low, high] = [from, from + MAX_SEARCH_MS];
   for (let i = 0; i < 80; i++) {

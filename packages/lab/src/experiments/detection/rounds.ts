@@ -1,8 +1,8 @@
 /**
- * Heartbeat gossip in synchronous rounds: for how many rounds does a node get no newer heartbeat of
- * a live member?
+ * Runs heartbeat gossip in synchronous rounds, and measures how many rounds pass before a node
+ * receives a newer heartbeat from a live member.
  *
- *     round   1  2  3  4  5  6  7      a node's table, one member
+ *     round   1  2  3  4  5  6  7      one member's entry in a node's table
  *     newer   ×  ×        ×     ×
  *     age     0  0  1  2  0  1  0      T_fail must be longer than any age
  *
@@ -21,7 +21,10 @@ import { PHI_OPTIONS } from "./phi.ts";
 
 const DEFAULTS = resolveDetectionConfig({ detector: "heartbeat" });
 
-/** Options of heartbeat detectors, with those of phi, for every experiment that has one. */
+/**
+ * The options of the heartbeat detectors, including the phi options, shared by all experiments that
+ * use such a detector.
+ */
 export const DETECTION_OPTIONS = {
   detector: word(DEFAULTS.detector, ["heartbeat", "phi", "gems"], "the failure detector"),
   intervalMs: whole(DEFAULTS.intervalMs, "length of a round, ms", { least: 10, most: 3_600_000 }),
@@ -111,7 +114,7 @@ function run(parameters: Parameters, seed: number): Sample {
   };
 }
 
-/** The least age that this share of all ages does not exceed. */
+/** Returns the smallest age that the fraction `part` of all samples does not exceed. */
 function quantile(counts: readonly number[], part: number, samples: number): number {
   let sum = 0;
   return counts.findIndex((count) => (sum += count) >= part * samples);

@@ -1,5 +1,5 @@
 /**
- * Experiments with flooding over an overlay: the baseline of trees.
+ * Experiments with flooding over an overlay, which is the baseline for broadcast trees.
  * @module
  */
 import { Flood } from "hearsay/broadcast";

@@ -1,5 +1,5 @@
 /**
- * Experiments with HyParView: the graph of its links.
+ * Experiments that measure the overlay graph that HyParView builds.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -33,7 +33,7 @@ const OPTIONS = {
   ...NETWORK_OPTIONS,
 };
 
-/** A crowd of one node. The others join later. */
+/** Creates a crowd with a single node. The other nodes join later. */
 function crowdOf(parameters: ParametersOf<typeof OPTIONS>, seed: number): Crowd {
   const tenant = hyparviewTenants(parameters);
   const tenants = (context: CrowdContext): Tenant[] => [tenant(context)];

@@ -1,11 +1,13 @@
 /**
- * Follows one publication through a crowd. Mail, rumors and the baselines are measured this way.
+ * Follows one publication through a crowd, until all nodes have it or no node sends it any more.
+ * Direct mail, rumor mongering and the baselines are all measured this way.
  *
- *     cycle     0    1    2    3  …                    until all have it, or no node sends it any more
+ *     cycle     0    1    2    3  …
  *     reached   1    2    4    8  …  n − missing
  *
- * In rounds, a cycle is that of the paper: all nodes act on the state at its beginning. By events,
- * nodes run freely, each with its own phase, and messages take time.
+ * With `hosting: "rounds"`, cycles are synchronous as in the paper: all nodes act on the state at
+ * the start of the cycle. With `hosting: "events"`, each node runs on its own timer with its own
+ * phase, and messages take time.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -56,7 +58,7 @@ export const EPIDEMIC_MEASURES = {
   ...PLACE_MEASURES,
 } as const;
 
-/** The states of an epidemic, by cycle. */
+/** The measures for the fraction of nodes in each epidemic state, per cycle. */
 export const EPIDEMIC_STATES = {
   susceptible: "susceptible: share of nodes without the rumor",
   infective: "infective: share of nodes that spread the rumor",
@@ -64,16 +66,18 @@ export const EPIDEMIC_STATES = {
 } as const;
 
 export interface EpidemicProtocol {
-  /** Makes the machines of all nodes, which share what never changes. */
+  /**
+   * Creates the state machine of one node. The machines of all nodes share their immutable data.
+   */
   make(context: CrowdContext, sampler: PeerSampler): Broadcaster<Message>;
-  /** Number of copies of publications in a message. */
+  /** Returns the number of copies of publications that a message carries. */
   copiesIn(message: Message): number;
   /**
-   * The share of nodes without the publication that still lack it after a cycle, given the share
-   * that lacks it now.
+   * Given the fraction of nodes that lack the publication, returns the probability that such a node
+   * still lacks it one cycle later.
    */
   staying?(lacking: number): number;
-  /** Whether a node has finished with the publication. */
+  /** Whether a node has stopped spreading the publication. */
   isQuiet(tenant: Tenant): boolean;
   /** Whether `EPIDEMIC_STATES` are measured. @default false */
   readonly hasStates?: boolean;
@@ -85,7 +89,7 @@ export class Epidemic {
   readonly #rng: Sfc32;
   readonly #places: Places | undefined;
   readonly #of: EpidemicProtocol;
-  /** The cycles in which nodes got it. */
+  /** The cycle in which each reached node received the publication. */
   readonly #at: number[] = [];
   readonly #got = new Set<PeerId>();
   #copies = 0;
@@ -125,7 +129,8 @@ export class Epidemic {
     const crowd = this.#crowd;
     const within = [0];
     const infective = [0];
-    // Messages before the first round would belong to no round.
+    // Start with an empty round, because messages sent before the first round would belong to no
+    // round.
     if (hosting === "rounds") crowd.round(0);
     this.#publish();
     within[0] = this.#got.size / n;
@@ -162,7 +167,7 @@ export class Epidemic {
     };
   }
 
-  /** Nodes that have not finished with it. */
+  /** Counts the nodes that are still spreading the publication. */
   #spreading(): number {
     if (this.#of.hasStates !== true) return 0;
     const crowd = this.#crowd;
@@ -171,7 +176,10 @@ export class Epidemic {
     return count;
   }
 
-  /** The law of the tail: how much the last tenth shrinks in one cycle. */
+  /**
+   * Measures the tail of the epidemic: how much the last tenth of unreached nodes shrinks in one
+   * cycle, and what the formula predicts.
+   */
   #tail(within: readonly number[]): { tail: number[]; tailLaw: number[] } {
     const { n } = this.#parameters;
     const first = within.findIndex((part) => part >= 0.9 && part < 1);
@@ -200,8 +208,8 @@ export class Epidemic {
     const { n, untilAll, repairMs, loss } = this.#parameters;
     const crowd = this.#crowd;
     if (this.#got.size === n) return untilAll || repairMs > 0 || this.#isQuiet();
-    // A repair goes on until all nodes have the rumor, so the number of active nodes does not show
-    // the end.
+    // Repair continues until all nodes have the rumor, so the number of active nodes does not
+    // indicate the end.
     if (repairMs > 0) return false;
     const { sent, delivered, lost, missed } = crowd.counts;
     const isOnTheWay = sent - delivered - missed > (loss > 0 ? lost : 0);

@@ -1,5 +1,6 @@
 /**
- * Experiments with direct mail, and with the baselines beside it: a coordinator and a spanning tree.
+ * Experiments with direct mail, and with two baselines to compare it with: a central coordinator
+ * and a spanning tree.
  * @module
  */
 import {
@@ -53,7 +54,10 @@ const TREE = {
 
 const COPIES: ReadonlySet<string> = new Set(["mail", "post", "copy", "leaf"]);
 
-/** Runs a machine that is idle while it waits for nothing, with a repair around it. */
+/**
+ * Adapts a state machine for `Epidemic`, and wraps it in `Repaired` if `repairMs` is set. The
+ * machine counts as quiet when it has no deadline.
+ */
 function protocolOf(
   make: (name: string, self: PeerId, sampler: PeerSampler) => Broadcaster<never>,
   repairMs: number,

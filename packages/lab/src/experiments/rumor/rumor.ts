@@ -14,7 +14,10 @@ import type { EpidemicProtocol } from "./epidemic.ts";
 
 const D = RUMOR_DEFAULTS;
 
-/** The interval of the protocol is the cycle of the experiment. */
+/**
+ * There is no option for `intervalMs`, because the protocol's interval is the cycle length of the
+ * experiment.
+ */
 const RUMOR_OPTIONS = {
   direction: word(
     D.direction,
@@ -124,8 +127,8 @@ const SPREAD = experiment(OPTIONS, {
 });
 
 /**
- * The share of nodes without the rumor that stay without it in a cycle: missed by all that push, or
- * by their own pull, or by both.
+ * Returns the probability that a node without the rumor still lacks it after one cycle: no push
+ * reaches the node, or its own pulls fail, or both, depending on the direction.
  */
 function staying({ direction, fanout }: Parameters, lacking: number): number {
   const missed = Math.exp(-fanout * (1 - lacking));

@@ -1,5 +1,6 @@
 /**
- * The options of peer sampling for experiments. Without a value, the preset decides.
+ * The peer sampling options for experiments. An option that is not given takes its value from the
+ * preset.
  * @module
  */
 import { resolvePeerSamplingConfig, SAMPLING_PRESETS } from "hearsay/overlay";
@@ -7,7 +8,7 @@ import type { PeerSamplingConfig } from "hearsay/overlay";
 import { number, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
-/** Means that the preset decides. */
+/** The value of a numeric option that means "use the preset's value". */
 const PRESET = -1;
 const PRESET_WORD = "preset";
 const BY_PRESET = "; -1 for the preset's value";
@@ -52,7 +53,10 @@ export const SAMPLING_OPTIONS = {
   timeoutMs: number(10_000, "timeout for an answer, ms; a whole cycle with synchronous rounds"),
 } satisfies Record<Exclude<keyof PeerSamplingConfig, "maxAge"> | "preset", OptionSpec>;
 
-/** The configuration for production. @throws HearsayError `ERR_OPTION` */
+/**
+ * Converts the parameters to the configuration of the production protocol.
+ * @throws HearsayError `ERR_OPTION`
+ */
 export function samplingConfig(
   parameters: ParametersOf<typeof SAMPLING_OPTIONS>,
 ): PeerSamplingConfig {

@@ -1,11 +1,13 @@
 /**
- * Experiments with gossip-based peer sampling: the graph of its views, and how dead nodes disappear
- * from them.
+ * Experiments with gossip-based peer sampling. They measure the graph of the views, and how dead
+ * nodes disappear from the views.
  *
- *     start (random, lattice, growing) ──▶ settleCycles ──▶ the graph ──▶ kill ──▶ healCycles: dead links, cycle by cycle
+ *     start (random, lattice or growing) ──▶ settleCycles ──▶ measure the graph
+ *       ──▶ kill nodes ──▶ healCycles, counting the dead links in each cycle
  *
- * By rounds, as in the papers, every node has one turn in each cycle, in a new random order. By
- * events, as in production, nodes have their own times, and messages take time.
+ * With `host: "rounds"`, as in the papers, every node acts once per cycle, in a new random order
+ * each time. With `host: "events"`, as in production, each node has its own timer, and messages
+ * take time.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -194,7 +196,7 @@ class SamplingLab {
     };
   }
 
-  /** Continues for some cycles and counts entries of dead nodes. */
+  /** Runs `healCycles` more cycles, and counts the view entries of dead nodes after each cycle. */
   #heal(): Sample {
     const { settleCycles, healCycles } = this.#parameters;
     const dead = [deadLinks(this.#graph())];
@@ -216,7 +218,8 @@ class SamplingLab {
   }
 
   /**
-   * The view of each live node, as indices in the crowd's list of live nodes; -1 for dead ones.
+   * Returns the view of each live node. A peer is given as its index in the crowd's list of live
+   * nodes, or as -1 if it is dead.
    */
   #graph(): Graph {
     const crowd = this.#crowd;

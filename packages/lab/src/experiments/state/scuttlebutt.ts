@@ -1,13 +1,14 @@
 /**
- * Scuttlebutt under load: nodes write keys all the time, and exchange them within a budget.
+ * Measures Scuttlebutt under load: nodes write keys continuously, and exchange them within a
+ * budget.
  *
  *     second    1     2    …   `seconds`   …  + `drain`        writes stop, the backlog drains
  *     writes    ▮▮▮   ▮▮▮      ▮▮▮
- *     exchange  each node begins one with a random peer: syn, ack, ack2
- *     measured  age of the missing changes; the invariant; repeated changes
+ *     exchange  each node starts an exchange with a random peer: syn, ack, ack2
+ *     measured  the age of missing changes, violations of the invariant, redundant changes
  *
- * The machine is the one that nodes run. The paper's reconciliation of single mappings ("precise")
- * is not implemented.
+ * The state machine is the one that real nodes run. The paper's precise reconciliation, which
+ * compares individual mappings, is not implemented.
  * @see van Renesse, Dumitriu, Gough, Thomas 2008, sections 3 and 5
  * @module
  */
@@ -90,7 +91,7 @@ class Counts {
   redundant = 0;
 }
 
-/** A node's machine, with counters for its messages. */
+/** Wraps a node's state machine, and counts the messages that it receives. */
 class Counted implements Tenant<StateMessage, StateCommand> {
   readonly machine: ThreeWayExchange;
   readonly #counts: Counts;
@@ -151,7 +152,7 @@ class ScuttlebuttLab {
   readonly #machines: readonly ThreeWayExchange[];
   readonly #rng: Sfc32;
   readonly #counts = new Counts();
-  /** When each node wrote each version. The index is the version. */
+  /** The second in which each node wrote each version, indexed by node and then by version. */
   readonly #written: readonly number[][];
   #updates = 0;
   #due = 0;
@@ -229,7 +230,10 @@ class ScuttlebuttLab {
     }
   }
 
-  /** Owners with a current key that some node lacks, and the age of the oldest such key. */
+  /**
+   * Counts the pairs of an owner and another node that lacks some of the owner's changes, and finds
+   * the age of the oldest missing key.
+   */
   #staleness(second: number): { readonly pairs: number; readonly age: number } {
     let [pairs, age] = [0, 0];
     for (const [node, owner] of this.#machines.entries()) {
@@ -250,8 +254,9 @@ class ScuttlebuttLab {
   }
 
   /**
-   * Checks the invariant for some owners and others: for each current key of the owner, the other
-   * node has it, or knows only versions below it. A node may miss values that were overwritten.
+   * Counts the violations of the invariant in random pairs of an owner and another node. For each
+   * current key of the owner, the other node must either have that version of the key, or know only
+   * earlier versions of the owner's state. A node may miss values that were overwritten.
    */
   #violations(): number {
     const { n, checked } = this.#parameters;

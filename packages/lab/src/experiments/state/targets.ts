@@ -1,5 +1,6 @@
 /**
- * Gossip targets: how often a node contacts a dead member or a seed beside a live one.
+ * Measures the choice of gossip targets: how often a node contacts a dead member or a seed in
+ * addition to a live member.
  * @see apache/cassandra, Gossiper
  * @module
  */

@@ -1,13 +1,13 @@
 /**
- * Some nodes are in trouble now and then: which healthy nodes are declared dead?
+ * Impairs some nodes intermittently, and counts how often healthy nodes are declared dead.
  *
- *     cut     its packets are lost, both ways, while its timers run
- *     block   its packets wait, both ways, until the trouble is over      Lifeguard's anomaly
- *     stop    the process is stopped and continues (SIGSTOP, SIGCONT)
- *     slow    every input costs the node `workMs`
+ *     cut     the node's packets are lost in both directions, while its timers keep running
+ *     block   the node's packets are held in both directions until the anomaly ends (Lifeguard)
+ *     stop    the process is paused and later resumed (SIGSTOP, SIGCONT)
+ *     slow    the node needs `workMs` to process each input
  *
- * A false positive is an event `fail` about a node that is not in trouble. Those of healthy nodes
- * and of troubled ones are counted separately.
+ * A false positive is a `fail` event about a healthy node. False positives that healthy nodes
+ * report are counted separately from those that impaired nodes report.
  * @see Lifeguard §V, interval experiments
  * @module
  */
@@ -18,25 +18,29 @@ import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import type { WatchedCluster } from "../watched-cluster.ts";
 
-/** What can happen to a node. */
+/** The kinds of anomaly that can impair a node. */
 export const TROUBLES = ["cut", "block", "stop", "slow"] as const;
 export type Trouble = (typeof TROUBLES)[number];
 
 export interface AnomalyParameters extends ClusterParameters {
   readonly troubled: number;
   readonly trouble: Trouble;
-  /** Duration of a trouble, and of the pause after it: random in these ranges. */
+  /**
+   * The ranges from which the duration of an anomaly (`downMs`) and of the pause after it (`upMs`)
+   * are drawn.
+   */
   readonly downMs: readonly [least: number, most: number];
   readonly upMs: readonly [least: number, most: number];
-  /** Whether all nodes are in trouble at the same time, or each at its own times. */
+  /** Whether all impaired nodes have their anomalies at the same time, instead of independently. */
   readonly inStep: boolean;
   readonly workMs: number;
-  /** Seconds until the last trouble begins. */
+  /** The number of seconds during which anomalies can begin. */
   readonly seconds: number;
-  /** Seconds for which events are counted after that. */
+  /** The number of seconds for which events are still counted after the anomalies have ended. */
   readonly afterSeconds: number;
   /**
-   * Healthy nodes that crash during this time, one after the other in the first three quarters.
+   * The number of healthy nodes that crash, one after another, during the first three quarters of
+   * `seconds`.
    */
   readonly crashes: number;
 }
@@ -126,12 +130,12 @@ export function trouble(lab: WatchedCluster, parameters: AnomalyParameters): Sam
   };
 }
 
-/** A crash. */
+/** The planned crash of a healthy node, and how the other nodes detect it. */
 interface Crash {
   at: number | undefined;
-  /** Healthy nodes that knew the member and have not reported its death. */
+  /** The healthy nodes that knew the member and have not yet reported its death. */
   readonly observers: Set<string>;
-  /** When each of them did, from the crash on. */
+  /** The time from the crash until each observer reported it. */
   readonly heard: number[];
 }
 
@@ -152,14 +156,17 @@ function planCrashes(
       for (const other of lab.live) {
         if (!isTroubled.has(other) && lab.view(other).has(name)) crash.observers.add(other);
       }
-      // A dead node gets no updates about later deaths.
+      // A crashed node can no longer observe the other crashes.
       for (const { observers } of plan.values()) observers.delete(name);
     });
   }
   return plan;
 }
 
-/** One trouble of a group of nodes: all of them if they are in step, otherwise one. */
+/**
+ * The anomaly schedule of a group of nodes. With `inStep`, one group contains all impaired nodes;
+ * otherwise each node is its own group.
+ */
 interface Turn {
   readonly names: readonly string[];
   at: number;
@@ -186,7 +193,7 @@ function takeTurns(
       (a, b) => (a !== undefined && a.at <= b.at ? a : b),
       undefined,
     );
-    // A trouble that has begun goes on to its end.
+    // An anomaly that has begun runs to completion, even after `end`.
     if (turn === undefined || (turn.at >= end && !turn.isDown)) break;
     world.run(Math.max(0, turn.at - world.now));
     turn.isDown = !turn.isDown;

@@ -1,5 +1,5 @@
 /**
- * The state of a crashed node in the view of the others, over time.
+ * Tracks over time which fraction of the other nodes sees a crashed node as alive, suspect or dead.
  *
  *     ms after the crash    0    250    500    …
  *     alive                 1    1      0.9    …  0
@@ -10,7 +10,10 @@
  */
 export interface CrashMoment {
   readonly afterMs: number;
-  /** Shares of the live nodes. */
+  /**
+   * `alive`, `suspect` and `dead` are the fractions of the live nodes that see the crashed node in
+   * that state.
+   */
   readonly alive: number;
   readonly suspect: number;
   readonly dead: number;
@@ -19,7 +22,10 @@ export interface CrashMoment {
 export class CrashViews {
   readonly #observers: number;
   readonly #stepMs: number;
-  /** The first time of each event, by observer. */
+  /**
+   * The time at which each observer first suspected the node. `#failed` holds the same for
+   * declaring it dead.
+   */
   readonly #suspected = new Map<string, number>();
   readonly #failed = new Map<string, number>();
 
@@ -34,7 +40,7 @@ export class CrashViews {
     if (verdict === "fail" && !this.#failed.has(observer)) this.#failed.set(observer, afterMs);
   }
 
-  /** One entry for each step up to the last change, or to `mostMs`. */
+  /** Returns one entry per step, up to the last change or up to `mostMs`, whichever comes first. */
   until(mostMs: number): CrashMoment[] {
     const last = Math.max(0, ...this.#suspected.values(), ...this.#failed.values());
     const steps = Math.ceil(Math.min(last, mostMs) / this.#stepMs);

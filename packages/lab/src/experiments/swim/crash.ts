@@ -1,7 +1,9 @@
 /**
- * Processes crash: when does the first member report it, and when have all?
+ * Crashes nodes, and measures the time until the first member reports a crash and until all members
+ * have reported it.
  *
- *     crash ──▶ first ping at it ─T'─▶ first suspicion ──▶ first "fail" ──▶ last "fail" ──▶ restart, rejoin, again
+ *     crash ──▶ first ping to the node ─T'─▶ first suspicion ──▶ first "fail" ──▶ last "fail"
+ *           ──▶ restart, rejoin, next crash
  *
  * @see SWIM §3.1, §5; Lifeguard §V
  * @module
@@ -16,21 +18,25 @@ import { CrashViews } from "./crash-views.ts";
 import { reportProgress } from "../../workers/parts.ts";
 
 export interface CrashParameters extends ClusterParameters {
-  /** Crashes in one run. Those of a batch happen at random times within one probe interval. */
+  /**
+   * The number of crashes in one run. The crashes of one batch happen at random times within one
+   * probe interval.
+   */
   readonly crashes: number;
   readonly together: number;
-  /** What to wait for before the crashed nodes are restarted. */
+  /** The condition to wait for before the crashed nodes are restarted. */
   readonly until: "suspected" | "dead";
-  /** Longest wait for that. */
+  /** The timeout for the `until` condition. */
   readonly maxMs: number;
   /**
-   * All members probe at the same moments, and crashes happen just before one, as in SWIM's paper.
+   * Whether all members probe at the same moments and crashes happen just before a probe round, as
+   * in the SWIM paper.
    * @default false
    */
   readonly inStep?: boolean;
 }
 
-/** When a crash was noticed; `Infinity` if it was not. */
+/** The times at which a crash was noticed. A time is `Infinity` if that stage was not reached. */
 interface Notice {
   readonly at: number;
   readonly observers: Set<string>;
@@ -42,11 +48,11 @@ interface Notice {
 }
 
 /**
- * Longest wait until all members know the restarted nodes again. Only a bound, so that a broken run
- * ends.
+ * Milliseconds that an experiment waits until all members know the restarted nodes again. After
+ * that it continues anyway. The limit exists only so that a broken run ends.
  */
 const MAX_RETURN_MS = 60_000;
-/** Rounds until all members probe in step. */
+/** The number of probe rounds to wait until the members' probes are synchronized. */
 const SETTLED_ROUNDS = 3;
 
 export const CRASH: Experiment<CrashParameters> = {
@@ -103,7 +109,7 @@ export const CRASH: Experiment<CrashParameters> = {
 
 /**
  * Crashes members of a formed cluster, batch by batch.
- * @param onBatch called with the share of crashes that are over
+ * @param onBatch called after each batch with the fraction of crashes that are complete
  */
 export function crashMembers(
   lab: WatchedCluster,
@@ -182,7 +188,7 @@ function crashBatch(lab: WatchedCluster, parameters: CrashParameters, size: numb
   for (const [index, victim] of victims.entries()) {
     world.run(Math.max(0, began + (times[index] as number) - world.now));
     world.crash(victim);
-    // A node that had already lost the member cannot lose it again.
+    // A node that has already removed the member cannot report its failure again.
     const observers = new Set(names.filter((name) => lab.view(name).has(victim)));
     notices.set(victim, {
       at: world.now,
@@ -198,8 +204,9 @@ function crashBatch(lab: WatchedCluster, parameters: CrashParameters, size: numb
 }
 
 /**
- * Ends less than a ms before all members probe. How long they wait after they were aligned depends
- * on their configuration, so the moment is found by the datagrams of one round.
+ * Runs the simulation until less than a millisecond before all members probe. The members' delay
+ * after alignment depends on their configuration, so that moment is found by counting the datagrams
+ * during one round.
  */
 function runToNextRound(world: World, intervalMs: number): void {
   let [most, at] = [0, 0];
@@ -230,8 +237,8 @@ function note(notice: Notice | undefined, { at, node, event }: ClusterVerdict): 
 }
 
 /**
- * Restarts the crashed nodes and lets them join, so that the next crash finds a complete cluster at
- * rest.
+ * Restarts the crashed nodes and lets them rejoin, so that the next crash happens in a complete
+ * cluster in steady state.
  */
 export function bringBack(lab: WatchedCluster): void {
   const { world, rng, live } = lab;

@@ -1,8 +1,8 @@
 /**
  * Measures how long an update from one member takes to reach all members.
  *
- * The update is a change of tags. Without gossip of its own (`gossipNodes` 0) it only travels on
- * pings and acks.
+ * The update is a change of tags. Without dedicated gossip messages (`gossipNodes: 0`), it is only
+ * piggybacked on pings and acks.
  * @see SWIM §4.1
  * @module
  */
@@ -12,7 +12,7 @@ import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface DisseminationParameters extends ClusterParameters {
-  /** Updates in one run, one after the other. */
+  /** The number of updates in one run. They are made one after another. */
   readonly news: number;
   readonly maxMs: number;
 }
@@ -73,7 +73,7 @@ export function spreadUpdates(
       sample.allMs.push(last);
       sample.allPeriods.push(last / probeIntervalMs);
     }
-    // Messages left in the queues must not carry the next update.
+    // Let the queues drain, so that leftover messages do not carry the next update.
     world.run(10_000);
   }
   return sample;

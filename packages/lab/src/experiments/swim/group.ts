@@ -1,5 +1,5 @@
 /**
- * Processes join one after the other on a lossy network: how many members do they see?
+ * Lets nodes join one after another on a lossy network, and counts the members that each node sees.
  * @see SWIM §5.3, figure 4
  * @module
  */
@@ -9,7 +9,7 @@ import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface GroupParameters extends ClusterParameters {
   readonly joinEverySeconds: number;
-  /** Seconds from the first start to the count. */
+  /** The number of seconds from the start of the first node until the members are counted. */
   readonly seconds: number;
 }
 

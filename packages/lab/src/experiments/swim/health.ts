@@ -1,9 +1,9 @@
 /**
- * A member is cut off for a while. How much does it slow down its probes, and how soon does it
- * return to normal?
+ * Cuts a member off for a while, and measures how much it slows down its probes and how soon it
+ * returns to normal.
  *
- *     local health  0 ──every probe fails──▶ the most ──every probe succeeds──▶ 0
- *     round         T'                       T' × (1 + the most)
+ *     local health  0 ──every probe fails──▶ maximum ──every probe succeeds──▶ 0
+ *     round         T'                       T' × (1 + maximum)
  *
  * @see Lifeguard §III.A
  * @module
@@ -13,11 +13,14 @@ import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface HealthParameters extends ClusterParameters {
-  /** Seconds for which the member is cut off. */
+  /** The number of seconds for which the member is cut off. */
   readonly cutSeconds: number;
 }
 
-/** Longest wait until its local health is 0 again. Only a bound, so that a broken run ends. */
+/**
+ * Milliseconds that the experiment waits for the member's local health score to return to 0. After
+ * that the run ends. The limit exists only so that a broken run ends.
+ */
 const MAX_RECOVERY_MS = 600_000;
 
 export const HEALTH: Experiment<HealthParameters> = {

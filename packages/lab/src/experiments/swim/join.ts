@@ -1,5 +1,6 @@
 /**
- * A node joins: how long until all members know it, and it knows all of them?
+ * Measures the time from a node's join until all members know the node and the node knows all
+ * members.
  * @module
  */
 import type { Experiment } from "../experiment.ts";
@@ -7,7 +8,7 @@ import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
 export interface JoinParameters extends ClusterParameters {
-  /** Nodes that join, one after the other. */
+  /** The number of nodes that join, one after another. */
   readonly joins: number;
   readonly maxMs: number;
 }

@@ -1,10 +1,10 @@
 /**
- * Several experiments with one cluster in one run, so that a table of many cells forms only one
- * cluster for each:
+ * Runs several experiments in sequence on the same cluster, so that a table with many cells needs
+ * to form only one cluster per cell:
  *
- *     start together ─▶ rest ─▶ updates ─▶ joins ─▶ crashes ─▶ come and go
+ *     start together ─▶ steady state ─▶ updates ─▶ joins ─▶ crashes ─▶ churn
  *
- * Each part is the experiment of that name.
+ * Each phase runs the same code as the corresponding standalone experiment.
  * @module
  */
 import type { Experiment, Sample } from "../experiment.ts";
@@ -17,7 +17,7 @@ import { spreadUpdates } from "./dissemination.ts";
 import { countTraffic } from "./rest.ts";
 
 export interface LifeParameters extends ClusterParameters {
-  /** Seconds at rest, and seconds of coming and going. */
+  /** The duration of the steady-state phase, and also of the churn phase. */
   readonly seconds: number;
   readonly churnSeconds: number;
   readonly news: number;
@@ -26,7 +26,10 @@ export interface LifeParameters extends ClusterParameters {
   readonly together: number;
 }
 
-/** Longest wait for an event. Only a bound, so that a broken run ends. */
+/**
+ * Milliseconds that the experiment waits for an event, after which the event counts as missed. The
+ * limit exists only so that a broken run ends.
+ */
 const MAX_MS = 30_000;
 
 export const LIFE: Experiment<LifeParameters> = {

@@ -1,8 +1,9 @@
 /**
- * The order of probes: how long until a given member is probed by one node, and by any node?
+ * Measures the order of probes: how long it takes until a given member is probed by one particular
+ * node, and by any node.
  *
- *     one prober       … b d a c │ a c b d │ …      between two probes of one member 2n − 1 rounds at most
- *     all probers                                   some node probes a member within 1 / (1 − 1/e) periods
+ *     one prober    … b d a c │ a c b d │ …    at most 2n − 1 rounds between probes of a member
+ *     all probers                              a member is probed after 1 / (1 − 1/e) periods
  *
  * @see SWIM §4.3, §3.1
  * @module
@@ -14,9 +15,12 @@ import type { ClusterParameters } from "../lab-cluster.ts";
 import { watchedCluster } from "./probe-watch.ts";
 
 export interface OrderParameters extends ClusterParameters {
-  /** Rounds of each prober. */
+  /** The number of probe rounds of each node. */
   readonly rounds: number;
-  /** Moments, for each member, from which the time to its next probe is measured. */
+  /**
+   * The number of random moments, per member, from which the time to the member's next probe is
+   * measured.
+   */
   readonly instants: number;
 }
 
@@ -60,7 +64,7 @@ export const ORDER: Experiment<OrderParameters> = {
     }
     const firstMs = [...atTarget.values()].flatMap((times) => {
       const sorted = Float64Array.from(times).sort();
-      // Only up to the last probe, because what follows is unknown.
+      // Draw moments only up to the last probe, because the next probe after it is unknown.
       const span = (sorted.at(-1) ?? began) - began;
       return Array.from({ length: instants }, () => {
         const instant = began + lab.rng.unit() * span;

@@ -1,10 +1,10 @@
 /**
- * Finds out which member each node probes and when, from the pings in its packets.
+ * Determines which member each node probes, and when, from the pings in the node's packets.
  *
- * A ping for another node names the same target. Only its time differs: without local health,
- * rounds begin exactly one probe interval apart, and indirect pings come in between. The first
- * round of a new node is early. So a node's rounds are known when two of its pings are whole
- * intervals apart.
+ * An indirect ping on behalf of another node looks like the node's own probe, and only its timing
+ * differs. Without local health, probe rounds start exactly one probe interval apart, and indirect
+ * pings fall in between. Because the first round of a new node is early, a node's schedule is known
+ * only once two of its pings are a whole number of intervals apart.
  * @module
  */
 import { PING } from "hearsay/membership";
@@ -18,10 +18,15 @@ export interface Probe {
   readonly at: number;
 }
 
-/** Smaller than the difference between two random times. */
+/**
+ * The tolerance for comparing times. It is smaller than the difference between two random times.
+ */
 const SAME_INSTANT_MS = 1e-6;
 
-/** A cluster of nodes without local health, whose probes are reported after it has formed. */
+/**
+ * Creates a cluster that reports its probes to `onProbe`. The nodes must run without local health,
+ * and the reports are accurate once the cluster has formed.
+ */
 export function watchedCluster(
   parameters: ClusterParameters,
   seed: number,
@@ -30,7 +35,7 @@ export function watchedCluster(
 ): LabCluster {
   /** When the latest round of each node began. */
   const rounds = new Map<string, number>();
-  /** Times of the pings of nodes whose rounds are not known yet. */
+  /** The ping times of the nodes whose schedule is not known yet. */
   const first = new Map<string, number[]>();
   const isTurnAfter = (at: number, previous: number): boolean => {
     const phase = (at - previous) % intervalMs;

@@ -1,8 +1,8 @@
 /**
- * The traffic of a member, at rest and while others come and go.
+ * Measures the traffic of a member, in steady state and under churn.
  *
- * Datagrams are counted with their payload, without IP and UDP headers, and streams with the bytes
- * that are written to them.
+ * Datagrams are counted by their payload, without IP and UDP headers. Streams are counted by the
+ * bytes that are written to them.
  * @see SWIM §5, message load
  * @module
  */
@@ -15,7 +15,10 @@ import type { WatchedCluster } from "../watched-cluster.ts";
 
 export interface RestParameters extends ClusterParameters {
   readonly seconds: number;
-  /** Seconds between two crashes. After each, the node that crashed before returns. 0 for none. */
+  /**
+   * The number of seconds between two crashes, or 0 for no churn. With each crash, the previously
+   * crashed node returns.
+   */
   readonly churnSeconds: number;
 }
 
@@ -46,7 +49,7 @@ export const REST: Experiment<RestParameters> = {
   },
 };
 
-/** A cluster whose packets are objects and whose streams are counted. */
+/** Creates a cluster that passes packets as objects and counts the bytes of streams. */
 export function meteredCluster(
   parameters: ClusterParameters,
   seed: number,

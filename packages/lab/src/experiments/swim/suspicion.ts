@@ -1,8 +1,9 @@
 /**
- * One member of many is suspected, and some others confirm it: how long may it refute?
+ * Measures how long a suspected member has to refute the suspicion, depending on the number of
+ * confirmations.
  *
- * A single machine gets messages about the others, the suspicion and the confirmations. It runs
- * until it declares the member dead.
+ * A single state machine receives `alive` messages about the other members, then the suspicion and
+ * its confirmations. It runs until it declares the suspect dead.
  * @see Lifeguard §III.B
  * @module
  */
@@ -22,12 +23,15 @@ import type { Experiment } from "../experiment.ts";
 
 export interface SuspicionParameters {
   readonly n: number;
-  /** Members that confirm the suspicion, right after the first one. */
+  /** The number of members that confirm the suspicion immediately after it is raised. */
   readonly confirmations: number;
   readonly membership: MembershipOptions;
 }
 
-/** Longest wait for the end of the suspicion. Only a bound, so that a broken run ends. */
+/**
+ * Milliseconds that the experiment waits for the suspicion to time out. After that the run ends
+ * without a value. The limit exists only so that a broken run ends.
+ */
 const MAX_MS = 3_600_000;
 
 const SUSPECT = "m1";

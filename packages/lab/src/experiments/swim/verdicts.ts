@@ -1,11 +1,12 @@
 /**
- * Only packet loss, and all nodes are healthy: how often does a probe fail?
+ * Measures how often a probe fails because of packet loss alone, when all nodes are healthy.
  *
  *     a round fails:  ping or ack lost   and   each of k relays loses one of its four packets
  *                     1 − q²                   (1 − q⁴)^k                         q = 1 − loss
  *
- * Only rounds count in which the prober saw the target alive all the time. A suspect cannot be
- * suspected again, and a suspicion learned from others is no verdict of the prober.
+ * A round counts only if the prober considered the target alive throughout. A suspect cannot be
+ * suspected again, and a suspicion that was learned from other nodes is not the prober's own
+ * verdict.
  * @see SWIM §3.1, expected rate of false positives
  * @module
  */
@@ -18,7 +19,7 @@ import type { ClusterParameters } from "../lab-cluster.ts";
 import { watchedCluster } from "./probe-watch.ts";
 
 export interface VerdictParameters extends ClusterParameters {
-  /** Rounds of each prober. */
+  /** The number of probe rounds of each node. */
   readonly rounds: number;
 }
 
@@ -31,8 +32,9 @@ interface Round {
 }
 
 /**
- * Suspicions last longer than every refutation needs, and updates are rare, so that most rounds begin with a target that
- * is alive. 64 is the upper end of the option, and 4 is memberlist's default.
+ * With these options, a suspicion outlasts every refutation and updates are rare, so most rounds
+ * begin with a target that is considered alive. 64 is the maximum of `suspicionMult`, and 4 is
+ * memberlist's default for `retransmitMult`.
  */
 const LONG_SUSPICION: MembershipOptions = { suspicionMult: 64, retransmitMult: 4 };
 
@@ -58,7 +60,7 @@ export const VERDICTS: Experiment<VerdictParameters> = {
   run(parameters, seed) {
     const { probeIntervalMs } = resolveMembershipConfig(parameters.membership);
     const failed: number[] = [];
-    /** The present round of each prober. */
+    /** The current round of each prober. */
     const open = new Map<string, Round>();
     const lab = watchedCluster(
       parameters,
