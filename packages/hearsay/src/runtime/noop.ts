@@ -1,5 +1,6 @@
 /**
- * The callback for where there is nothing to do: no timer to cancel yet, or an error that does not matter.
+ * A callback that does nothing, for example when there is no timer to cancel yet, or when an error
+ * does not matter.
  * @module
  */
 

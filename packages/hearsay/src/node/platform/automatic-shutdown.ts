@@ -1,13 +1,17 @@
 /**
- * The automatic shutdown: everything that hearsay does at SIGTERM and SIGINT. A node with `closeOnSignals: false` never gets here.
+ * The automatic shutdown: everything that hearsay does on SIGTERM and SIGINT. A node with
+ * `closeOnSignals: false` does not use this module.
  *
- *     signal ─┬─ the program has no listener ──▶ HTTP servers stop ──▶ all nodes close ──▶ the signal is raised again
+ *     signal ─┬─ the program has no listener
+ *             │    └─▶ HTTP servers stop ──▶ all nodes close ──▶ the signal is raised again
  *             │
- *             └─ it has a listener ─┬─ no `closeOnSignals` ──▶ stays open
- *                                   ├─ `closeOnSignals: true` ──▶ closes
- *                                   └─ shared node ──▶ drains, and closes when the process has nothing else to do
+ *             └─ the program has a listener
+ *                  ├─ no `closeOnSignals` ──▶ the node stays open
+ *                  ├─ `closeOnSignals: true` ──▶ the node closes
+ *                  └─ shared node ──▶ it drains, and closes when the process has nothing else to do
  *
- * A framework such as NestJS handles the signal, removes its listener, and raises the signal again. That signal takes the upper path.
+ * A framework such as NestJS handles the signal, removes its listener, and raises the signal again.
+ * The second signal takes the upper path.
  * @see docs/advanced/shutdown.md; docs/internals/lifecycle.md#draining
  * @module
  */
@@ -20,36 +24,70 @@ const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const;
 type Signal = keyof typeof SIGNALS;
 const NAMES = Object.keys(SIGNALS) as Signal[];
 
-/** Under `npm start`, one Ctrl-C arrives twice: from the terminal and from npm. Signals within this time count as one. */
+/**
+ * Under `npm start`, one Ctrl-C arrives twice: from the terminal and from npm. Signals within this
+ * time count as one.
+ */
 const ECHO_MS = 250;
-/** How long a process with `closeOnSignals: true` may take to exit by itself after its last node has closed. */
+/**
+ * How long a process with `closeOnSignals: true` may take to exit by itself after its last node has
+ * closed.
+ */
 const LINGER_MS = 100;
-/** That time is split into timers, so that a paused process still gets enough event-loop iterations to exit. */
+/**
+ * `LINGER_MS` is split into this many timers, so that a paused process still gets enough event-loop
+ * iterations to exit.
+ */
 const LINGER_STEPS = 10;
 
-/** How often a postponed exit and a draining node are reviewed. */
+/**
+ * How often to check whether a postponed exit can proceed, and whether a draining node should
+ * close.
+ */
 const REVIEW_MS = 10;
-/** The share of `closeTimeoutMs` that running HTTP requests get when the process is about to exit. */
+/**
+ * The fraction of `closeTimeoutMs` that in-flight HTTP requests get when the process is about to
+ * exit.
+ */
 const REQUESTS_SHARE = 3 / 8;
-/** The share of `closeTimeoutMs` after which a draining node checks whether the program is waiting for it to close. */
+/**
+ * The fraction of `closeTimeoutMs` that makes one period. After each period, a draining node checks
+ * whether the program is waiting for the node to close.
+ */
 const PERIOD_SHARE = 5 / 8;
-/** Periods without activity after which a program that may still be serving counts as waiting: 30 s by default. */
+/**
+ * After this many periods without activity (30 s by default), a program that may still be serving
+ * is assumed to be waiting for its node to close.
+ */
 const IDLE_PERIODS = 6;
 
-/** Success, SIGINT and SIGTERM. Any other status reports a failure, and such an exit is never postponed. */
+/**
+ * The exit statuses for success, SIGINT and SIGTERM. Any other status reports a failure, and such
+ * an exit is never postponed.
+ */
 const ORDERLY_STATUSES: ReadonlySet<number> = new Set([0, 130, 143]);
 
-/** A program may load the library twice, by `import` and by `require`. Each copy would take the other's listener for the program's. */
+/**
+ * The key of the global that all copies of the library share. A program may load the library twice,
+ * by `import` and by `require`, and each copy would otherwise mistake the other copy's signal
+ * listener for the program's.
+ */
 const SHARED = Symbol.for("hearsay.signals");
-/** `@hearsay/adapters` sets this global to `true` if a framework's signal handler may end with `process.exit()`. */
+/**
+ * `@hearsay/adapters` sets this global to `true` if a framework's signal handler may end with
+ * `process.exit()`.
+ */
 const FRAMEWORK_EXITS = Symbol.for("hearsay.framework-exits");
-/** `@hearsay/adapters` keeps a set under this name: the frameworks whose signal handlers finish running requests, and then exit. */
+/**
+ * Under this key, `@hearsay/adapters` keeps the set of frameworks whose signal handlers finish the
+ * in-flight requests and then exit.
+ */
 const DRAINING_FRAMEWORKS = Symbol.for("hearsay.draining-frameworks");
 
-/** A node without the members that only the review of a draining node uses. */
+/** A `ManagedNode` without the members that are only needed to monitor a draining node. */
 type ClosableNode = Omit<ManagedNode, "hasDatabase" | "runProgramHooks" | "endPeriod" | "unref">;
 
-/** `reaction` is what the node does at a signal that the program handles. */
+/** `reaction` is what the node does on a signal that the program handles. */
 type Registration =
   | { readonly reaction: "stay" | "close"; readonly node: ClosableNode }
   | { readonly reaction: "drain"; readonly node: ManagedNode };
@@ -59,16 +97,23 @@ type ListeningNode = Registration & {
   timer?: NodeJS.Timeout;
 };
 
-/** A signal that would have terminated the process, and that is raised again when all nodes have closed. */
+/**
+ * A signal that would have terminated the process, and that is raised again when all nodes have
+ * closed.
+ */
 interface Termination {
   readonly signal: Signal;
   readonly at: number;
-  /** Whether the exit status must be that of the signal. Otherwise the process may exit by itself first. */
+  /**
+   * Whether the exit status must be that of the signal. Otherwise the process may exit by itself
+   * first.
+   */
   readonly keepsStatus: boolean;
 }
 
 /**
- * Closes a node at a signal. The node calls the returned function when it has stopped, for whatever reason.
+ * Closes a node at a signal. The node calls the returned function when it has stopped, for whatever
+ * reason.
  * @param isByDefault whether the node stays open at a signal for which the program has a listener
  * @param isShared whether `sharedNode()` has created the node
  */
@@ -87,18 +132,27 @@ export function closeOnSignals(
 class AutomaticShutdown {
   readonly #nodes = new Set<ListeningNode>();
   readonly #servers = new HttpServers();
-  /** Signals that lost a listener in this tick. A `once` listener that ran before ours is no longer counted. */
+  /**
+   * Signals that lost a listener in this tick. A `once` listener that ran before ours is no longer
+   * counted.
+   */
   readonly #justRemoved = new Set<Signal>();
   #isListening = false;
   #hasReplacedExit = false;
   #reportsUncaught = false;
-  /** The last signal that the program handled, and may raise again. */
+  /** The last signal that the program handled. The program may raise it again. */
   #handled: Signal | undefined;
   #termination: Termination | undefined;
-  /** Exits with the status of the first `process.exit()`, if nothing is unfinished or the time is over. */
+  /**
+   * Exits with the status of the first `process.exit()` call, if no node has unfinished work or the
+   * deadline has passed.
+   */
   #postponedExit: (() => void) | undefined;
 
-  /** Copies of 0.4 in this process call and implement the first three parameters. */
+  /**
+   * Copies of version 0.4 in this process call and implement this method with only its first three
+   * parameters.
+   */
   add(close: () => void, isByDefault = false, _unused?: unknown, given?: Registration): () => void {
     const registration = given ?? { reaction: isByDefault ? "stay" : "close", node: opaque(close) };
     const listening: ListeningNode = { ...registration, phase: "open" };
@@ -132,7 +186,8 @@ class AutomaticShutdown {
     this.#handled = signal;
     if (Reflect.get(globalThis, FRAMEWORK_EXITS) === true) this.#replaceExit();
     for (const listening of this.#nodes) this.#react(listening);
-    // Some libraries terminate the process only if theirs is the only listener, so ours is absent while they run.
+    // Some libraries terminate the process only if their listener is the only one, so we remove our
+    // listener while theirs run.
     if (process.listenerCount(signal) === 1) return;
     process.off(signal, this.#onSignal);
     process.nextTick(() => this.#attach(signal));
@@ -142,7 +197,7 @@ class AutomaticShutdown {
     const { reaction, phase, node } = listening;
     if (phase !== "open" || reaction === "stay") return;
     if (reaction !== "drain") return closeOnce(listening);
-    // A program that only uses adapters does not know its node, and exits without closing it.
+    // A program that only uses adapters has no reference to its node, and exits without closing it.
     this.#replaceExit();
     this.#servers.expectClose();
     listening.phase = "draining";
@@ -153,8 +208,9 @@ class AutomaticShutdown {
   }
 
   /**
-   * A draining node closes at `beforeExit`. That event never comes if the program releases its own resources only when the node
-   * closes, so the returned function looks for such programs.
+   * Returns the periodic check of a draining node. A draining node closes on `beforeExit`. That
+   * event never comes if the program releases its own resources only when the node closes, so the
+   * check detects such programs.
    */
   #reviewOf(listening: ListeningNode, node: ManagedNode): () => void {
     const [servers, signalledAt] = [this.#servers, performance.now()];
@@ -162,12 +218,13 @@ class AutomaticShutdown {
     let [periodAt, requests, idlePeriods, hasHooks] = [signalledAt, servers.requests, 0, false];
     node.endPeriod();
     return () => {
-      // Such a framework may wait for messages without a pending call, and it exits by itself.
+      // A draining framework exits by itself, and may wait for messages without a pending call.
       if (hasDrainingFramework()) return;
       node.unref();
       const now = performance.now();
       hasHooks ||= node.hasProgramHooks();
-      // Platforms count their grace period from the signal, so the wait counts against the time of `close()`.
+      // Platforms count their grace period from the signal, so the time already spent waiting is
+      // deducted from the timeout of `close()`.
       const waitedMs = Math.min(now - signalledAt, periodMs);
       if (hasHooks && !servers.isOpen) return closeOnce(listening, waitedMs);
       if (now - periodAt < periodMs) return;
@@ -178,7 +235,8 @@ class AutomaticShutdown {
       [periodAt, requests, idlePeriods] = [now, servers.requests, isIdle ? idlePeriods + 1 : 0];
       if (servers.isBusy) return;
       const isLongIdle = idlePeriods >= IDLE_PERIODS;
-      // The node's own statements keep a pool's connections open, and so the process alive.
+      // The node's own SQL statements keep the connections of a pool open, and these keep the
+      // process alive.
       const isStuck = servers.isListening
         ? hasLastingWait && isLongIdle
         : hasLastingWait || (node.hasDatabase && isLongIdle);
@@ -186,7 +244,7 @@ class AutomaticShutdown {
     };
   }
 
-  /** From now on, an orderly `process.exit()` waits while a node has unfinished work. */
+  /** Replaces `process.exit()`, so that an orderly exit waits while a node has unfinished work. */
   #replaceExit(): void {
     if (this.#hasReplacedExit) return;
     this.#hasReplacedExit = true;
@@ -229,7 +287,10 @@ class AutomaticShutdown {
     );
   }
 
-  /** The process outlives its program only for the node's sake, so no request may find the node closed. */
+  /**
+   * Stops the HTTP servers and closes the node. The process keeps running only so that the node can
+   * close, and no request may reach a closed node in that time.
+   */
   #closeForExit(listening: ListeningNode): void {
     const [{ node }, servers, from] = [listening, this.#servers, performance.now()];
     if (listening.phase === "closing") return;
@@ -249,7 +310,8 @@ class AutomaticShutdown {
     const signal = name as Signal;
     this.#justRemoved.add(signal);
     process.nextTick(() => this.#justRemoved.delete(signal));
-    // Without any listener, a signal that is raised now would terminate the process before its nodes have closed.
+    // Without any listener, a signal that is raised now would terminate the process before its
+    // nodes have closed.
     if (process.listenerCount(signal) === 0) this.#attach(signal);
   };
 
@@ -272,8 +334,9 @@ class AutomaticShutdown {
   }
 
   /**
-   * The program keeps running while its nodes close, and does not expect that calls such as `ready()` now reject.
-   * Its failure must neither interrupt the graceful leave nor change the exit status.
+   * The program keeps running while its nodes close, and does not expect calls such as `ready()` to
+   * reject. An uncaught exception in that time must neither interrupt the graceful leave nor change
+   * the exit status.
    */
   #reportUncaught(): void {
     if (this.#reportsUncaught) return;
@@ -289,12 +352,13 @@ class AutomaticShutdown {
     if (this.#postponedExit !== undefined) return;
     const [termination, handled] = [this.#termination, this.#handled];
     if (termination !== undefined && (termination.keepsStatus || this.#servers.hasClosedAny)) {
-      // Warnings about the shutdown are printed first.
+      // Defer the signal, so that warnings about the shutdown are printed first.
       setImmediate(() => this.#raise(termination.signal));
     } else if (termination !== undefined) this.#linger(termination.signal, LINGER_STEPS);
     else if (handled !== undefined && process.listenerCount(handled) === 1) {
-      // Node.js drops a pending signal with its last listener, and does not wait for one when the event loop is empty.
-      // The program may be raising the signal again, so the listener stays, and the loop gets one more iteration.
+      // Node.js drops a pending signal when its last listener is removed, and does not wait for a
+      // signal when the event loop is empty. The program may be raising the signal again, so we
+      // keep our listener and give the loop one more iteration.
       process.once("beforeExit", () => setImmediate(() => {}));
     } else this.#unlisten();
   }
@@ -306,7 +370,8 @@ class AutomaticShutdown {
 
   #raise(signal: Signal): void {
     this.#unlisten();
-    // The kernel does not terminate PID 1, the first process of a container, by a signal.
+    // Exit explicitly as a fallback, because the kernel does not let a signal terminate PID 1, the
+    // first process of a container.
     setTimeout(() => process.exit(128 + SIGNALS[signal]), LINGER_MS);
     process.kill(process.pid, signal);
   }
@@ -320,7 +385,10 @@ class AutomaticShutdown {
     for (const name of NAMES) this.#attach(name);
   }
 
-  /** Our listener runs first, so that it can count the program's listeners before they remove themselves. */
+  /**
+   * Our listener runs first, so that it can count the program's listeners before they remove
+   * themselves.
+   */
   #attach(signal: Signal): void {
     if (!this.#isListening || process.listeners(signal).includes(this.#onSignal)) return;
     process.prependListener(signal, this.#onSignal);
@@ -335,7 +403,7 @@ class AutomaticShutdown {
   }
 }
 
-/** @param spentMs the part of `closeTimeoutMs` that is already over */
+/** @param spentMs the part of `closeTimeoutMs` that has already elapsed */
 function closeOnce(
   listening: ListeningNode,
   spentMs = 0,
@@ -348,7 +416,9 @@ function closeOnce(
   node.close(Math.round(node.closeTimeoutMs - spentMs), beforeAdapters);
 }
 
-/** A node of an earlier version can only be closed. */
+/**
+ * Wraps a node from an earlier version of the library, which only offers a function to close it.
+ */
 function opaque(close: () => void): ClosableNode {
   return {
     closeTimeoutMs: DEFAULT_CLOSE_TIMEOUT_MS,
@@ -368,11 +438,14 @@ function warn(what: string): void {
   const advice =
     "In your signal handler or your framework's shutdown hook, stop serving, and then await node.close() or await sharedNode().close()";
   const details = { name: "HearsayWarning", code: "ERR_STATE" };
-  // `process.emitWarning()` waits for a tick that may never come.
+  // `process.emitWarning()` would wait for the next tick, which may never come.
   process.emit("warning", Object.assign(new Error(`${what}. ${advice}`), details));
 }
 
-/** Counts the listeners of signal-exit 4 and 3. Their callbacks expect the process to exit at once, so they run after the nodes close. */
+/**
+ * Counts the signal listeners of the package signal-exit, versions 4 and 3. Their callbacks expect
+ * the process to exit immediately, so they run after the nodes have closed.
+ */
 function observers(): number {
   const emitters = [
     Reflect.get(globalThis, Symbol.for("signal-exit emitter")),

@@ -1,5 +1,6 @@
 /**
- * Warns about a node that the program uses but never starts. Its jobs would not run and `ready()` would not settle, without any error.
+ * Warns about a node that the program uses but never starts. Otherwise there would be no error: the
+ * node's jobs would simply not run, and `ready()` would never settle.
  * @module
  */
 import type { HearsayNode } from "../node.ts";
@@ -7,11 +8,14 @@ import { realTime } from "../../runtime/platform/real-time.ts";
 
 /** The time from the first use of a node to the warning. */
 const START_MS = 5000;
-/** After one of these calls, the program has not forgotten its node. */
+/** A call of one of these methods shows that the program has not forgotten its node. */
 const LIFECYCLE_CALLS = new Set(["start", "close", "stop"]);
 
 const expectations = new WeakMap<HearsayNode, (use: string) => void>();
-/** The warnings that are due. A node that has not started keeps no process alive, so they are also due when the process exits. */
+/**
+ * The warnings that are scheduled. A node that has not started does not keep the process alive, so
+ * they are also emitted when the process is about to exit.
+ */
 const pending = new Set<() => void>();
 
 export function watchForStart(node: HearsayNode): void {

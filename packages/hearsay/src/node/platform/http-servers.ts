@@ -1,6 +1,6 @@
 /**
- * Observes the program's HTTP/1 servers for the automatic shutdown, and stops them when it says so.
- * Node.js reveals a server only at its first request.
+ * Observes the program's HTTP/1 servers, and stops them when the automatic shutdown asks for it.
+ * Node.js reveals a server only when it receives its first request.
  * @module
  */
 import diagnostics from "node:diagnostics_channel";
@@ -9,9 +9,12 @@ import net from "node:net";
 import type { Server, Socket } from "node:net";
 import { realTime } from "../../runtime/platform/real-time.ts";
 
-/** Node.js publishes every request of `node:http` and `node:https` here. */
+/**
+ * The diagnostics channel on which Node.js publishes every request to a `node:http` or `node:https`
+ * server.
+ */
 const REQUESTS = "http.server.request.start";
-/** No event reports that a response has sent its status. */
+/** Polling is needed because no event reports that a response has sent its status line. */
 const POLL_MS = 10;
 
 interface RequestStart {
@@ -42,7 +45,7 @@ export class HttpServers {
     diagnostics.unsubscribe(REQUESTS, this.#onRequest);
   }
 
-  /** Whether a server listens, or still has connections. */
+  /** Whether any server is listening or still has connections. */
   get isOpen(): boolean {
     return this.#servers.size > 0;
   }
@@ -51,20 +54,25 @@ export class HttpServers {
     return [...this.#servers].some(({ listening }) => listening);
   }
 
-  /** Whether a request is waiting for its status. */
+  /** Whether the response to any request has not yet sent its status line. */
   get isBusy(): boolean {
     return this.#unanswered.length > 0;
   }
 
-  /** From now on, closed servers keep no connection alive. `server.close()` alone ends only idle connections. */
+  /**
+   * After this call, a closed server turns off keep-alive on its remaining connections.
+   * `server.close()` alone ends only idle connections.
+   */
   expectClose(): void {
     if (this.#phase === "serving") this.#phase = "signalled";
   }
 
   /**
-   * Waits until the running requests have their status. The remaining and all later requests lose their connection, as they would
-   * if the process had exited, so a proxy tries another instance.
-   * @param mayClose false if the program may yet close the servers, because a second `server.close()` fails
+   * Waits up to `limitMs` until the responses to all in-flight requests have sent their status
+   * line. The connections of the remaining requests and of all later requests are destroyed, as if
+   * the process had exited, so that a proxy tries another instance.
+   * @param mayClose false if the program may still close the servers itself, because a second
+   * `server.close()` fails
    */
   async stop(limitMs: number, mayClose: boolean): Promise<void> {
     const endsAt = realTime.now() + limitMs;

@@ -1,6 +1,6 @@
 /**
- * Warns about `HEARSAY_*` variables that a node with a `name` and no `discovery` does not read.
- * Reading them now would split a cluster in the middle of its upgrade.
+ * Warns about `HEARSAY_*` variables that a node with a `name` and no `discovery` does not read. If
+ * a new version started to read them, it would split a cluster in the middle of a rolling upgrade.
  * @module
  */
 import { isLoopback } from "../../runtime/platform/network.ts";
@@ -28,7 +28,8 @@ export function warnOfIgnoredVariables(options: NodeOptions): void {
     const isSet = !["", "false", "0"].includes(process.env[variable] ?? "");
     return isSet && overriding.every((option) => options[option] === undefined) ? [variable] : [];
   });
-  // A node on the network has the warning `HEARSAY_SECRET_UNUSED` for an ignored secret.
+  // A node that is reachable over the network already emits the warning `HEARSAY_SECRET_UNUSED` for
+  // an ignored secret.
   const isOnNetwork = options.transport !== undefined || !isLoopback(options.bind ?? "0.0.0.0");
   const hasOtherWarning = isOnNetwork && ignored.every((one) => one.startsWith("HEARSAY_SECRET"));
   const variables = ignored.join(", ");

@@ -1,5 +1,5 @@
 /**
- * Wraps a method of one object, and leaves its class alone.
+ * Wraps a method of one object without changing its class.
  * @module
  */
 
@@ -17,7 +17,7 @@ export function intercept(
   const value = wrap(original.bind(target));
   Object.defineProperty(target, name, { value, configurable: true, writable: true });
   return () => {
-    // Another wrapper, such as a test's spy, may be on top.
+    // Another wrapper, such as a test's spy, may have been installed on top of this wrapper.
     if (Reflect.get(target, name) !== value) return;
     if (before === undefined) Reflect.deleteProperty(target, name);
     else Object.defineProperty(target, name, before);

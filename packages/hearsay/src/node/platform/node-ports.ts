@@ -1,5 +1,6 @@
 /**
- * What `createNode` takes from this machine: the shared ports, snapshot files and signals.
+ * The platform services that `createNode` uses: the ports that it shares with other entry points,
+ * plus snapshot files and signal handling.
  * @module
  */
 import { SnapshotFiles } from "../../cluster/maps/platform/snapshot-files.ts";
@@ -7,7 +8,7 @@ import type { Ports } from "../../runtime/host/clock.ts";
 import { closeOnSignals } from "./automatic-shutdown.ts";
 import { socketPorts } from "../../runtime/platform/ports.ts";
 
-/** The platform of a node that runs on Node.js. */
+/** Returns the platform services for a node that runs on Node.js. */
 export function nodePorts(): Ports {
   return {
     ...socketPorts(),

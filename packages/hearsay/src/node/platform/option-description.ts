@@ -1,9 +1,10 @@
 /**
- * Describes options, so that two evaluations of the same code compare as equal although their functions and pools are new objects.
+ * Describes options as a string, so that the options from two evaluations of the same code compare
+ * as equal although their functions and pools are new objects.
  * @module
  */
 
-/** How deeply options are compared. Enough for every table of options. */
+/** The depth to which options are compared. It is enough for all nested options. */
 const OPTION_DEPTH = 5;
 
 export function describeOptions(value: unknown, depth: number = OPTION_DEPTH): string {

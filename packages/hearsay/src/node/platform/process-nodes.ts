@@ -1,6 +1,7 @@
 /**
- * Creates the nodes of this process, and keeps its default node, which adapters use. That is the program's first node with discovery
- * or a database, or else the shared node: the node that `sharedNode` creates, and the only node that drains at a signal.
+ * Creates the nodes of this process, and keeps track of the default node, which adapters use. The
+ * default node is the program's first node with discovery or a database. If there is none, it is
+ * the shared node, which `sharedNode` creates. Only the shared node drains on a signal.
  * @module
  */
 import { checkOptions, HearsayError } from "../../core/kernel/index.ts";
@@ -22,9 +23,15 @@ import { stopAfterTestFile } from "./test-file-end.ts";
 import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
 import { warnOfWeakSecret } from "../../runtime/platform/weak-secret.ts";
 
-/** A program may load the library twice, and a development server loads it again after each change. */
+/**
+ * The default node is kept on the global object, because a program may load the library twice, and
+ * a development server reloads it after each change.
+ */
 const DEFAULT_NODE = Symbol.for("hearsay.node");
-/** A property of a node that `sharedNode` has created. It is a function, because options can contain secrets. */
+/**
+ * The key of a property on a node that `sharedNode` has created. The property is a function that
+ * compares options, and not the options themselves, because they can contain secrets.
+ */
 const HAS_OPTIONS = Symbol.for("hearsay.has-options");
 const SIMULATED = Symbol.for("hearsay.simulator");
 const globals = globalThis as {
@@ -53,7 +60,11 @@ export function makeProcessNode<Metadata>(
   return (reloads()?.node(options, create) ?? create()) as HearsayNode<Metadata>;
 }
 
-/** If the new node cannot start, the rejection is left unhandled on purpose: it terminates the process. @internal */
+/**
+ * If the new node cannot start, the rejection is left unhandled on purpose: it terminates the
+ * process.
+ * @internal
+ */
 export function sharedProcessNode(given: Partial<NodeOptions> | undefined): HearsayNode {
   if (given !== undefined) checkOptions(given);
   const simulated = globals[SIMULATED]?.sharedNode(given);
@@ -68,7 +79,11 @@ export function sharedProcessNode(given: Partial<NodeOptions> | undefined): Hear
   return node;
 }
 
-/** The same call may run again, after a hot reload or in a second bundle. Other options would silently have no effect. */
+/**
+ * Throws if the options differ from those of the existing node, because they would silently have no
+ * effect. The same options are accepted, because a call may run again after a hot reload or in a
+ * second bundle.
+ */
 function checkSameOptions(node: HearsayNode, given: Partial<NodeOptions>): void {
   const hasOptions = Reflect.get(node, HAS_OPTIONS) as ((given: object) => boolean) | undefined;
   if (hasOptions?.(given) === true || Object.keys(given).length === 0) return;
@@ -96,7 +111,8 @@ function startSharedNode(given: Partial<NodeOptions>): HearsayNode {
 }
 
 /**
- * @param replaced a node that is about to close, and whose successor becomes the default node in its place
+ * @param replaced a node that is about to close. If it is the default node, the new node takes its
+ * place.
  * @internal
  */
 export function newNode(
@@ -109,7 +125,7 @@ export function newNode(
   if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
     const node = construct(withNetworkDefaults(named), ports);
     warnOfWeakSecret(named);
-    // The variables of a process with a default node are meant for that node.
+    // If the process has a default node, the variables are meant for that node.
     if (globals[DEFAULT_NODE] === undefined) warnOfIgnoredVariables(named);
     return node;
   }

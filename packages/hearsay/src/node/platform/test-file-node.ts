@@ -1,13 +1,18 @@
 /**
- * Warns when a test file of Vitest gets the default node of an earlier file, which happens with `isolate: false`.
+ * Warns when a Vitest test file gets the default node of an earlier file, which happens with
+ * `isolate: false`.
  *
- * The node cannot be stopped or replaced between files as under Jest: Vitest also keeps the application's modules, which hold the node.
+ * Unlike under Jest, the node cannot be stopped or replaced between files, because Vitest also
+ * keeps the application's modules, which refer to the node.
  * @see docs/guides/development.md
  * @module
  */
 import type { HearsayNode } from "../node.ts";
 
-/** The test file during which each default node was created, until the node has caused a warning. */
+/**
+ * The test file during which each default node was created. The entry is removed once the node has
+ * caused a warning.
+ */
 const files = new WeakMap<HearsayNode, string>();
 
 export function noteTestFile(node: HearsayNode): void {
@@ -24,7 +29,9 @@ export function warnOfEarlierTestFile(node: HearsayNode | undefined): void {
   process.emitWarning(message, { type: "HearsayWarning", code: "ERR_STATE" });
 }
 
-/** `VITEST_WORKER_ID` would not do: a single worker gets all files under one id. */
+/**
+ * `VITEST_WORKER_ID` cannot identify the file, because a single worker runs all files under one id.
+ */
 function currentFile(): string | undefined {
   return (Reflect.get(globalThis, "__vitest_worker__") as { filepath?: string } | undefined)
     ?.filepath;

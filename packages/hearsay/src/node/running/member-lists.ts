@@ -1,11 +1,15 @@
 /**
- * Reads the member list of another member, and changes neither side.
+ * Reads the member list of another member without changing the state of either side.
  *
- *     this node ── a state with one row: the other member, at incarnation 0 ──▶ too old to be an update
- *               ◀─ its whole state ──                                           never reaches the machine
+ *     this node ── a state with one row: ──────────────▶ too old to be an update
+ *                  the other member, at incarnation 0
+ *               ◀─ the member's whole state ────────────
+ *                  (not passed to this node's machine)
  *
- * A real exchange would merge both lists, and each side would refute what the other has about it.
- * The row makes another node at that address refuse, and a member with a new cluster name too. memberlist and Serf answer as well.
+ * A real push/pull exchange would merge both lists, and each side would refute what the other side
+ * believes about it. Because of the row, the request is refused if a different node has that
+ * address, or if the member has a new cluster name. memberlist and Serf nodes answer this request
+ * too.
  * @module
  */
 import { joined, StreamEnvelope, StreamInflater, TYPE_BYTE } from "../../core/codec/index.ts";
@@ -34,15 +38,18 @@ import type { HostIo } from "../../runtime/driver/host-effects.ts";
 import type { Pacer } from "../../runtime/driver/pacer.ts";
 import type { MachineDriver } from "../../runtime/driver/driver.ts";
 
-// Each holds a whole list in memory.
-/** Member lists that `seenBy` reads at a time. More are refused with `ERR_QUEUE_FULL`. */
+// Each read holds a whole member list in memory.
+/**
+ * The number of member lists that `seenBy` reads concurrently. Further calls are refused with
+ * `ERR_QUEUE_FULL`.
+ */
 const MAX_MEMBER_LISTS = 32;
 
 /** @internal */
 export class MemberLists {
   readonly #pacer: Pacer;
   readonly #io: HostIo;
-  /** Each fails a request that is under way. */
+  /** For each in-flight request, a function that fails it. */
   readonly #open = new LazySet<(reason: string) => void>();
 
   constructor(driver: Pick<MachineDriver, "direct" | "onStop">) {
@@ -51,7 +58,7 @@ export class MemberLists {
     driver.onStop(() => this.#close());
   }
 
-  /** The names that `member` has as alive, sorted. */
+  /** Returns the sorted names of the members that the given member considers alive. */
   async read(
     { name, address, meta, versions }: MemberView,
     config: MembershipConfig,
@@ -120,7 +127,7 @@ export class MemberLists {
           state: "alive",
         } as const;
         const state = new StateWriter([row], 1, false).next().encode();
-        // Without the last message, the peer would count the closed connection as cut off.
+        // Without the final message from `finish()`, the peer would treat the stream as truncated.
         dial.whenReady(() => {
           const { stream, wrapped } = dial;
           stream.write(joined([wrapped.seal(state) as Uint8Array, wrapped.finish()]));

@@ -1,5 +1,6 @@
 /**
- * The exported driver. Its member lists need SWIM, which the runtime cannot import.
+ * The exported `Driver`. It is defined here because reading member lists needs SWIM, which the
+ * runtime layer cannot import.
  * @module
  */
 import type { Tenant } from "../../core/kernel/index.ts";
@@ -7,8 +8,9 @@ import { MachineDriver } from "../../runtime/driver/driver.ts";
 import { MemberLists } from "./member-lists.ts";
 
 /**
- * Runs a node machine on a transport and a clock. Name the protocols, as in
- * `new Driver<HyParView | Plumtree>(…)`, to have commands checked and events narrowed.
+ * Runs a node's state machine on a transport and a clock. Pass the protocols as the type argument,
+ * as in `new Driver<HyParView | Plumtree>(…)`, so that TypeScript checks commands and narrows
+ * events.
  */
 export class Driver<T extends Tenant = Tenant> extends MachineDriver<T> {
   /** @internal */

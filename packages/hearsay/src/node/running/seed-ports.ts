@@ -1,7 +1,7 @@
 /**
- * The option `serf.ownPortFirst`: a seed without a port is tried on this node's port, as in
- * memberlist's `resolveAddr`, and then on 7946. Trying both at once would merge two clusters that
- * run on the same hosts.
+ * Implements the option `serf.ownPortFirst`: a seed without a port is tried on this node's port, as
+ * in memberlist's `resolveAddr`, and then on 7946. Trying both ports at once would merge two
+ * clusters that run on the same hosts.
  * @module
  */
 import { addressHost, splitHostPort } from "../../core/kernel/index.ts";
@@ -19,11 +19,14 @@ export class SeedPorts implements Resolver {
   readonly #resolver: Resolver;
   readonly #ownPort: number;
   readonly #isSelf: (address: Address) => boolean;
-  /** The latest addresses of each seed. An address on 7946 maps to the address that precedes it. */
+  /**
+   * The most recently resolved addresses of each seed. A fallback address on port 7946 maps to the
+   * address that is tried before it.
+   */
   readonly #seeds = new Map<string, Map<Address, Address | undefined>>();
   #answered: readonly Address[] = [];
 
-  /** `undefined` if the node has only one port to try. */
+  /** Returns `undefined` if the node has only one port to try. */
   static of(
     { bind, serf }: Pick<CheckedNodeOptions, "bind" | "serf">,
     ports: HostDependencies,
@@ -48,7 +51,7 @@ export class SeedPorts implements Resolver {
     };
   }
 
-  /** Lists the hosts of a seed without a port on both ports. */
+  /** Resolves a seed. If the seed has no port, each of its hosts is returned with both ports. */
   async resolve(...call: Parameters<Resolver["resolve"]>): Promise<readonly Address[]> {
     const addresses = await this.#resolver.resolve(...call);
     const [seed] = call;
@@ -84,14 +87,20 @@ export class SeedPorts implements Resolver {
     return { contacted: [...contacted], failed };
   }
 
-  /** The addresses to ask for lost members. A node with a cluster skips 7946 unless it joined there. */
+  /**
+   * Selects the addresses to ask for lost members. A node that knows other members skips port 7946,
+   * unless it joined through that port.
+   */
   toAsk(addresses: readonly Address[], hasOthers: boolean): readonly Address[] {
     if (!hasOthers) return addresses;
     const fallbacks = this.#fallbacks();
     return addresses.filter((one) => !fallbacks.has(one) || this.#answered.includes(one));
   }
 
-  /** An address that another seed names with its port is no fallback. */
+  /**
+   * Maps each fallback address to the address that is tried before it. An address is not a fallback
+   * if another seed names it with an explicit port.
+   */
   #fallbacks(): Map<Address, Address> {
     const all = [...this.#seeds.values()].flatMap((tried) => Array.from(tried));
     const fallbacks = new Map(all.filter((pair): pair is [Address, Address] => !!pair[1]));

@@ -1,6 +1,7 @@
 /**
- * Collects the usage of a node's limits from its subsystems, and reports refused calls. An application often turns such an
- * error into a response, which its operator never sees.
+ * Collects from a node's subsystems how much of each limit is used, and reports calls that a limit
+ * has refused. The report is needed because an application often turns such an error into a
+ * response, which its operator never sees.
  * @module
  */
 import {
@@ -41,7 +42,7 @@ export class Capacities {
     requests?.handlers.addBuiltIn(CAPACITY_REQUESTS, () => this.#nearlyFull());
   }
 
-  /** The fullest capacities of each kind, in descending order. */
+  /** Lists the fullest capacities of each kind, fullest first. */
   list(): Capacity[] {
     const self = this.#host.running?.machine.name;
     if (self === undefined) return [];
@@ -56,7 +57,10 @@ export class Capacities {
       });
   }
 
-  /** Empty for a member that does not answer, because the doctor has other findings for that. */
+  /**
+   * Returns the nearly full capacities of a member. The list is empty if the member does not
+   * answer, because the doctor reports that in other findings.
+   */
   async nearlyFullAt(member: string): Promise<ReportedCapacity[]> {
     const answer =
       member === this.#host.running?.machine.name
@@ -75,10 +79,13 @@ export class Capacities {
     return this.list().filter(isNearlyFull);
   }
 
-  /** Emits `trouble` at the first refusal by each limit, and then at most once a minute. */
+  /**
+   * Emits a `trouble` event when a limit first refuses a call, and then at most once a minute for
+   * each limit.
+   */
   refused(cause: HearsayError, now: Instant): void {
     const { option, code } = cause;
-    // The messages of one limit differ only in their numbers and quoted names.
+    // The error messages for the same limit differ only in their numbers and quoted names.
     const limit = option ?? cause.message.replaceAll(/".*"|\d+/gu, "");
     if (!this.#reported.passes(limit, now)) return;
     const fullest = this.#nearlyFull().slice(0, NAMED_IN_MESSAGE).map(describeCapacity);

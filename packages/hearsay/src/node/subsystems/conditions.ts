@@ -1,6 +1,6 @@
 /**
- * Collects the problems that a node has with itself, and asks other members for theirs. An agent
- * often has neither the application's database nor its maps, so the doctor must ask.
+ * Collects a node's local problems (its conditions), and asks other members for theirs. The doctor
+ * must ask, because an agent often has neither the application's database nor its maps.
  * @see docs/internals/doctor.md#conditions
  * @module
  */
@@ -17,9 +17,15 @@ type Condition = Omit<ReportedCondition, "member">;
 
 const CONDITION_REQUESTS = "hearsay.conditions";
 const REPORTED_PER_MEMBER = 64;
-/** Longer than the time between two clean-ups, which are the only calls of an idle cluster. */
+/**
+ * How long a database error counts as recent. It is longer than the interval between two clean-ups,
+ * which are the only database calls of an idle cluster.
+ */
 const FAILING_MS = 30_000;
-/** Healthy nodes also load maps and miss a probe, but not for this long. */
+/**
+ * How long a transient condition must last to be reported. Healthy nodes also load maps and miss
+ * probes, but not for this long.
+ */
 const LASTING_MS = MINUTE_MS;
 
 export class Conditions {
@@ -27,9 +33,12 @@ export class Conditions {
   readonly #host: NodeSubsystemHost;
   readonly #clock: Clock;
   #sampledAt: Instant;
-  /** Since when every sample has seen each condition that can be brief. */
+  /** For each transient condition, the time since which it has been present in every sample. */
   #since: ReadonlyMap<string, Instant> | undefined;
-  /** The number of dropped messages, and the two samples between which it has last grown. */
+  /**
+   * The number of dropped messages, and the times of the two samples between which the number last
+   * grew.
+   */
   #drops = { count: 0, after: -Infinity, before: -Infinity };
 
   constructor(made: MadeSubsystems, host: NodeSubsystemHost, clock: Clock) {
@@ -46,7 +55,10 @@ export class Conditions {
     return failures.find((one) => one && this.#clock.now() - one.at < FAILING_MS)?.message;
   }
 
-  /** Each scrape of the metrics takes a sample, so the doctor sees the durations that the alerts see. */
+  /**
+   * Returns the node's current conditions. Each scrape of the metrics takes a sample, so the doctor
+   * sees the same durations as the alerts.
+   */
   sample(): Condition[] {
     const { running } = this.#host;
     if (running === undefined) return [];
@@ -83,7 +95,10 @@ export class Conditions {
     return all;
   }
 
-  /** Empty for a member of 0.5, and for a member that does not answer, because the doctor has other findings for that. */
+  /**
+   * Returns the conditions of a member. The list is empty if the member runs version 0.5 or does
+   * not answer, because the doctor reports that in other findings.
+   */
   async at(member: string): Promise<ReportedCondition[]> {
     const answer =
       member === this.#host.running?.machine.name

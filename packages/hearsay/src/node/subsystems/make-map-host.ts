@@ -1,5 +1,5 @@
 /**
- * Connects the host of maps to a node's driver, clock and snapshots.
+ * Connects the map host to a node's driver, clock and snapshots.
  * @module
  */
 import { mapClocksOf } from "../../gossip/maps/api/map-clocks.ts";
@@ -33,7 +33,7 @@ export function makeMapHost(
     },
     isAlone: () => {
       const membership = host.running?.membership;
-      // The count first: the list copies each member.
+      // Check the count first, because `members()` copies every member.
       if (hasSeeds || membership === undefined || membership.aliveCount > 1) return false;
       return membership.members().length === 1;
     },

@@ -1,6 +1,6 @@
 /**
- * Makes the parts that decide which node may act: the node's readiness, its part in agreement, and
- * its rings, jobs and locks.
+ * Creates the subsystems that decide which node may act: readiness, the node's part in the
+ * agreement protocol, and its rings, jobs and locks.
  * @module
  */
 import { timingOf } from "../../coordination/agreement/protocol/index.ts";
@@ -75,6 +75,7 @@ export function makeOwnership(
   const halts = new Halts(rings, () => [...rings.halts(), ...singles.halts()]);
   const locks = new Locks(rings);
   const work = new WorkSurvey(rings, singles, locks);
-  // Subsystems close in this order. Locks come first, so that their calls fail because of the shutdown, not of a closed ring.
+  // Subsystems close in this order. Locks come first, so that their calls fail with the shutdown as
+  // the reason, and not with a closed ring.
   return { locks, groups, rings, singles, halts, work, readiness };
 }

@@ -1,5 +1,6 @@
 /**
- * Makes the subsystems of a node, each with what it asks of the node.
+ * Creates the subsystems of a node, and gives each one the dependencies that it needs from the
+ * node.
  * @module
  */
 import { areSerfs } from "../../gossip/swim/index.ts";
@@ -42,7 +43,7 @@ import { ZoneSpellings } from "./zone-spellings.ts";
 
 export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
 
-/** A subsystem that the options leave out is not made. */
+/** A subsystem that the options disable is `undefined`. */
 export interface MadeSubsystems {
   readonly topics: Topics | undefined;
   readonly aggregates: Aggregates | undefined;
@@ -65,7 +66,7 @@ export interface MadeSubsystems {
   readonly sizeLimits: SizeLimits;
 }
 
-/** Reports a message or a value that its encoding did not read. */
+/** Reports a message or a value that could not be decoded. */
 type Undecodable = (what: Readonly<Record<string, unknown>>, message: string) => void;
 
 export function makeSubsystems(

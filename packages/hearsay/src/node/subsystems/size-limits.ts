@@ -1,6 +1,6 @@
 /**
- * Reports the features that contact each of their members directly, if they have too many members.
- * Nothing is refused: such a feature only gets slower, and needs more links than sessions have.
+ * Reports features that contact each of their members directly and have too many members. Nothing
+ * is refused: such a feature only gets slower, and needs more links than are available to sessions.
  * @see docs/production.md#sizing
  * @module
  */
@@ -15,14 +15,18 @@ import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 /**
- * Members of a feature that contacts each member directly, such as presence. Beyond the limit, the
- * node emits `ERR_TOO_MANY_MEMBERS` once, and refuses nothing. Sessions share 512 links.
+ * The number of members of a feature that contacts each member directly, such as presence. Beyond
+ * the limit, the node emits `ERR_TOO_MANY_MEMBERS` once, but refuses nothing. All sessions of a
+ * node share 512 links.
  */
 const MAX_FAN_OUT = 500;
-/** Replicas and voters change without an event, so a node checks them regularly, but only in a large cluster. */
+/**
+ * Replicas and voters change without an event, so a node checks them at this interval, but only in
+ * a large cluster.
+ */
 const CHECK_MS = 10 * SECOND_MS;
 
-/** The names of what a node has open. */
+/** The names of the channels, durable maps and rings that a node has open. */
 export interface OpenFeatures {
   channels(): readonly string[];
   durableMaps(): readonly string[];
@@ -35,7 +39,7 @@ export class SizeLimits implements Subsystem {
   readonly #limit: number;
   readonly #open: OpenFeatures;
   readonly #reported = new LazySet<FanOut["feature"]>();
-  /** The latest call of each feature that has exceeded the limit. */
+  /** For each feature, the latest call that exceeded the limit. */
   readonly #calls = new LazyMap<FanOut["feature"], { fanOut: FanOut; at: Instant }>();
   #cancelCheck: (() => void) | undefined;
 
@@ -58,7 +62,10 @@ export class SizeLimits implements Subsystem {
     if (this.#isClusterLarge) this.called({ feature, members: this.#allMembers });
   }
 
-  /** One condition for each feature beyond the limit. A recent call is only a note, because its load has ended. */
+  /**
+   * Returns one condition for each feature that exceeds the limit. A recent call is reported only
+   * as a note, because its load has ended.
+   */
   conditions(): Omit<ReportedCondition, "member">[] {
     const now = this.#clock.now();
     const recent = [...this.#calls.values()].filter(({ at }) => now - at <= RECENT_MS);
@@ -74,7 +81,7 @@ export class SizeLimits implements Subsystem {
 
   start(): void {}
 
-  /** Takes no event, because the application needs the events of members too. */
+  /** Never consumes an event, because the application needs the membership events too. */
   deliver(event: NodeEvent): boolean {
     if (event.type === "join") this.#scheduleCheck();
     return false;
@@ -84,12 +91,18 @@ export class SizeLimits implements Subsystem {
     this.#cancelCheck?.();
   }
 
-  /** The count includes recently dead members, so the checks do not end while any feature can exceed the limit. */
+  /**
+   * The count includes members that died recently, so the checks continue as long as any feature
+   * can exceed the limit.
+   */
   get #isClusterLarge(): boolean {
     return (this.#host.running?.membership.memberCount ?? 0) > this.#limit;
   }
 
-  /** This node and the live members, except Serf and memberlist, which no feature contacts. */
+  /**
+   * The number of live members, including this node. Serf and memberlist nodes are excluded,
+   * because no feature contacts them.
+   */
   get #allMembers(): number {
     return this.#host.need().channels.capableMembers + 1;
   }

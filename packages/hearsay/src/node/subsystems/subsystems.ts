@@ -28,13 +28,13 @@ import { Conditions } from "./conditions.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 /**
- * A value that breaks a schema in the same way is reported once in this time. Often enough to be
- * noticed, and rare enough for a log.
+ * Values that violate a schema in the same way are reported once per interval. That is often enough
+ * to be noticed, and rare enough for a log.
  */
 const REPEAT_MS = 60_000;
 /**
- * Kinds of schema violations that a node reports in one minute. Values with further kinds of
- * violations are only counted.
+ * The number of different schema violations that a node reports in one minute. Values with further
+ * kinds of violations are only counted.
  */
 const MAX_KINDS = 16;
 
@@ -43,7 +43,7 @@ export class Subsystems {
   readonly conditions: Conditions;
   readonly #made: MadeSubsystems;
   readonly #all: readonly Subsystem[];
-  /** The subsystem that has taken each type of event. */
+  /** For each event type, the subsystem that consumes it. */
   readonly #owners = new LazyMap<string, Subsystem>();
   #undecodable = 0;
 
@@ -63,7 +63,7 @@ export class Subsystems {
     host.calls.onRefusal = (error) => this.capacities.refused(error, ports.clock.now());
   }
 
-  /** Messages and values that their encoding did not read. */
+  /** The number of messages and values that could not be decoded. */
   get undecodable(): number {
     return this.#undecodable;
   }
@@ -88,7 +88,7 @@ export class Subsystems {
     return this.#made.requests;
   }
 
-  /** @throws HearsayError `ERR_STATE` for a subsystem that the options leave out */
+  /** @throws HearsayError `ERR_STATE` for a subsystem that the options disable */
   need<Name extends keyof MadeSubsystems>(name: Name): NonNullable<MadeSubsystems[Name]> {
     const subsystem = this.#made[name];
     if (subsystem !== undefined) return subsystem;

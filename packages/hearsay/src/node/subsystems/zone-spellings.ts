@@ -1,6 +1,7 @@
 /**
- * Reports members whose zone is this node's zone in another spelling. The node cannot merge the two
- * zones, because a relay of 0.6 forwards a message only to members with exactly its own spelling.
+ * Reports members whose zone is a different spelling of this node's zone. The node cannot treat the
+ * two spellings as one zone, because a relay that runs version 0.6 forwards a message only to
+ * members with exactly its own spelling.
  * @module
  */
 import { HearsayError, LazySet } from "../../core/kernel/index.ts";
@@ -11,7 +12,10 @@ import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
 import { zonesOf } from "../machine/zones.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
-/** Spellings of its own zone that a node reports, each once. Further spellings are not reported. */
+/**
+ * The number of different spellings of its own zone that a node reports, each of them once. Further
+ * spellings are not reported.
+ */
 const MAX_SPELLINGS = 16;
 
 export class ZoneSpellings implements Subsystem {
@@ -27,7 +31,7 @@ export class ZoneSpellings implements Subsystem {
 
   start(): void {}
 
-  /** Takes no event, because the application needs the events of members too. */
+  /** Never consumes an event, because the application needs the membership events too. */
   deliver(event: NodeEvent): boolean {
     if (event.type === "join" || event.type === "update") {
       this.#check((event as MemberEvent).member.name);

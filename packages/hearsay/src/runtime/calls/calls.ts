@@ -1,6 +1,6 @@
 /**
- * The boundary between a program and its node. Every public method that returns a promise passes through `run`, and the node
- * calls the program's listeners through `notify`.
+ * The boundary between a program and its node. Every public method that returns a promise passes
+ * through `run`, and the node calls the program's listeners through `notify`.
  * @see docs/guides/development.md#async-context
  * @module
  */
@@ -34,15 +34,20 @@ export class Calls {
     this.#slice = new TimeSlice(clock);
   }
 
-  /** Calls of the program that have not settled. Subscriptions and the node's background work do not count. */
+  /**
+   * The number of the program's calls that have not settled. Subscriptions and the node's
+   * background work do not count.
+   */
   get pending(): number {
     return this.#pending;
   }
 
   /**
-   * Starts a call at once, in the caller's context. Only its outcome may wait for the event loop, so calls keep their order.
+   * Starts a call synchronously, in the caller's async context. Only the delivery of its result may
+   * wait for the event loop, so calls keep their order.
    * @param call may throw, and returns nothing if it has already finished
-   * @param options of the call: the reason of their signal belongs to the program, and stays unchanged
+   * @param options the options of the call. The abort reason of their signal belongs to the
+   * program, and is rethrown unchanged.
    */
   run<T>(call: () => Promise<T>, options?: AbortOptions): Promise<T>;
   run<T>(call: () => Promise<T> | void, options?: AbortOptions): Promise<T | void>;
@@ -57,7 +62,10 @@ export class Calls {
     return this.#settle(outcome, options);
   }
 
-  /** Reports that a synchronous call has reached a limit, and returns the error to throw. `run` reports by itself. */
+  /**
+   * Reports that a synchronous call has reached a limit, and returns the error to throw. Calls that
+   * go through `run` are reported automatically.
+   */
   refused(error: HearsayError): HearsayError {
     this.onRefusal(error);
     return error;
@@ -68,7 +76,7 @@ export class Calls {
     return this.run(() => abortable(call, options), options);
   }
 
-  /** Makes each step of a response stream a call. */
+  /** Wraps a response stream so that each of its steps goes through `run`. */
   stream<T>(parts: AsyncIterator<T>, options: AbortOptions): AsyncIterableIterator<T> {
     const end = (value?: unknown): Promise<IteratorResult<T>> =>
       this.run(async () => (await parts.return?.(value)) ?? { done: true, value });
@@ -82,7 +90,10 @@ export class Calls {
     return stream;
   }
 
-  /** For a call that consists of many steps. Returns a promise if the event loop must run before the next step. */
+  /**
+   * Lets a call that consists of many steps yield to the event loop. Returns a promise if the event
+   * loop must run before the next step.
+   */
   pause(steps: number): Promise<void> | undefined {
     return this.#slice.spend(steps);
   }
@@ -92,7 +103,10 @@ export class Calls {
     return detached(this.#clock, task);
   }
 
-  /** Calls a listener outside the async context of any call. `onError` gets its exception or its rejection. */
+  /**
+   * Calls a listener outside the async context of any call. If the listener throws or rejects,
+   * `onError` gets the error.
+   */
   notify<E>(
     listener: (event: E) => unknown,
     event: E,
@@ -101,7 +115,10 @@ export class Calls {
     this.detached(() => callListener(listener, event, onError, this.#slice));
   }
 
-  /** Delivers the outcomes that wait for the event loop, which never runs again in a simulated process that was killed. */
+  /**
+   * Delivers the results that are waiting for the event loop. This is needed in a simulated process
+   * that was killed, because its event loop never runs again.
+   */
   flush(): void {
     this.#slice.renew();
   }

@@ -12,7 +12,8 @@ export function callListener<E>(
 ): void {
   try {
     asPromise(listener(event))?.catch(async (error: unknown) => {
-      // The report can trigger the listener again, if the program publishes its `trouble` events.
+      // Yield if necessary, because reporting the error can trigger the listener again if the
+      // program publishes its `trouble` events.
       await slice?.spend();
       onError(error, event);
     });
@@ -21,7 +22,10 @@ export function callListener<E>(
   }
 }
 
-/** Accepts promises of any realm, as under Jest, but no other thenables: calling `then` on a query builder runs its query. */
+/**
+ * Returns `value` if it is a promise from any realm (Jest runs tests in a separate realm). Other
+ * thenables are ignored, because calling `then` on a query builder runs its query.
+ */
 export function asPromise(value: unknown): Promise<unknown> | undefined {
   const promise = value as Promise<unknown> | undefined;
   return promise?.[Symbol.toStringTag] === "Promise" ? promise : undefined;

@@ -1,6 +1,7 @@
 /**
- * Counts what closing the node would end for the program: pending calls, open iterators and held locks.
- * Time is divided into periods, so that lasting waits can be found without a list of all waits.
+ * Counts the program's waits, which closing the node would end: pending calls, open iterators and
+ * held locks. Time is divided into periods, so that long-lasting waits can be detected without
+ * keeping a list of all waits.
  * @module
  */
 import type { WaitPeriod } from "../host/managed-node.ts";
@@ -9,11 +10,11 @@ import type { WaitPeriod } from "../host/managed-node.ts";
 export class OpenWaits {
   #period = 0;
   #open = 0;
-  /** Open waits that began in earlier periods. */
+  /** The number of open waits that began in earlier periods. */
   #lasting = 0;
   #hasNewWait = false;
 
-  /** Returns the argument for `end`. */
+  /** Records the start of a wait, and returns the period to pass to `end`. */
   begin(): number {
     this.#open++;
     this.#hasNewWait = true;

@@ -1,42 +1,62 @@
 /**
- * Works through a list one by one, and takes more at a time only while the process has nothing else to do.
+ * Processes a list one item at a time, and increases the concurrency only while the process is
+ * otherwise idle.
  *
- * All at once would hold the event loop, and the answers would delay the node's acks until others suspect it.
+ * Processing all items at once would block the event loop, and the responses would delay the node's
+ * acks until other members suspect it.
  * @module
  */
 import { later } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 
-// A faster pace shortens the examination, and delays acks.
-/** Members that `examine` tests concurrently. The other members wait. */
+// Higher concurrency shortens the examination, but delays acks.
+/** The number of members that `examine` tests concurrently. The other members wait. */
 const MAX_AT_ONCE = 16;
-/** Ms between the starts of two workers. If a start is late by half of that, the process is busy, and it is skipped. */
+/**
+ * The time between the starts of two workers. If a start is late by half of this time, the process
+ * is busy, and that worker is not started.
+ */
 const STAGGER_MS = 100;
-/** Workers beyond `MAX_AT_ONCE` help only while the process waits for the network, so their starts must be more punctual. */
+/**
+ * Workers beyond `MAX_AT_ONCE` help only while the process is waiting for the network, so they
+ * start only if the timer lag is below this stricter limit.
+ */
 const IDLE_LAG_MS = 10;
-/** Members that `node.work` asks concurrently. The other members wait. */
+/** The number of members that `node.work` queries concurrently. The other members wait. */
 const MAX_SURVEYED_AT_ONCE = 128;
 
-/** A step that reads all members takes about 5 ms for a thousand. */
+/**
+ * A cluster with more members counts as large. A step that reads all members takes about 5 ms for a
+ * thousand members.
+ */
 const MANY_MEMBERS = 128;
 
-/** Whether steps that read all members need a turn of the event loop each. */
+/** Whether each step that reads all members needs its own event-loop iteration. */
 export function isLargeCluster({ memberCount }: { readonly memberCount: number }): boolean {
   return memberCount > MANY_MEMBERS;
 }
 
-/** Between steps that each read all members, so that pings are answered meanwhile. */
+/**
+ * Waits for the next event-loop iteration. Call it between steps that each read all members, so
+ * that the node answers pings in between.
+ */
 export function nextTurn(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.afterIo(resolve));
 }
 
-/** Enough workers that each asks at most `rounds` members, within the limit. */
+/**
+ * Returns the number of workers needed so that each worker queries at most `rounds` members,
+ * clamped to the range from `MAX_AT_ONCE` to `MAX_SURVEYED_AT_ONCE`.
+ */
 export function workersFor(members: number, rounds: number): number {
   return Math.min(Math.max(MAX_AT_ONCE, Math.ceil(members / rounds)), MAX_SURVEYED_AT_ONCE);
 }
 
-/** @param maxWorkers an idle process starts them all within 1.6 s, one in each event-loop iteration at most */
+/**
+ * @param maxWorkers an idle process starts this many workers within 1.6 s, at most one per
+ * event-loop iteration
+ */
 export async function paced<T>(
   all: readonly T[],
   clock: Clock,
@@ -54,7 +74,7 @@ export async function paced<T>(
     const allowedLagMs = workers.length < MAX_AT_ONCE ? STAGGER_MS / 2 : IDLE_LAG_MS;
     if (clock.now() - due < allowedLagMs) {
       const worker = work();
-      // It is awaited below, perhaps after it has failed.
+      // The worker is awaited below, but may fail before then.
       worker.catch(noop);
       workers.push(worker);
     }
@@ -64,7 +84,7 @@ export async function paced<T>(
   };
   addWorker(Infinity);
   try {
-    // The list grows meanwhile.
+    // More workers are added to the array while this loop waits.
     for (const worker of workers) await worker;
   } finally {
     waiting.length = 0;

@@ -1,16 +1,23 @@
 /**
- * Limits how long awaited calls can keep the event loop from running. Many calls finish without I/O, so a loop of them would run in
- * microtasks only, and the node would answer no probe.
+ * Limits how long awaited calls can keep the event loop from running. Many calls finish without
+ * I/O, so a loop of such calls would run entirely in microtasks, and the node would not answer
+ * probes.
  * @module
  */
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 
-/** A slice begins after this many calls, because watching the event loop costs more than a call. */
+/**
+ * A slice begins only after this many calls, because watching the event loop costs more than a
+ * call.
+ */
 const UNWATCHED_CALLS = 8;
 // A quarter of the 20 ms that an event-loop iteration may take.
 const SLICE_MS = 5;
-/** Also ends a slice in virtual time, where work takes no time. */
+/**
+ * A slice also ends after this many calls. This limit is needed in virtual time, where work takes
+ * no time.
+ */
 export const SLICE_CALLS = 1000;
 
 type SliceClock = Pick<Clock, "now" | "afterIo" | "isEnded">;
@@ -26,7 +33,10 @@ export class TimeSlice {
     this.#clock = clock;
   }
 
-  /** Counts finished calls. Once the slice is used up, returns a promise that resolves after timers and sockets have run. */
+  /**
+   * Counts finished calls. Once the slice is used up, returns a promise that resolves after timers
+   * and sockets have run.
+   */
   spend(calls = 1): Promise<void> | undefined {
     const clock = this.#clock;
     this.#calls += calls;

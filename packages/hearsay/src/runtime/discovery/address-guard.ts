@@ -1,6 +1,6 @@
 /**
- * Checks the address of a running node. It keeps a node that advertises loopback away from other
- * hosts, and notices when the host loses the node's address.
+ * Checks the address of a running node. The guard prevents a node that advertises a loopback
+ * address from communicating with other hosts, and detects when the host loses the node's address.
  * @see docs/internals/discovery.md
  * @module
  */
@@ -27,7 +27,7 @@ export class AddressGuard {
   readonly #ports: GuardDependencies;
   readonly #troubles: AddressTroubles;
   #isActive = false;
-  /** Set if the node advertises loopback without the option `advertise`. */
+  /** Set if the node advertises a loopback address although the option `advertise` is not set. */
   #loopback: { readonly address: Address; readonly isFallback: boolean } | undefined;
   #hosts: readonly string[] | undefined;
   #hostsReadAt = -Infinity;
@@ -38,7 +38,10 @@ export class AddressGuard {
     this.#troubles = troubles;
   }
 
-  /** Only for the platform's transport: the addresses of a program's own transport need not be the host's. */
+  /**
+   * Wraps a transport with the checks. Use this only for the platform's transport, because a
+   * program's own transport may use addresses that do not belong to the host.
+   */
   protect(transport: Transport): Transport {
     if (this.#ports.ownHosts === undefined) return transport;
     this.#isActive = true;
@@ -58,7 +61,8 @@ export class AddressGuard {
       },
       open: (to, listener) => {
         if (this.#allows(to)) return transport.open(to, listener);
-        // Not "refused", which discovery takes as evidence that no instance runs there.
+        // The reason must not be "refused", which discovery takes as evidence that no instance runs
+        // at that address.
         return { ...INERT_STREAM, abort: this.#defer(() => listener.failed("reset")) };
       },
       close: () => {
@@ -69,18 +73,25 @@ export class AddressGuard {
     };
   }
 
-  /** @param isExplicit whether `advertise` is set; a tunnel can make even loopback correct */
+  /**
+   * @param isExplicit whether `advertise` is set. With a tunnel, even a loopback address can be
+   * correct.
+   */
   start(address: Address, bound: Address, isExplicit: boolean): void {
     if (!this.#isActive) return;
     if (isLoopbackAddress(address) && !isExplicit) {
       this.#loopback = { address, isFallback: address !== bound };
     }
-    // Behind NAT, the host never has the advertised address.
+    // Watch only addresses that the host has at the start. Behind NAT, it never has the advertised
+    // address.
     const watched = [address, bound].filter((one) => !isLoopbackAddress(one) && this.#has(one));
     if (watched.length > 0) this.#watch(watched, false);
   }
 
-  /** A single miss does not count, because a renewal by DHCP can remove an address for a moment. */
+  /**
+   * Reports an address only if two consecutive checks miss it, because a DHCP renewal can remove an
+   * address for a moment.
+   */
   #watch(watched: readonly Address[], wasMissing: boolean): void {
     const { clock } = this.#ports;
     this.#cancel = clock.wake(later(clock.now(), CHECK_MS), () => {
@@ -102,7 +113,9 @@ export class AddressGuard {
     return false;
   }
 
-  /** `undefined` if the system does not list its addresses. */
+  /**
+   * Whether the host has this address, or `undefined` if the system does not list its addresses.
+   */
   #has(address: Address): boolean | undefined {
     const now = this.#ports.clock.now();
     if (now - this.#hostsReadAt >= SECOND_MS) {
@@ -112,7 +125,10 @@ export class AddressGuard {
     return this.#hosts?.includes(addressHost(address));
   }
 
-  /** A transport must not call back before it has returned. Returns a function that cancels the task. */
+  /**
+   * Runs a task asynchronously, because a transport method must not call its listener before it
+   * returns. Returns a function that cancels the task.
+   */
   #defer(task: () => void): () => void {
     const { clock } = this.#ports;
     return clock.wake(clock.now(), () => this.#isActive && task());

@@ -1,6 +1,6 @@
 /**
- * Limits the wait for a name, for callers that resolve the same names repeatedly. A lookup cannot be
- * cancelled, so a slow lookup continues, and later calls get its result without waiting.
+ * Adds a timeout to name resolution, for callers that resolve the same names repeatedly. A lookup
+ * cannot be cancelled, so a slow lookup continues, and later calls get its result without waiting.
  * @module
  */
 import { HearsayError, later, LazyMap, parseIp, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -16,10 +16,16 @@ interface SlowName {
   settled?: Lookup;
 }
 
-/** Names whose slow lookups a node remembers. Beyond the limit, the node forgets them all. */
+/**
+ * The number of host names whose slow lookups a node remembers. Beyond the limit, the node forgets
+ * them all.
+ */
 const MAX_SLOW_NAMES = 16_384;
 
-/** All calls must have the same default port. `signal` aborts when the node stops. */
+/**
+ * All calls of the returned resolver must pass the same default port. `signal` aborts when the node
+ * stops.
+ */
 export function timedResolver(
   { clock, resolver }: Pick<Ports, "clock" | "resolver">,
   signal: AbortSignalLike,

@@ -1,11 +1,12 @@
 /**
  * Dials a stream, and performs its handshake.
  *
- *     connected ── offer ──▶ answered ──▶ the waiting writes go out
+ *     connected ── offer ──▶ answered ──▶ the queued writes are sent
  *                     ├────▶ declined ──▶ a second connection, in the old format
  *                     └────▶ refused under a newer secret ──▶ a second connection, with a new offer
  *
- * The listener sees one stream. It gives each chunk to `wrapped`, and handles the errors of that.
+ * The listener sees a single stream. It must pass each chunk to `wrapped`, and handle any error
+ * that `wrapped` throws.
  * @module
  */
 import type { HandshakeUse, StreamEnvelope, WrappedStream } from "../../core/codec/index.ts";
@@ -13,7 +14,7 @@ import type { Address } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
 import type { StreamListener, Transport, TransportStream } from "../host/transport.ts";
 
-/** A stream and its envelope. Both are replaced by those of a second connection. */
+/** A stream and its envelope. Both are replaced if a second connection is dialed. */
 export interface Connection {
   readonly stream: TransportStream;
   readonly wrapped: WrappedStream;
@@ -39,7 +40,7 @@ export class DialedStream implements Connection {
     this.stream = this.#open(to, handshake, listener);
   }
 
-  /** Runs a write at once, or after the handshake. */
+  /** Runs a write immediately, or queues it until the handshake has finished. */
   whenReady(write: () => void): void {
     if (this.wrapped.isHandshaking) this.#waiting.push(write);
     else write();
@@ -67,7 +68,8 @@ export class DialedStream implements Connection {
         for (const write of this.#waiting.splice(0)) write();
       },
       writable: () => void (wrapped.isHandshaking || listener.writable()),
-      // An end would tell the sender that its data was read.
+      // An end during the handshake is reported as a failure, because a normal end would tell the
+      // sender that its data was read.
       ended: () => {
         if (!wrapped.isHandshaking) return listener.ended();
         this.stream.abort();

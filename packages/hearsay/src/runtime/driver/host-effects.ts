@@ -1,5 +1,6 @@
 /**
- * The sending half of the driver: what a machine asks for, sealed and handed to the transport.
+ * The sending half of the driver. It encodes and encrypts what the machine wants to send, and
+ * passes it to the transport.
  * @module
  */
 import { NO_BYTES, StreamEnvelope } from "../../core/codec/index.ts";
@@ -19,16 +20,21 @@ import { Pacer, pacingOf } from "./pacer.ts";
 import type { Pacing } from "./pacer.ts";
 import type { StreamListener, Transport, TransportStream } from "../host/transport.ts";
 
-/** The next power of two above the default packet size. It grows on demand. */
+/**
+ * The initial size of the packet buffer, which grows on demand. It is the next power of two above
+ * the default packet size.
+ */
 const FIRST_BUFFER_BYTES = 2048;
 
 /**
- * The nodes of a process encode their packets here, because transports copy what they keep. It is
- * taken out during a send, in case the transport calls another node synchronously.
+ * All nodes of a process encode their packets in this buffer, which is safe because transports copy
+ * any bytes that they keep. The buffer is checked out during a send, in case the transport calls
+ * another node synchronously.
  */
 let spareBuffer: Uint8Array = NO_BYTES;
 
-// A datagram costs about 0.1 ms. Gossip goes to 3 members at once, and Serf's query to a hundred.
+// One input sends datagrams to this many receivers immediately, and the rest are paced. A datagram
+// costs about 0.1 ms. Gossip goes to 3 members at once, but a Serf query can go to a hundred.
 const UNPACED_RECEIVERS = 8;
 
 type FollowUp = Extract<NodeInput, { readonly stream: StreamId }>;
@@ -37,7 +43,7 @@ const NONE: readonly FollowUp[] = [];
 
 interface OpenStream {
   readonly connection: Connection | DialedStream;
-  /** Known with the first bytes from the dialer. */
+  /** The pacing mode, which is determined by the first bytes from the dialer. */
   pacing: Pacing | undefined;
   /** Whether the transport's stream has taken over the encryption. */
   sealsItself: boolean;
@@ -45,7 +51,10 @@ interface OpenStream {
   ended: boolean;
 }
 
-/** Returns whether the stream encrypts from now on, with one record for many small writes. */
+/**
+ * Lets the transport's stream do the encryption, so that many small writes share one record.
+ * Returns whether the stream has taken it over.
+ */
 function delegateSealing({ stream, wrapped: { records } }: Connection): boolean {
   if (records === undefined || stream.sealWith === undefined) return false;
   stream.sealWith(records);
@@ -57,7 +66,7 @@ export interface HostIo {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly envelope: Envelope;
-  /** @default nothing around streams */
+  /** @default streams have no label and no encryption */
   readonly streams?: StreamEnvelope;
 }
 
@@ -71,10 +80,16 @@ export class HostEffects implements NodeEffects {
   readonly #streamEnvelope: StreamEnvelope;
   readonly #listenerOf: (stream: StreamId, to: Address) => StreamListener;
   readonly #streams = new Map<StreamId, OpenStream>();
-  /** Inputs that the transport will not cause: a write was only buffered for encryption, or the stream was aborted here. */
+  /**
+   * Inputs that the transport will not produce, because a write was only buffered for encryption,
+   * or because this class aborted the stream.
+   */
   readonly #followUps = new Map<StreamId, FollowUp>();
   readonly #pacer: Pacer;
-  /** The first receivers of datagrams since `takeEvents`, which ends each input. */
+  /**
+   * The first receivers of datagrams during the current input. `takeEvents` resets them at the end
+   * of each input.
+   */
   readonly #receivers: Address[] = [];
   #receiverCount = 0;
   #events: NodeEvent[] = [];
@@ -208,7 +223,11 @@ export class HostEffects implements NodeEffects {
     return this.#streams.get(stream)?.connection.wrapped;
   }
 
-  /** Until its first bytes, a stream may be a state exchange. @internal */
+  /**
+   * Returns the pacing mode of a stream. Until its first bytes are known, the stream is paced like
+   * a state exchange, because it may be one.
+   * @internal
+   */
   pacing(stream: StreamId, received?: Uint8Array): Pacing {
     const row = this.#streams.get(stream);
     if (row === undefined) return "none";

@@ -1,5 +1,5 @@
 /**
- * Makes the envelopes of a node: checksum, compression, encryption and label.
+ * Creates the envelopes of a node: checksum, compression, encryption and label.
  * @module
  */
 import {
@@ -23,7 +23,7 @@ export interface NodeWire {
   readonly keyring: Keyring | undefined;
 }
 
-/** @throws HearsayError `ERR_OPTION` where the platform has no cipher */
+/** @throws HearsayError `ERR_OPTION` if encryption is configured but the platform has no cipher */
 export function composeWire(
   options: ResolvedWireOptions,
   ports: Pick<Ports, "aead" | "nonces" | "noise" | "keyOfSecret" | "crc32">,
@@ -68,8 +68,8 @@ function sealingOf(
   };
 }
 
-// memberlist's compound takes 2 bytes, and 2 for each part; the rest is our margin.
-/** What a packet spends on a message beside the message: headers of a compound, with room to spare. */
+// memberlist's compound message takes 2 bytes, plus 2 for each part. The rest is a safety margin.
+/** The bytes of a packet that are reserved for the headers of a compound message. */
 const PACKET_MARGIN_BYTES = 16;
 
 /** The size of the largest message that fits into a packet. */

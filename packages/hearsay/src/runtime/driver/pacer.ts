@@ -1,10 +1,15 @@
 /**
- * Spreads long work, such as state exchanges and comparisons of maps, over turns of the event loop, so that probes are answered.
+ * Spreads long work, such as state exchanges and map comparisons, over several event-loop
+ * iterations, so that the node keeps answering probes.
  *
- *     stream A   piece · piece · piece · ended       the streams take turns, each in its own order;
- *     stream B   writable                            after `SLICE_MS` of work, sockets and timers run
+ *     stream A   piece · piece · piece · ended
+ *     stream B   writable
  *
- * The list of a thousand members takes a tenth of a second to read. In virtual time, work takes no time, so nothing waits there.
+ * The streams are served round-robin, and the steps of each stream keep their order. After
+ * `SLICE_MS` of work, sockets and timers run.
+ *
+ * Reading a list of a thousand members takes a tenth of a second. In virtual time, work takes no
+ * time, so nothing is delayed there.
  * @module
  */
 import { LazyMap, registeredChannel } from "../../core/kernel/index.ts";
@@ -12,28 +17,30 @@ import { TYPE_BYTE } from "../../core/codec/index.ts";
 import { EXCHANGE_OPENER } from "../../core/composition/index.ts";
 import type { Clock } from "../host/clock.ts";
 
-// A tenth of the 20 ms that a turn may take, since the last step runs over it.
+// An event-loop iteration may take 20 ms. A slice is only a tenth of that, because its last step
+// overruns it.
 const SLICE_MS = 2;
-// About 16 members with full tags. Compressed, similar members take 16 bytes each.
+// A piece contains about 16 members with full tags. When they are compressed, similar members take
+// 16 bytes each.
 const PLAIN_PIECE_BYTES = 8192;
 const COMPRESSED_PIECE_BYTES = 256;
 
-// The lists of 16,000 members with full tags.
+// This is enough for a list of 16,000 members with full tags.
 /**
- * Bytes of received data that wait to be processed. Further data is processed immediately, which
- * slows its senders down.
+ * The number of received bytes that may wait to be processed. Further data is processed
+ * immediately, which slows its senders down.
  */
 const MAX_WAITING_BYTES = 8 << 20;
 
 type PacerClock = Pick<Clock, "now" | "afterIo">;
 
-/** Returns true if it has more to do. */
+/** A step returns true if it has more work to do and must run again. */
 type Step = () => boolean | void;
 
 /** @internal */
 export class Pacer {
   readonly #clock: PacerClock;
-  /** By stream; the first has the next step. */
+  /** The waiting steps of each stream. The first stream in the map runs next. */
   readonly #queues = new LazyMap<unknown, Step[]>();
   #waitingBytes = 0;
   #spentMs = 0;
@@ -44,7 +51,10 @@ export class Pacer {
     this.#clock = clock;
   }
 
-  /** Runs `step` after the earlier ones of its stream: at once, if there is time. */
+  /**
+   * Runs `step` after the earlier steps of its stream. It runs immediately if the slice has time
+   * left.
+   */
   run(stream: unknown, step: Step): void {
     const queue = this.#queues.get(stream);
     if (queue === undefined) this.#queues.set(stream, [step]);
@@ -53,8 +63,8 @@ export class Pacer {
   }
 
   /**
-   * Gives `take` the bytes in one step. They are copied only if they must wait, and count as at
-   * least a piece, which bounds the number of waiting steps.
+   * Passes the bytes to `take` in one step. They are copied only if they must wait. They count as
+   * at least one piece towards `MAX_WAITING_BYTES`, which bounds the number of waiting steps.
    */
   whole(stream: unknown, bytes: Uint8Array, take: (bytes: Uint8Array) => void): void {
     const weight = Math.max(bytes.length, PLAIN_PIECE_BYTES);
@@ -67,7 +77,10 @@ export class Pacer {
     });
   }
 
-  /** Returns a function that takes the decrypted chunks of a stream, and gives them to `take` in pieces. */
+  /**
+   * Returns a function that takes the decrypted chunks of a stream, and gives them to `take` in
+   * pieces.
+   */
   reader(stream: unknown, take: (piece: Uint8Array) => void): (chunk: Uint8Array) => void {
     let pieceBytes: number | undefined;
     return (chunk) => {
@@ -90,7 +103,8 @@ export class Pacer {
     const clock = this.#clock;
     this.#isWorking = true;
     try {
-      // An entry that is set again comes last, also in this loop.
+      // An entry that is deleted and set again moves to the end of the map, so this loop visits it
+      // again.
       for (const [stream, queue] of this.#queues) {
         if (this.#spentMs >= SLICE_MS && this.#waitingBytes <= MAX_WAITING_BYTES) break;
         const start = clock.now();
@@ -114,23 +128,34 @@ export class Pacer {
   };
 }
 
-// Only long work waits for the pacer, and none that a probe, a write or a request depends on. The first bytes identify it.
+// The channel of map comparisons. Only long work is paced, and never work that a probe, a write or
+// a request depends on. Such work is recognized by its first bytes.
 
 const COMPARISON_CHANNEL = registeredChannel("antiEntropy").charCodeAt(0);
-/** The messages `talk`, `seek`, `sought` and `summary` of anti-entropy. */
+/**
+ * The anti-entropy messages `talk` (comparison), `seek` (sync request), `sought` (sync response)
+ * and `summary`.
+ */
 const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set([1, 9, 10, 11]);
 
-/** A state exchange is read in pieces, since each piece is work. A comparison is work when its message is whole. */
+/**
+ * How a stream is paced. A state exchange is read in small pieces, because each piece causes work.
+ * A comparison is read in whole chunks, because it causes work only when its message is complete.
+ */
 export type Pacing = "pieces" | "chunks" | "none";
 
-/** By the first bytes from the dialer. */
+/** Chooses the pacing mode from the first bytes that the dialer sends. */
 export function pacingOf([opener, channel]: Uint8Array): Pacing {
   if (opener === TYPE_BYTE.pushPull || opener === TYPE_BYTE.compress) return "pieces";
   const isComparison = opener === EXCHANGE_OPENER && channel === COMPARISON_CHANNEL;
   return isComparison ? "chunks" : "none";
 }
 
-/** In a compound, the first message follows the count and the lengths. The others are updates that fill the packet. */
+/**
+ * Whether a packet belongs to a map comparison, and so may be paced. In a compound packet, only the
+ * first message is checked, which follows the count and the lengths. The other messages are
+ * piggybacked updates.
+ */
 export function mayWait(packet: Uint8Array): boolean {
   const at = packet[0] === TYPE_BYTE.compound ? 2 + 2 * (packet[1] ?? 0) : 0;
   const isOfChannel = packet[at + 1] === COMPARISON_CHANNEL && packet[at] === TYPE_BYTE.user;

@@ -18,10 +18,16 @@ import type {
 /** The node itself emits these events, whatever its protocols are. */
 type CompositionEvent = LinkBrokenEvent | { readonly type: "linksDrained" };
 
-/** By part of the library: a union of rows with the class, the name and the events of a protocol. */
+/**
+ * Each part of the library adds a member: a union of rows, each with the class, the name and the
+ * events of one protocol.
+ */
 export interface ProtocolTables {}
 
-/** By part of the library: the row of `T` if it wraps another protocol, and otherwise `never`. */
+/**
+ * Each part of the library may add a member: the row for `T` if `T` wraps another protocol, and
+ * otherwise `never`.
+ */
 export interface WrapperTables<T> {
   none: T & never;
 }
@@ -29,7 +35,10 @@ export interface WrapperTables<T> {
 type LibraryProtocol = ProtocolTables[keyof ProtocolTables];
 type WrapperRow<T> = WrapperTables<T>[keyof WrapperTables<T>];
 
-/** The row of exactly this class. A subclass with members of its own declares its own types. */
+/**
+ * The row for exactly the class `T`. A subclass that adds members does not match, and declares its
+ * own types.
+ */
 type LibraryRow<T, Row = LibraryProtocol> = Row extends [T, string, unknown]
   ? T extends Row[0]
     ? Row
@@ -53,7 +62,9 @@ type ProtocolRow<T extends Tenant> = T extends unknown
     : WrapperRow<T>
   : never;
 
-/** The protocols that have exactly this name. `string` selects those whose name is not a literal. */
+/**
+ * The protocols that have exactly this name. `string` selects those whose name is not a literal.
+ */
 type NamedProtocol<Row, Name> = Row extends [infer T, Name, unknown]
   ? Name extends Row[1]
     ? T
@@ -91,7 +102,10 @@ export type NameArgument<T extends Tenant, Name extends string> = string extends
     ? Name
     : ProtocolRow<T>[1] & string;
 
-/** The command argument. Programs of 0.4 pass values of type `Command`, which cannot be checked. */
+/**
+ * The command argument of a `command` method. Programs written for version 0.4 pass values of type
+ * `Command`, which cannot be checked.
+ */
 export type CommandArgument<
   T extends Tenant,
   Name extends string,

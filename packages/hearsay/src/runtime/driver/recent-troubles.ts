@@ -1,29 +1,34 @@
 /**
- * Recent troubles that counters alone do not show: refused senders, and pauses of the process.
+ * Records recent problems that counters alone do not show: refused senders, and pauses of the
+ * process.
  *
- * Both lists have a limit.
+ * Both lists are bounded.
  * @module
  */
 import { LazyMap, splitHostPort, MINUTE_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 
 /**
- * Remembered refusals, by source and reason. Beyond the limit, the oldest refusal is removed. The
- * limit equals the number of members that `examine` tests.
+ * The number of refusals that a node remembers, one per source and reason. Beyond the limit, the
+ * oldest refusal is removed. The limit equals the number of members that `examine` tests.
  */
 const MAX_REFUSALS = 64;
 /**
- * Remembered pauses of the process. Beyond the limit, an old or short pause is removed, and never
- * the longest of the last ten minutes.
+ * The number of pauses of the process that a node remembers. Beyond the limit, an old or short
+ * pause is removed, but never the longest pause of the last ten minutes.
  */
 export const MAX_PAUSES = 64;
 /**
- * Remembered source ports of one refused host. Beyond the limit, the oldest port is removed. The
- * limit is large enough that the random ports of a few joins do not displace a member's port.
+ * The number of source ports that a node remembers for one refused host. Beyond the limit, the
+ * oldest port is removed. The limit is large enough that the random ports of a few joins do not
+ * displace a member's port.
  */
 const MAX_PORTS = 16;
 
-/** A wake-up that is later than this is a pause: timers of a busy process fire some ms late. */
+/**
+ * A timer delay of at least this length counts as a pause. Shorter delays do not, because the
+ * timers of a busy process fire a few milliseconds late.
+ */
 export const PAUSE_MS = 100;
 
 interface Refusal {
@@ -35,11 +40,14 @@ interface Refusal {
 }
 
 export class RecentTroubles {
-  /** By reason and host, the latest last. */
+  /** The refusals, keyed by reason and host, from the oldest to the most recent. */
   readonly #refusals = new LazyMap<string, Refusal>();
   readonly #pauses: { readonly ms: number; readonly at: Instant }[] = [];
 
-  /** Data from this address was refused. The port of an accepted stream is random, so entries are by host. */
+  /**
+   * Records that data from this address was refused. Entries are kept per host, because the source
+   * port of an accepted stream is random.
+   */
   refused(reason: string, address: Address, now: Instant): void {
     const { host: from = address, port = 0 } = splitHostPort(address) ?? {};
     const key = `${reason} ${from}`;
@@ -56,23 +64,30 @@ export class RecentTroubles {
     }
   }
 
-  /** The process wakes up later than it wanted to. */
+  /** Records that a timer fired `ms` late. */
   wokeLate(ms: number, now: Instant): void {
     if (ms < PAUSE_MS) return;
     this.#pauses.push({ ms, at: now });
     if (this.#pauses.length > MAX_PAUSES) this.#pauses.splice(this.#expendable(now), 1);
   }
 
-  /** The index of the pause to forget. A pause that a later one equals or exceeds can never again be the worst. */
+  /**
+   * Returns the index of the pause to forget. A pause can be dropped if it is old, or if a later
+   * pause is at least as long, because it can never again be the longest.
+   */
   #expendable(now: Instant): number {
     const index = this.#pauses.findIndex(({ ms, at }, i, all) => {
       return now - at > RECENT_MS || all.some((later, j) => j > i && later.ms >= ms);
     });
-    // Otherwise each pause is shorter than the one before: keep the longest ones and the latest.
+    // If no pause qualifies, each is shorter than the one before, so keep the longest pauses and
+    // the latest one.
     return index >= 0 ? index : this.#pauses.length - 2;
   }
 
-  /** When the process last woke up from a pause of at least `ms`; `undefined` if it has not lately. */
+  /**
+   * Returns when the process last resumed after a pause of at least `ms`, or `undefined` if no such
+   * pause is remembered.
+   */
   wokenAt(ms: number): Instant | undefined {
     return this.#pauses.findLast((pause) => pause.ms >= ms)?.at;
   }
@@ -89,7 +104,7 @@ export class RecentTroubles {
   }
 }
 
-/** Older observations do not count. Time for an operator to react to an alert. */
+/** How long an observation counts as recent. It gives an operator time to react to an alert. */
 export const RECENT_MS: number = 10 * MINUTE_MS;
 
 export interface ReportedRefusal {
@@ -100,7 +115,7 @@ export interface ReportedRefusal {
   /** The most recent source ports of that host. */
   readonly ports?: readonly number[] | undefined;
   readonly count: number;
-  /** Time since the latest refusal. */
+  /** The time since the latest refusal. */
   readonly agoMs: number;
 }
 

@@ -1,12 +1,12 @@
 /**
- * Why traffic with another key or label is refused, and the remedy. Both kinds of node and the
- * agent show these remedies, so they name no variable, flag or command.
+ * Explains why traffic with a different key or label is refused, and gives the remedy. Both kinds
+ * of node and the agent show these remedies, so the remedies name no variable, flag or command.
  * @module
  */
 
 export interface RefusalDescription {
   readonly code: "label-differs" | "key-differs";
-  /** The second half of a sentence: `it has no label`. */
+  /** The reason, as the second half of a sentence, such as `it has no label`. */
   readonly why: string;
   readonly cure: string;
 }
@@ -32,7 +32,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   badPadding: "none of the receiver's keys decrypts it",
 };
 
-/** `undefined` for damaged or invalid packets. */
+/** Returns `undefined` if the packet was refused because it is damaged or invalid. */
 export function describeRefusal(reason: string): RefusalDescription | undefined {
   const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
   if (why === undefined) return undefined;

@@ -35,7 +35,11 @@ export function reportStart(
   if (isChosen) logChosenAddress(logger, ports, bound, address);
 }
 
-/** An address that was chosen may be the wrong one, and then the others lose this node again and again. @internal */
+/**
+ * Logs an automatically chosen address, because it may be the wrong one, in which case the other
+ * members lose contact with this node repeatedly.
+ * @internal
+ */
 export function logChosenAddress(
   logger: Logger,
   ports: Ports,
@@ -47,7 +51,11 @@ export function logChosenAddress(
   logger.info({ address, others }, message);
 }
 
-/** A sender with another key or label may be a member with a wrong configuration, which gets no answer. @internal */
+/**
+ * Reports a sender with a different key or label, because it may be a misconfigured member, and it
+ * gets no response.
+ * @internal
+ */
 export function reportRefusal(troubles: Troubles, reason: string, from: Address): void {
   const described = describeRefusal(reason);
   if (described === undefined) return;

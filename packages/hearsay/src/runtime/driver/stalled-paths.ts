@@ -1,14 +1,15 @@
 /**
  * Tests whether a path drops large TCP segments but delivers small ones, as with a wrong MTU.
  *
- *     small  ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─   one after the other, and all are answered
+ *     small  ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─   sent in sequence, and all are answered
  *     large    ───────────────────────────
  *                    ─────────────────────   none is answered
  *                          ───────────────
  *
- * A probe is a link that ends in the middle of its hello. Every version answers by closing the
- * connection when it has read all bytes. Together the small probes carry more bytes than a large
- * probe, so neither a slow link nor a slow process looks like a stalled path.
+ * A probe opens a link and ends it in the middle of the hello message. Every version of hearsay
+ * answers by closing the connection when it has read all bytes. Together the small probes carry
+ * more bytes than a large probe, so neither a slow link nor a slow process looks like a stalled
+ * path.
  * @see docs/protocols/sessions.md, Stalled paths
  * @see RFC 2923, section 2.1
  * @module
@@ -24,16 +25,22 @@ import type { HostIo } from "./host-effects.ts";
 
 /** With encryption, this still fits TCP's default segment of 536 bytes. */
 const SMALL_BYTES = 400;
-/** Fills a jumbo frame. */
+/** This is enough to fill a jumbo frame. */
 const LARGE_BYTES = 9216;
 const SMALL_PROBES = 24;
-/** Large probes start after these small probes. Random loss rarely delays all three. */
+/**
+ * A large probe starts after each of the small probes with these indexes. Random loss rarely delays
+ * all three large probes.
+ */
 const LARGE_AFTER: ReadonlySet<number> = /* @__PURE__ */ new Set([0, 4, 8]);
 /** Spreads the test over 6 s, in which TCP retransmits a lost segment several times. */
 const SPACING_MS = 250;
 const SMALL_TIMEOUT_MS = 2 * RESPONSE_MS;
 const TEST_TIMEOUT_MS = 20 * RESPONSE_MS;
-/** Paths that a node tests for stalls at a time, or reports in a minute. Further paths wait for their next stall. */
+/**
+ * The number of paths that a node tests for stalls concurrently, or reports in one minute. Further
+ * paths are tested only when they stall again.
+ */
 const MAX_SUSPECTED_PATHS = 8;
 
 /** @internal */
@@ -42,7 +49,7 @@ export class StalledPaths {
   readonly #report: (error: Error) => void;
   /** When each path may be tested again. */
   readonly #suspected = new LazyMap<Address, Instant>();
-  /** Each cancels a running test. */
+  /** For each running test, a function that cancels it. */
   readonly #tests = new LazySet<() => void>();
   #isClosed = false;
 
@@ -51,7 +58,10 @@ export class StalledPaths {
     this.#report = report;
   }
 
-  /** A connection has stopped making progress. Reports the path if a test confirms the stall. */
+  /**
+   * Call this when a connection has stopped making progress. It reports the path if a test confirms
+   * the stall.
+   */
   suspect(address: Address, name?: string): void {
     const now = this.#io.clock.now();
     const suspected = this.#suspected;
@@ -63,7 +73,10 @@ export class StalledPaths {
     }, this.#report);
   }
 
-  /** Also resolves with false if the test shows nothing, for example because the peer is down. */
+  /**
+   * Tests the path. Resolves with false if the path works, and also if the test is inconclusive,
+   * for example because the peer is down.
+   */
   isStalled(address: Address): Promise<boolean> {
     const { clock } = this.#io;
     const endsAt = later(clock.now(), TEST_TIMEOUT_MS);
@@ -72,7 +85,8 @@ export class StalledPaths {
       if (this.#isClosed) return cancel();
       const cleanUps: (() => void)[] = [];
       const sendLarge = (): void => {
-        // A peer resets a connection on which it has waited in vain, but not this soon.
+        // A peer resets a connection when it times out waiting for data, but not this soon. An
+        // earlier failure therefore makes the test inconclusive.
         const refusedUntil = later(clock.now(), SMALL_TIMEOUT_MS);
         const onEnd = (isAnswered: boolean): void => {
           if (isAnswered || clock.now() < refusedUntil) cancel();
@@ -139,7 +153,7 @@ export class StalledPaths {
       const { stream, wrapped } = dial;
       const bytes = new Uint8Array(size);
       bytes[0] = LINK_OPENER;
-      // The length of the hello is more than the bytes that follow.
+      // The hello message declares a length that exceeds the bytes that follow.
       new DataView(bytes.buffer).setUint32(1, size);
       stream.write(joined([wrapped.seal(bytes) as Uint8Array, wrapped.finish()]));
       stream.finish();

@@ -1,25 +1,33 @@
 /**
- * Finds what JSON would silently drop, empty or turn into `null`.
+ * Finds values that JSON would silently drop, empty or turn into `null`.
  *
- *     { when: new Date(), seats: new Map() }      when: a string      seats: {}      ─▶ "value.seats is a Map"
+ *     value     { when: new Date(), seats: new Map() }
+ *     as JSON   `when` is a string, and `seats` is {}   ─▶ "value.seats is a Map"
  *
- * An object with `toJSON` chooses its own form, and an instance of a class travels as its fields. Functions, symbols and
- * `undefined` inside a value are not data: they get JSON's usual treatment, as programs of 0.3 expect.
+ * An object with `toJSON` chooses its own representation, and an instance of a class is encoded as
+ * its fields. Functions, symbols and `undefined` inside a value are not data: they get JSON's usual
+ * treatment, as programs written for version 0.3 expect.
  * @module
  */
 import { shortenedValue } from "../../core/kernel/index.ts";
 
-/** Built-in types whose contents JSON loses even if they have fields. Tags, unlike `instanceof`, also match across realms, as in Jest. */
+/**
+ * The tags of built-in types whose contents JSON loses even if they have fields. Unlike
+ * `instanceof`, tags also match across realms, as in Jest.
+ */
 const LOST_TAG = /^(?:Error|DOMException|(?:Weak)?(?:Map|Set)|Promise|RegExp|\w*ArrayBuffer)$/;
 
 interface Loss {
-  /** Such as `a Map`. */
+  /** A description of the lost value, such as `a Map`. */
   readonly what: string;
-  /** Grows while the search returns, so that a value without a loss builds no path. */
+  /**
+   * The path is built while the recursion unwinds, so that no path is built for a value that loses
+   * nothing.
+   */
   path: string;
 }
 
-/** The first lost value and its path; `undefined` if nothing is lost. */
+/** Describes the first lost value and its path, or returns `undefined` if nothing is lost. */
 export function lostInJson(value: unknown, path = "value"): string | undefined {
   const loss = findLoss(value);
   return loss && `${shortenedValue(path + loss.path)} is ${loss.what}`;
@@ -74,10 +82,14 @@ function findInInstance(value: object, prototype: object): Loss | undefined {
   return lossOf(`${/^(?:[AEIO]|Un)/.test(name) ? "an" : "a"} ${name}`);
 }
 
-/** An instance without fields, but with methods or getters, keeps its state where JSON cannot see it: `Headers`, a generator, `#private`. */
+/**
+ * Whether a prototype has methods or getters. An instance that has these but no fields keeps its
+ * state where JSON cannot see it. Examples are `Headers`, generators, and classes with `#private`
+ * fields.
+ */
 function hasMembers(prototype: object): boolean {
   const parent = Object.getPrototypeOf(prototype) as object | null;
-  // The root is `Object.prototype` of some realm.
+  // The root of the chain is the `Object.prototype` of some realm, whose members do not count.
   if (parent === null) return false;
   return Reflect.ownKeys(prototype).some((key) => key !== "constructor") || hasMembers(parent);
 }

@@ -1,5 +1,5 @@
 /**
- * What an application may send.
+ * Validates and copies the payloads that an application sends.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
@@ -26,7 +26,10 @@ export function checkPayload(
   }
 }
 
-/** A copy that the application cannot change any more. `slice` would not do: that of Node's `Buffer` is a view of the same bytes. */
+/**
+ * Returns a copy that the application cannot change afterwards. `slice` would not work, because on
+ * a Node.js `Buffer` it returns a view of the same bytes.
+ */
 export function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }

@@ -1,5 +1,5 @@
 /**
- * Encodings of topics: two functions between a value and its bytes.
+ * Topic encodings. An encoding is a pair of functions that convert a value to bytes and back.
  * @module
  */
 import { lostInJson } from "./lost-in-json.ts";
@@ -23,18 +23,18 @@ export interface TopicEncoding<T> {
   readonly takesViews?: boolean;
 }
 
-/** The text of a value; `undefined` if JSON has none. */
+/** Returns the JSON text of a value, or `undefined` if JSON cannot represent the value. */
 function jsonOf(value: unknown): string | undefined {
   try {
     return JSON.stringify(value) as string | undefined;
   } catch (error) {
-    // It names no path: `lostInJson` does.
+    // The engine's error for a BigInt names no path, so leave the report to `lostInJson`.
     if (/BigInt/.test(String(error))) return undefined;
     throw error;
   }
 }
 
-/** @throws TypeError for what JSON would lose @internal */
+/** @throws TypeError if JSON would lose part of the value @internal */
 export function jsonText(value: unknown): string {
   const text = jsonOf(value);
   const lost = lostInJson(value);
@@ -44,7 +44,8 @@ export function jsonText(value: unknown): string {
 }
 
 /**
- * Reads a value. Bytes that the value may keep are copied first: they can be part of a larger buffer, which is not the application's.
+ * Decodes a value. If the value may keep a reference to the bytes, they are copied first, because
+ * they can be part of a larger buffer that does not belong to the application.
  */
 export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T {
   return encoding.decode(

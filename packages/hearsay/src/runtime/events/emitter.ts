@@ -19,16 +19,20 @@ interface Typed {
 export interface EventBuffer {
   /**
    * The maximum number of buffered events. Beyond it, the oldest events are dropped, and the reader
-   * gets a `missed` event. A topic's history, and a burst for a waiting reader, do not count.
+   * gets a `missed` event. The events of a topic's history do not count, nor does a burst that
+   * arrives while the reader is waiting.
    */
   readonly maxEvents: number;
-  /** Bytes that the buffered events may use. Each event counts as 256 bytes plus its payload. */
+  /**
+   * The maximum size of the buffered events in bytes. Each event counts as 256 bytes plus its
+   * payload.
+   */
   readonly maxBytes: number;
 }
 
 export const EVENT_BUFFER_OPTIONS: OptionTable<EventBuffer> = optionTable<EventBuffer>(
   {
-    // Room for the events of a thousand members that join at once.
+    // The default is enough for the events of a thousand members that join at once.
     maxEvents: option.integer(1, 1 << 20, 1024),
     maxBytes: option.integer(1024, 1 << 30, 16 << 20),
   },
@@ -46,8 +50,8 @@ export interface MissedEvents {
 
 interface IteratorLimits<E> extends EventBuffer {
   /**
-   * For events that arrive in bulk. An event of the history counts only toward `maxBytes`, and so
-   * does an event that arrives before a waiting reader has had its turn.
+   * Identifies history events, which arrive in bulk. They count only toward `maxBytes`, and so does
+   * an event that arrives before a waiting reader has had a chance to run.
    */
   readonly isHistory?: (event: E) => boolean;
 }
@@ -58,14 +62,16 @@ type Listener = (event: never) => void;
 
 const NONE: readonly never[] = [];
 
-// Only an endless cycle gets there.
+// Only an endless cycle reaches this limit.
 /**
- * Length of a chain of events in which the listener of each event causes the next. Further events
- * are dropped, and a `trouble` event reports the loop.
+ * The length of a chain of events in which the listener of each event causes the next event.
+ * Further events are dropped, and a `trouble` event reports the loop.
  */
 const MAX_NESTED_EVENTS = 10_000;
 
-/** An event that a listener has caused. `depth` counts its causes. */
+/**
+ * An event that a listener has caused. `depth` is the length of the chain of events that led to it.
+ */
 interface Nested<E> {
   readonly event: E;
   readonly bytes: number;
@@ -73,12 +79,18 @@ interface Nested<E> {
 }
 
 export class Emitter<E extends Typed> {
-  /** By type: what is called, for each listener that was given. While an event is handed out, its map is copied and not changed. */
+  /**
+   * For each event type, a map from each registered listener to the function that is actually
+   * called. A map that is being dispatched is copied instead of modified.
+   */
   readonly #listeners = new Map<string, Map<Listener, Listener>>();
   #called: ReadonlyMap<Listener, Listener> | undefined;
-  /** They wait until all listeners have had the event at hand, so that each sees the same order. */
+  /**
+   * Events that listeners have caused. They wait until all listeners have received the current
+   * event, so that every listener sees the same order.
+   */
   #nested: Nested<E>[] | undefined;
-  /** Nesting depth of the event being emitted; -1 without one. */
+  /** The nesting depth of the event being emitted, or -1 if there is none. */
   #depth = -1;
   readonly #iterators = new LazySet<BufferedIterator<E>>();
   readonly #onError: (error: unknown, event: E) => void;
@@ -88,7 +100,10 @@ export class Emitter<E extends Typed> {
   #observers = 0;
   #isClosed = false;
 
-  /** `onError` gets the exceptions and rejections of listeners, so that one listener cannot stop the others. */
+  /**
+   * `onError` gets the exceptions and rejections of listeners, so that one listener cannot stop the
+   * others.
+   */
   constructor(
     onError: (error: unknown, event: E) => void,
     bytesOf: (event: E) => number = () => 0,
@@ -99,7 +114,7 @@ export class Emitter<E extends Typed> {
     this.#calls = calls;
   }
 
-  /** Events that lagging readers have missed. */
+  /** The number of events that slow readers have missed. */
   get missed(): number {
     return this.#missed;
   }
@@ -124,7 +139,7 @@ export class Emitter<E extends Typed> {
     return off;
   }
 
-  /** Takes a listener off again; harmless if it is not there. */
+  /** Removes a listener. Does nothing if the listener is not registered. */
   off<T extends E["type"]>(type: T, listener: (event: Extract<E, { type: T }>) => void): void {
     this.#toChange(type).delete(listener);
   }
@@ -134,7 +149,10 @@ export class Emitter<E extends Typed> {
     return this.#iterators.size > this.#observers || (this.#listeners.get(type)?.size ?? 0) > 0;
   }
 
-  /** Gives an event to all listeners and readers. One that a listener causes follows the event at hand. */
+  /**
+   * Delivers an event to all listeners and readers. An event that a listener causes is delivered
+   * after the current event.
+   */
   emit(event: E): void {
     const bytes = this.#bytesOf(event);
     if (this.#depth >= 0)
@@ -142,7 +160,7 @@ export class Emitter<E extends Typed> {
     const wasClosed = this.#isClosed;
     try {
       this.#dispatch(event, bytes, 0);
-      // An array grows while it is walked.
+      // Listeners can append to the array during this loop.
       for (const one of this.#nested ?? NONE) {
         if (this.#isClosed !== wasClosed) break;
         if (one.depth <= MAX_NESTED_EVENTS) this.#dispatch(one.event, one.bytes, one.depth);
@@ -185,7 +203,10 @@ export class Emitter<E extends Typed> {
     return listeners;
   }
 
-  /** All events from now on; none after `close`. A reader that lags by more than the buffer holds misses the oldest. */
+  /**
+   * Returns an iterator over all future events, which ends at `close`. A reader that falls behind
+   * by more than the buffer holds misses the oldest events.
+   */
   events(
     buffer: IteratorLimits<E>,
     onEnd: () => void = noop,
@@ -207,7 +228,7 @@ export class Emitter<E extends Typed> {
     return iterator;
   }
 
-  /** As `events`, for a reader that does not count as a listener. */
+  /** Like `events`, but for a reader that does not count as a listener. */
   observe(buffer: EventBuffer): AsyncIterableIterator<E | MissedEvents> {
     this.#observers++;
     return this.#iterate(buffer, () => this.#observers--);
@@ -221,14 +242,14 @@ export class Emitter<E extends Typed> {
     };
   }
 
-  /** Ends every iterator, also later ones. */
+  /** Ends every iterator, including those that are created later. */
   close(): void {
     this.#isClosed = true;
     for (const iterator of this.#iterators) void iterator.return();
   }
 }
 
-/** Our estimate of the memory of an event without its payload, rounded up. */
+/** An estimate of the memory that an event uses without its payload, rounded up. */
 const EVENT_BYTES = 256;
 
 type Waiting<E> = (result: IteratorResult<E | MissedEvents>) => void;
@@ -258,7 +279,9 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
     return this;
   }
 
-  /** Returns how many events were dropped to make room, perhaps this one too. */
+  /**
+   * Returns how many events were dropped because the buffer was full, which may include this event.
+   */
   push(event: E, bytes: number): number {
     const reader = this.#waiting.shift();
     if (reader !== undefined) {

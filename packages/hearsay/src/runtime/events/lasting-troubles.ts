@@ -1,10 +1,10 @@
 /**
- * Turns the failures that one outage causes in many rings, jobs or maps into one `trouble` event,
- * and at most one reminder a minute. Sources add every failure, and need no throttle of their own.
+ * Combines the failures that one outage causes in many rings, jobs or maps into one `trouble`
+ * event, and at most one reminder a minute. Callers add every failure, and do not need to throttle.
  *
- *     add ─▶ gather for 1 s ─▶ report ─▶ gather for 1 min ─▶ remind of what persists, or forget
+ *     add ─▶ gather for 1 s ─▶ report ─▶ gather for 1 min ─▶ report what persists, or forget
  *
- * Each cause has its own schedule, so an earlier report never delays that of a different cause.
+ * Each cause has its own schedule, so a report for one cause never delays the report for another.
  * @module
  */
 import {
@@ -17,13 +17,16 @@ import {
 } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 
-/** Marks an error as the symptom of a condition that lasts. Never for a loss, which is an event of its own. */
+/**
+ * Marks an error as a symptom of an ongoing condition. Never use it for a loss, which must be
+ * reported as a separate event.
+ */
 export interface Lasting {
   /** Errors with the same code, kind and cause are reported together. */
   readonly cause: string;
   readonly kind: "rings" | "jobs" | "maps" | "vote files";
   readonly name: string;
-  /** A reminder leaves out what has recovered. */
+  /** Whether the condition still exists. A reminder leaves out whatever has recovered. */
   persists(): boolean;
 }
 
@@ -34,21 +37,27 @@ interface Symptom extends Lasting {
 }
 
 interface Condition {
-  /** By name, since the last report. The latest is the last. */
+  /** The symptoms since the last report, keyed by name, from the oldest to the most recent. */
   readonly symptoms: Map<string, Symptom>;
   isReported: boolean;
   cancel?: () => void;
 }
 
-/** Rings, jobs or maps that the `trouble` event of an outage names. The others are only counted. */
+/**
+ * The number of rings, jobs or maps that the `trouble` event of an outage names. The others are
+ * only counted.
+ */
 const MAX_NAMED = 5;
 /**
- * Causes of outages that a node tracks at a time. Further causes share one report for each error
- * code.
+ * The number of outage causes that a node tracks at a time. Further causes share one report for
+ * each error code.
  */
 const MAX_CAUSES = 64;
 
-/** Quoted or bare paths, and words with digits other than the status of a failed HTTP request. */
+/**
+ * Matches the parts of a message that vary: quoted or bare paths, and words that contain digits,
+ * except the status of a failed HTTP request.
+ */
 const VARIABLE_PARTS = /'[^']*[/\\][^']*'|\S*[/\\]\S*|\b(?![45]\d\d\b)[\w-]*\d[\w-]*/gu;
 
 export class LastingTroubles {
@@ -106,7 +115,10 @@ export class LastingTroubles {
   }
 }
 
-/** What was thrown, without the parts that differ between attempts, or between the users of one disk or server. */
+/**
+ * Describes a thrown error without the parts that differ between attempts, or between the users of
+ * one disk or server.
+ */
 export function causeOf(thrown: unknown, name: string): string {
   const { code = "", message } = describeThrown(thrown);
   const escaped = name.replaceAll(/[$()*+.?[\\\]^{|}]/gu, String.raw`\$&`);
@@ -114,7 +126,7 @@ export function causeOf(thrown: unknown, name: string): string {
   return `${code} ${message.replaceAll(ownName, "0").replaceAll(VARIABLE_PARTS, "")}`;
 }
 
-/** The latest error, with the names of all that are affected. */
+/** Returns the latest error, extended with the names of the affected rings, jobs or maps. */
 function summaryOf(symptoms: readonly Symptom[]): HearsayError {
   const { error, kind } = symptoms.at(-1) as Symptom;
   const { length } = symptoms;

@@ -7,7 +7,10 @@ import type { NodeEvent } from "../../core/kernel/index.ts";
 import { Emitter } from "./emitter.ts";
 
 export class NodeEmitter<E extends NodeEvent> extends Emitter<E> {
-  /** By error code. Foreign errors share one entry, because their codes have no bound. */
+  /**
+   * The number of `trouble` events for each error code. Errors that are not a `HearsayError` share
+   * one entry, because they can have any number of codes.
+   */
   readonly troubles: Record<string, number> = {};
 
   override emit(event: E): void {

@@ -1,5 +1,5 @@
 /**
- * Commands with a later result, as promises.
+ * Represents commands whose result arrives later as promises.
  * @module
  */
 import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
@@ -9,20 +9,28 @@ interface OpenCommand<T> {
   reject(error: Error): void;
 }
 
-// Only a program that never awaits gets there.
-/** Commands in flight on one node. More are refused with `ERR_QUEUE_FULL`. */
+// Only a program that never awaits its calls reaches this limit.
+/**
+ * The number of commands in flight on one node. Further commands are refused with `ERR_QUEUE_FULL`.
+ */
 const MAX_OPEN = 65_536;
 
 export class OpenCommands {
   readonly #open = new LazyMap<number, OpenCommand<never>>();
   #count = 0;
 
-  /** Sends a command with a fresh id; settles when `resolve` or `reject` is called with that id. */
+  /**
+   * Sends a command with a new id. The promise settles when `resolve` or `reject` is called with
+   * that id.
+   */
   start<T>(send: (id: number) => void): Promise<T> {
     return new Promise<T>((resolve, reject) => this.#start({ resolve, reject }, send));
   }
 
-  /** The same with a callback, which costs less than a promise: for commands that are sent thousands of times a second. */
+  /**
+   * Like `start`, but with a callback, which costs less than a promise. Use it for commands that
+   * are sent thousands of times a second.
+   */
   ask(send: (id: number) => void, done: (error?: Error) => void): void {
     this.#start({ resolve: () => done(), reject: done }, send);
   }
@@ -45,7 +53,7 @@ export class OpenCommands {
     this.#take(id)?.reject(error);
   }
 
-  /** Rejects whatever is still open. */
+  /** Rejects all commands that are still in flight. */
   rejectAll(error: Error): void {
     for (const id of this.#open.keys()) this.reject(id, error);
   }

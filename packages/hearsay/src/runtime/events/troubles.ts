@@ -1,11 +1,13 @@
 /**
- * Reports problems that belong to no call of the application, so that none is silent.
+ * Reports background problems, which belong to no call of the application, so that they do not go
+ * unnoticed.
  *
- *     a handler of the application throws ─┐            ┌─▶ event `trouble`
+ *     an application's handler throws ─────┐            ┌─▶ `trouble` event
  *     no seed answers, a foreign node ─────┼─▶ Troubles ┼─▶ logger
- *     a socket, a disk, a bug in hearsay ──┘            └─▶ the host, if there is neither and it must not be missed
+ *     a socket, a disk, a bug in hearsay ──┘            └─▶ the host
  *
- * Reports repeated troubles once a minute.
+ * The host gets a problem only if there is neither a listener nor a logger, and the problem must
+ * not be missed. A repeated problem is reported once a minute.
  * @module
  */
 import {
@@ -18,7 +20,10 @@ import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import { GuardedLogger } from "../host/logger.ts";
 
-/** Kinds of `trouble` events that a node reports in one minute. Further kinds are not reported. */
+/**
+ * The number of different kinds of `trouble` events that a node reports in one minute. Further
+ * kinds are not reported.
+ */
 const MAX_KINDS = 64;
 
 interface TroubleEmitter {
@@ -35,7 +40,7 @@ export class Troubles {
   readonly #warnsOfAll: boolean;
   readonly #throttle = new Throttle(REPORT_INTERVAL_MS, MAX_KINDS);
 
-  /** `warnsOfAll`: the host gets every trouble that has no listener and no logger. */
+  /** With `warnsOfAll`, the host gets every problem if there is neither a listener nor a logger. */
   constructor(
     emitter: TroubleEmitter,
     logger: Logger,
@@ -64,26 +69,35 @@ export class Troubles {
     this.#emitter.emit({ type: "trouble", error });
   }
 
-  /** Reports an error of the driver. An exception in the application's protocol counts like that of a handler. */
+  /**
+   * Reports an error of the driver. An exception in the application's own protocol is treated like
+   * an exception in a handler.
+   */
   reportFromDriver(error: Error): void {
     const isHandler = error instanceof HearsayError && error.code === "ERR_HANDLER";
     if (isHandler && !this.#hasListener) this.#giveToHost(error);
     else this.report(error);
   }
 
-  /** For a program that neither listens nor has a logger. `key` identifies the trouble. */
+  /**
+   * Warns through the host if the program has neither a `trouble` listener nor a logger. `key`
+   * identifies the problem for throttling.
+   */
   warnIfUnheard(describe: () => HearsayError, key: string): void {
     if (this.#hasListener || !this.#throttle.passes(`warning ${key}`, this.#ports.clock.now()))
       return;
     this.#ports.warn?.(describe());
   }
 
-  /** The same for a trouble that goes on; `key` identifies it. */
+  /** Like `report`, but at most once a minute, for an ongoing problem that `key` identifies. */
   reportThrottled(key: string, describe: () => Error): void {
     if (this.#throttle.passes(key, this.#ports.clock.now())) this.report(describe());
   }
 
-  /** A function of the application's has thrown; `what` names it: `a listener`. */
+  /**
+   * Reports that one of the application's functions has thrown. `what` names the function, such as
+   * `a listener`.
+   */
   threw(what: string, error: unknown): void {
     this.#logger.error({ err: error }, `${what} threw`);
     const said = describeThrown(error).message;
@@ -93,7 +107,10 @@ export class Troubles {
     if (!hasListener) this.#giveToHost(wrapped);
   }
 
-  /** A listener of `trouble` has thrown an exception, which another `trouble` must not report. */
+  /**
+   * Reports that a `trouble` listener has thrown. That exception must not cause another `trouble`
+   * event.
+   */
   listenerThrew(error: unknown): void {
     this.#logger.error({ err: error }, "a listener of trouble threw");
     const said = describeThrown(error).message;
@@ -101,7 +118,10 @@ export class Troubles {
     this.#giveToHost(new HearsayError("ERR_HANDLER", message, { cause: error }));
   }
 
-  /** Not a `trouble` event, because its listener would probably call the same logger. */
+  /**
+   * Warns through the host instead of emitting a `trouble` event, because the listener would
+   * probably call the same logger.
+   */
   #loggerFailed(cause: unknown, entry: string): void {
     if (!this.#throttle.passes("logger", this.#ports.clock.now())) return;
     const message = `the logger failed to log "${entry}": ${describeThrown(cause).message}`;

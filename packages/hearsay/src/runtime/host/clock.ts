@@ -1,5 +1,5 @@
 /**
- * What a node takes from the platform that it runs on.
+ * The interfaces through which a node uses the platform that it runs on.
  * @module
  */
 import type { Aead, Crc32, NoisePrimitives, NonceSource } from "../../core/codec/index.ts";
@@ -26,29 +26,29 @@ export interface Clock {
   epochSeconds(): number;
   /**
    * The wall-clock time in milliseconds since 1970. It can jump forward or back.
-   * @default counted on from boot
+   * @default the start time plus the time that has elapsed since
    */
   wallMs?(): number;
   /**
    * Whether the process has exited, so that no further callback runs.
-   * @default false: only virtual processes end so
+   * @default false, because only a simulated process can exit while its objects remain in use
    */
   readonly isEnded?: boolean;
   /** Calls back at `at` or slightly later. Returns a function that cancels the timer. */
   wake(at: Instant, callback: () => void): () => void;
   /**
    * Calls back when the current synchronous code has finished, before any timer or packet.
-   * @default as `wake`
+   * @default `wake` is used instead
    */
   soon?(callback: () => void): void;
   /**
-   * Calls back after the packets that already wait have been delivered. With `received`, the number of
-   * datagrams so far, it may call back earlier.
+   * Calls back after the packets that are already waiting have been delivered. If `received`, which
+   * returns the number of datagrams received so far, is given, the callback may run earlier.
    */
   afterIo(callback: () => void, received?: () => number): void;
   /**
-   * Runs `task` at once, outside the async context of the caller.
-   * @default it runs in the caller's context
+   * Runs `task` immediately, outside the async context of the caller.
+   * @default the task runs in the caller's context
    */
   detached?<T>(task: () => T): T;
 }
@@ -61,7 +61,7 @@ export function detached<T>(clock: Pick<Clock, "detached">, task: () => T): T {
 /** Resolves seeds such as `node1.example:7946` into addresses. */
 export interface Resolver {
   /**
-   * Every address of a seed; a seed without a port gets `defaultPort`.
+   * Resolves a seed to all of its addresses. A seed without a port gets `defaultPort`.
    * @param signal aborts when the result is no longer needed
    * @throws HearsayError `ERR_RESOLVE` or `ERR_ADDRESS`
    */
@@ -92,21 +92,34 @@ export interface UnencryptedNode {
   readonly bound: Address;
   /** Whether the program has given the option `transport`. */
   readonly hasOwnTransport: boolean;
-  /** Whether the program has said `secret: false`. */
+  /** Whether the program has set `secret: false`. */
   readonly isIntended: boolean;
-  /** Whether the node has keys, which `verifyOutgoing: false` keeps it from using. */
+  /**
+   * Whether the node has keys, but does not encrypt with them because of `verifyOutgoing: false`.
+   */
   readonly hasKeys: boolean;
 }
 
-/** What the host knows about the process of a node, and about other processes. No part contains `/`. @internal */
+/**
+ * What the host knows about the process of a node, and about other processes. None of the strings
+ * contains `/`.
+ * @internal
+ */
 export interface HostProcess {
-  /** Unique among all nodes ever. @default 64 random bits */
+  /** A token that is unique among all nodes, past and present. @default 64 random bits */
   readonly token?: string;
-  /** Identifies the node's address on its kernel: no two nodes have the same at once. @default unknown */
+  /**
+   * Identifies the node's address within its kernel. No two nodes have the same value at the same
+   * time.
+   * @default unknown
+   */
   readonly socket?: string;
-  /** Describes the process for `hasExited` of another process. @default unknown */
+  /**
+   * A description of this process, which another process can pass to its `hasExited`.
+   * @default unknown
+   */
   readonly kernel?: string;
-  /** Whether the process with this `kernel` has certainly exited. */
+  /** Whether the process that `kernel` describes has certainly exited. */
   hasExited?(kernel: string): boolean;
 }
 
@@ -115,16 +128,26 @@ export interface Ports {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly resolver: Resolver;
-  /** The address to announce if a wildcard was bound; any other address is returned unchanged. */
+  /**
+   * Returns the address to advertise for a bound wildcard address. Any other address is returned
+   * unchanged.
+   */
   readonly advertisable: (bound: Address) => Address;
   /**
-   * Other addresses that the node could advertise.
-   * @default nothing
+   * Returns the other addresses that the node could advertise.
+   * @default no other addresses
    */
   readonly otherAddresses?: (bound: Address) => readonly Address[];
-  /** `undefined` if a node that binds `host` has only one address. `guess` is the address that `choice` has guessed. @internal */
+  /**
+   * Returns the networks of the host, or `undefined` if a node that binds `host` has only one
+   * address. `guess` is the address that `choice` has guessed.
+   * @internal
+   */
   readonly networks?: (host: string, guess: Address | undefined) => HostNetworks | undefined;
-  /** The IP addresses that the host has now, or `undefined` if the system does not list them. @internal */
+  /**
+   * The IP addresses that the host has now, or `undefined` if the system does not list them.
+   * @internal
+   */
   readonly ownHosts?: () => readonly string[] | undefined;
   /** Creates the platform's transport, such as UDP and TCP, or only TCP. */
   readonly transport: (host: string, port: number, tcpOnly?: boolean) => Transport;
@@ -135,52 +158,76 @@ export interface Ports {
   readonly snapshots?: (directory: string) => SnapshotStore;
   /**
    * Reports an exception from an application's handler, if the node has neither a logger nor a
-   * listener for it.
-   * @default it is dropped
+   * `trouble` listener.
+   * @default the exception is dropped
    */
   readonly unheard?: (error: HearsayError) => void;
   /**
    * Reports a failure to join, or any `trouble` event of a node with `discovery`, if the node has
-   * neither a logger nor a listener for it.
-   * @default it is dropped
+   * neither a logger nor a `trouble` listener.
+   * @default the error is dropped
    */
   readonly warn?: (error: HearsayError) => void;
   /**
-   * Calls `close` at a termination signal, until the returned function is called. With `isByDefault`, it does not if the program
-   * handles the signal. @default there are no signals
+   * Calls `close` on a termination signal, until the returned function is called. With
+   * `isByDefault`, `close` is not called if the program handles the signal itself.
+   * @default there are no signals
    */
   readonly onSignal?: (
     close: (timeoutMs?: number) => void,
     isByDefault: boolean,
     node?: ManagedNode,
   ) => () => void;
-  /** Lets the process exit in spite of this platform's sockets and timers, and calls `onIdle` before it does. @internal */
+  /**
+   * Stops this platform's sockets and timers from keeping the process alive, and calls `onIdle`
+   * before the process exits.
+   * @internal
+   */
   readonly unref?: (onIdle: () => void) => UnreferencedHandles;
-  /** Describes the process of a node that announces `address`. `bound` is `undefined` for a transport of the program. @internal */
+  /**
+   * Describes the process of a node that advertises `address`. `bound` is `undefined` if the
+   * program supplies its own transport.
+   * @internal
+   */
   readonly process?: (address: Address, bound: Address | undefined) => HostProcess;
-  /** Learns of calls that start or end the node, or wait for its start, to warn about a forgotten `start()`. @internal */
+  /**
+   * Called when the program starts or closes the node, or waits for it to start, so that the
+   * platform can warn about a forgotten `start()`.
+   * @internal
+   */
   readonly onCall?: (method: string) => void;
-  /** Calls `last` just before the process exits, until the returned function is called. @internal */
+  /**
+   * Calls `last` just before the process exits, until the returned function is called.
+   * @internal
+   */
   readonly onExit?: (last: () => void) => () => void;
   /** Replaces `MAX_FAN_OUT`, so that a test can exceed that limit with a few nodes. @internal */
   readonly maxFanOut?: number;
-  /** @default a table in JavaScript */
+  /** The CRC-32 function for checksums. @default a table-driven implementation in JavaScript */
   readonly crc32?: Crc32;
   /**
    * The heap limit in bytes, from which the default of `maps.maxBytes` is derived.
    * @default 2 GiB
    */
   readonly heapBytes?: () => number;
-  /** The cipher. Encryption needs it and `nonces`. */
+  /** The cipher. Encryption needs both `aead` and `nonces`. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;
-  /** Without it, streams are encrypted without the handshake. @internal */
+  /**
+   * The primitives of the Noise handshake. Without them, streams are encrypted without the
+   * handshake.
+   * @internal
+   */
   readonly noise?: NoisePrimitives;
   /** Derives 32 bytes from a secret. Without this method, the option `secret` is refused. */
   readonly keyOfSecret?: (secret: string) => Uint8Array;
-  /** Lets the host warn about a node that is open to the network. @internal */
+  /** Lets the host warn about a node whose traffic is not encrypted. @internal */
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
-  /** Why the host has chosen the node's `discovery`, and the trouble if that cannot find all instances. @internal */
+  /**
+   * Why the host has chosen the node's `discovery`, and the error to report if that provider may
+   * not find all instances.
+   * @internal
+   */
   readonly choice?: {
     readonly reason?: string;
     readonly doubt?: HearsayError | undefined;
@@ -189,7 +236,10 @@ export interface Ports {
      * address.
      */
     readonly isAddressGuessed?: boolean;
-    /** Reports settings of the platform that prevent a graceful leave, until the returned function is called. */
+    /**
+     * Reports settings of the platform that prevent a graceful leave, until the returned function
+     * is called.
+     */
     readonly watch?: (closeTimeoutMs: number, report: (error: HearsayError) => void) => () => void;
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Calls the application's logger in the form that it expects, and keeps its failures away from the
- * node.
+ * Calls the application's logger in the form that the logger expects, and prevents the logger's
+ * failures from affecting the node.
  * @module
  */
 import { errorAsJson, oneLine } from "../../core/kernel/index.ts";
@@ -11,7 +11,7 @@ import { noop } from "../noop.ts";
 type Winston = Record<keyof Logger, (entry: object) => unknown>;
 
 export class GuardedLogger implements Logger {
-  /** Receives what the logger has thrown, and the message that it has not logged. */
+  /** Receives the error that the logger has thrown, and the message that it failed to log. */
   onFailure: (error: unknown, message: string) => void = noop;
   readonly #logger: Logger;
 
@@ -50,7 +50,10 @@ export class GuardedLogger implements Logger {
   }
 }
 
-/** winston's default logger is the module itself, whose `transports` has the classes of transports. */
+/**
+ * winston's default logger is the module itself, where `transports` is not an array but holds the
+ * transport classes.
+ */
 function isWinston(logger: Logger): boolean {
   if (!("transports" in logger)) return false;
   return "createLogger" in logger || ("levels" in logger && Array.isArray(logger.transports));

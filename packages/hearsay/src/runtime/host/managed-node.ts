@@ -1,5 +1,6 @@
 /**
- * What the platform needs of a node to shut it down at a signal, or when the process has nothing else to do.
+ * What the platform needs from a node in order to shut it down on a signal, or when the process has
+ * nothing else to do.
  * @module
  */
 
@@ -17,23 +18,31 @@ export interface ManagedNode {
   readonly hasDatabase: boolean;
   /** Whether the program has hooks of its own that have not finished. */
   hasProgramHooks(): boolean;
-  /** Runs those hooks, and leaves the node open. */
+  /** Runs the program's hooks, and leaves the node open. */
   runProgramHooks(): void;
-  /** Hands over jobs, keys, leadership, votes and writes. The node keeps serving. */
+  /**
+   * Transfers jobs, keys, leadership, votes and writes to other members. The node keeps serving.
+   */
   drain(): void;
   /** After `drain`, names something that an exit at this moment would lose, interrupt or skip. */
   unfinished(): string | undefined;
   /** Describes the program's waits since the last call. */
   endPeriod(): WaitPeriod;
   unref(): void;
-  /** @param beforeAdapters runs before the first adapter closes, or after the last hook if there is no adapter */
+  /**
+   * @param beforeAdapters runs before the first adapter closes, or after the last hook if there is
+   * no adapter
+   */
   close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void;
 }
 
-/** The sockets and timers of a node, after they have stopped keeping the process alive. @internal */
+/**
+ * The sockets and timers of a node, after they have stopped keeping the process alive.
+ * @internal
+ */
 export interface UnreferencedHandles {
-  /** Whether the process must stay alive all the same. */
+  /** Sets whether the process must stay alive nevertheless. */
   hold(isHeld: boolean): void;
-  /** The node has stopped. */
+  /** Call this when the node has stopped. */
   end(): void;
 }

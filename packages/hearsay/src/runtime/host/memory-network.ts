@@ -1,17 +1,17 @@
 /**
- * Transports inside one process, on the real clock: for pages, and for nodes that must open no socket.
- * To test a cluster, use `VirtualCluster` of `hearsay/sim`.
+ * In-process transports on the real clock, for web pages and for nodes that must not open sockets.
+ * To test a cluster, use `VirtualCluster` from `hearsay/sim`.
  *
  *     transport A ──┐                                   ┌── transport B
- *                   ├── one queue, oldest first, defer ─┤
+ *                   ├── one FIFO queue, run by `defer` ─┤
  *     transport C ──┘                                   └── transport D
  *
- * Every delivery is a task of its own, run by the `defer` that the network was given, in the order in
- * which it was caused: datagrams and streams never overtake each other. Nothing is lost unless `lose`
- * says so or a limit below is passed.
+ * Every delivery is a separate task, which the network's `defer` function runs. Tasks run in the
+ * order in which they were queued, so datagrams and streams never overtake each other. Nothing is
+ * lost unless `lose` returns true or one of the limits below is exceeded.
  *
- * With `queueMicrotask` a network that always has something to deliver starves timers; give `setImmediate`
- * or a `MessageChannel`'s port if nodes may send without end.
+ * With `queueMicrotask`, a network that always has something to deliver starves timers. If nodes
+ * may send continuously, use `setImmediate` or a `MessageChannel`'s port.
  * @module
  */
 import {
@@ -26,12 +26,18 @@ import { noop } from "../noop.ts";
 import { DEAF_LISTENER, INERT_STREAM } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 
-/** The largest datagram, as of UDP over IPv4. Larger ones are `trouble`. */
+/**
+ * The maximum size of a datagram, which is the same as for UDP over IPv4. A larger datagram is
+ * dropped, and causes a `trouble` event.
+ */
 export const MEMORY_DATAGRAM_BYTES = 65_507;
-// Far more than a working cluster queues, so they only stop a leak.
-/** Deliveries that may wait in one network; datagrams beyond are lost. */
+// The next two limits are far above what a working cluster queues, so they only stop a leak.
+/** The number of deliveries that may wait in one network. Further datagrams are dropped. */
 export const MEMORY_QUEUE_LENGTH = 65_536;
-/** Bytes of one stream that may wait; beyond, the stream fails with `overLimit`. */
+/**
+ * The number of bytes that may wait in one stream. Beyond the limit, the stream fails with
+ * `overLimit`.
+ */
 export const MEMORY_STREAM_BYTES: number = 32 << 20;
 
 /** The first dynamic port (RFC 6335, section 6). */
@@ -39,11 +45,14 @@ const FIRST_FREE_PORT = 49_152;
 
 /** Options of `MemoryNetwork`. */
 export interface MemoryNetworkOptions {
-  /** Runs a callback when the caller's stack has unwound, such as `queueMicrotask`. */
+  /**
+   * A function, such as `queueMicrotask`, that runs a callback after the caller's stack has
+   * unwound.
+   */
   readonly defer: (callback: () => void) => void;
   /**
    * Returns whether to drop this datagram. Called once for each datagram.
-   * @default none does
+   * @default no datagram is dropped
    */
   readonly lose?: (from: Address, to: Address, bytes: Uint8Array) => boolean;
 }
@@ -56,15 +65,16 @@ export class MemoryNetwork {
   }
 
   /**
-   * Datagrams that were dropped because the port was closed, `lose` returned true, or the queue was
-   * full.
+   * The number of datagrams that were dropped because the port was closed, `lose` returned true,
+   * the queue was full, or the datagram was too large.
    */
   get lost(): number {
     return this.#fabric.lost;
   }
 
   /**
-   * A transport that `bind` will put at `address`; port 0, the default, takes a free port.
+   * Creates a transport whose `bind` binds to `address`. With port 0, which is the default, it
+   * picks a free port.
    * @throws HearsayError `ERR_ADDRESS`
    */
   transport(address = "127.0.0.1:0"): Transport {
@@ -72,7 +82,7 @@ export class MemoryNetwork {
   }
 }
 
-/** What the transports of one network share. */
+/** The state that the transports of one network share. */
 class Fabric {
   readonly options: MemoryNetworkOptions;
   readonly bound = new Map<Address, MemoryTransport>();
@@ -88,13 +98,16 @@ class Fabric {
     return this.#tasks.length;
   }
 
-  /** Whatever the order in which `defer` runs its callbacks, the oldest task is done first. */
+  /**
+   * Queues a task. The oldest task runs first, regardless of the order in which `defer` runs its
+   * callbacks.
+   */
   later(task: () => void): void {
     this.#tasks.push(task);
     this.options.defer(() => this.#tasks.shift()?.());
   }
 
-  /** `address` with a port, claimed for `transport`. */
+  /** Reserves `address` for `transport`, and returns it. Port 0 is replaced with a free port. */
   claim(address: Address, transport: MemoryTransport): Address {
     const concrete = addressPort(address) === 0 ? this.#freePort(address) : address;
     if (this.bound.has(concrete)) {
@@ -124,7 +137,7 @@ class Fabric {
 class MemoryTransport implements Transport {
   readonly #fabric: Fabric;
   readonly ends = new Set<MemoryEnd>();
-  /** Where `bind` shall put it; with a concrete port, once it has. */
+  /** The address to bind to. After `bind`, it has the actual port. */
   #address: Address;
   #state: "fresh" | "binding" | "bound" | "closed" = "fresh";
   #listener: TransportListener | undefined;
@@ -141,7 +154,8 @@ class MemoryTransport implements Transport {
 
   bind(listener: TransportListener): Promise<Address> {
     const bound = this.#bind(listener);
-    // Registered before the caller's own reaction, so that it runs right before it.
+    // This callback is registered before the caller's own, so it runs immediately before the caller
+    // continues.
     bound.then(() => {
       if (this.#state === "binding") this.#state = "bound";
     }, noop);
@@ -210,9 +224,9 @@ class MemoryEnd implements TransportStream {
   readonly #owner: MemoryTransport;
   #listener: StreamListener;
   #peer: MemoryEnd | undefined;
-  /** The listener gets nothing any more. */
+  /** Whether the listener gets no further calls. */
   isDetached = false;
-  /** Nothing goes out any more, not even what waits. */
+  /** Whether nothing more is sent, not even queued data. */
   #cut = false;
   #finished = false;
   #hasReceivedEnd = false;
@@ -271,13 +285,16 @@ class MemoryEnd implements TransportStream {
     this.#fabric.later(() => this.#peer?.fail("reset"));
   }
 
-  /** The transport closes: what has ended on our side stays ended, the rest breaks. */
+  /**
+   * Called when the transport closes. A stream that this end has already finished ends normally,
+   * and any other stream is aborted.
+   */
   leave(): void {
     if (this.#finished) this.#detach();
     else this.abort();
   }
 
-  /** The stream has ended for the listener at this end. */
+  /** Fails the stream at this end, and notifies the listener. */
   fail(reason: StreamFailure): void {
     if (this.isDetached) return;
     this.#detach();
@@ -303,7 +320,7 @@ class MemoryEnd implements TransportStream {
   }
 }
 
-/** Not `slice`: that of Node's `Buffer` is a view on the same memory. */
+/** `slice` would not work, because on a Node.js `Buffer` it returns a view of the same memory. */
 function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }

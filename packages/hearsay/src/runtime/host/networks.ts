@@ -4,13 +4,16 @@
  */
 import type { Address } from "../../core/kernel/index.ts";
 
-/** All addresses of the host have the port 0. @internal */
+/** The host's addresses in this interface all have port 0. @internal */
 export interface HostNetworks {
-  /** The addresses that reach the node's sockets. The likeliest is first. */
+  /** The addresses at which the node's sockets can be reached, the most likely one first. */
   readonly addresses: readonly [Address, ...Address[]];
-  /** Whether the first address is a mere guess among several networks. */
+  /** Whether the first address is only a guess among several networks. */
   readonly isAmbiguous: boolean;
-  /** The source address of the host's route to `peer`; `undefined` without a route. It sends nothing. */
+  /**
+   * Returns the source address of the host's route to `peer`, or `undefined` if there is no route.
+   * No packet is sent.
+   */
   sourceFor(peer: Address): Promise<Address | undefined>;
   /** The largest packet that fits the MTU of the address's interface, if the host knows it. */
   maxPacketBytes(address: Address): number | undefined;

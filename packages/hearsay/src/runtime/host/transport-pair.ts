@@ -1,12 +1,12 @@
 /**
- * Combines a transport for streams and one for datagrams.
+ * Combines a transport for streams and a transport for datagrams.
  *
  *     streams() ── bind ──▶ address ──▶ datagrams(address) ── bind ──▶ the same address
  *        ▲                                     │ address in use, attempts left
  *        └─────────────── close ◀──────────────┘
  *
- * Streams come first, because their free ports are rarer. Until both halves are open, datagrams are
- * lost and streams refused.
+ * The stream transport binds first, because free ports are scarcer for streams. Until both
+ * transports are bound, datagrams are dropped and streams are refused.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
@@ -28,8 +28,8 @@ export interface TransportHalves {
   /** Creates a datagram transport that will bind to `at`, the address of the stream transport. */
   datagrams(at: Address): DatagramTransport;
   /**
-   * The number of attempts with new transports if either transport finds its port in use or reserved.
-   * Use more than 1 if the stream transport chooses a free port.
+   * How many times to try binding, each time with new transports, if either transport finds its
+   * port in use or reserved. Use more than 1 if the stream transport chooses a free port.
    * @default 1
    */
   readonly attempts?: number;
@@ -52,7 +52,8 @@ class TransportPair implements Transport {
 
   bind(listener: TransportListener): Promise<Address> {
     const bound = this.#bind(listener);
-    // Registered before the caller's own reaction, so that it runs right before it.
+    // This callback is registered before the caller's own, so it runs immediately before the caller
+    // continues.
     bound.then(() => {
       if (this.#state === "binding") this.#state = "bound";
     }, noop);
@@ -117,7 +118,7 @@ class TransportPair implements Transport {
     );
   }
 
-  /** Lets nothing through while only one half is up. */
+  /** Wraps the listener so that it receives nothing until both transports are bound. */
   #gate(listener: TransportListener): TransportListener {
     const open = (): boolean => this.#state === "bound";
     return {
@@ -136,7 +137,7 @@ class TransportPair implements Transport {
   }
 }
 
-/** Windows reports a port that it has reserved with `EACCES`. */
+/** `EACCES` counts too, because Windows reports that code for a port that it has reserved. */
 function isPortUnavailable(error: unknown): boolean {
   if (!(error instanceof HearsayError)) return false;
   const cause = error.cause as { readonly code?: unknown } | undefined;

@@ -1,19 +1,23 @@
 /**
- * The contract of what carries bytes: datagrams that may be lost, streams that may break.
+ * The contract of a transport, which carries datagrams that may be lost and streams that may break.
  *
- * `hearsay/node` has one on UDP and TCP; `MemoryNetwork` has one for pages and tests; write your own to
- * run over anything else, and prove it with `transportConformance`.
+ * `hearsay/node` has a transport on UDP and TCP, and `MemoryNetwork` has one for web pages and
+ * tests. To run over anything else, write your own transport, and test it with
+ * `transportConformance`.
  *
  * Rules for implementations:
  *
- * - Nothing is delivered before `bind` has resolved, and nothing after `close` was called.
- * - No method calls a listener back before it has returned: deliver when the caller's stack has
- *   unwound; a microtask is late enough.
- * - `send`, `write`, `finish` and `abort` never throw for what the network does. A datagram that cannot
- *   be sent is reported to `listener.trouble` or lost; a stream that breaks is `failed`.
- * - A transport is bound once. `close` may be called at any time and more than once; a `bind` that it
- *   overtakes rejects with `ERR_STATE`. A transport that is not bound, or is closed, does nothing.
- * - Each limit has a name. Beyond it, datagrams are lost, and streams fail with `overLimit`.
+ * - Nothing is delivered before `bind` has resolved, or after `close` was called.
+ * - No method calls a listener synchronously. Deliver after the caller's stack has unwound; a
+ *   microtask is late enough.
+ * - `send`, `write`, `finish` and `abort` never throw because of a network error. A datagram that
+ *   cannot be sent is reported to `listener.trouble` or dropped. A broken stream is reported to
+ *   `failed`.
+ * - A transport is bound only once. `close` may be called at any time and more than once, and makes
+ *   a pending `bind` reject with `ERR_STATE`. A transport that is not bound, or is closed, does
+ *   nothing.
+ * - Each limit is a named constant. Beyond a limit, datagrams are dropped, and streams fail with
+ *   `overLimit`.
  * @module
  */
 import type { Address, StreamFailure } from "../../core/kernel/index.ts";
@@ -21,7 +25,7 @@ import { noop } from "../noop.ts";
 
 /** Receives datagrams from a transport. */
 export interface DatagramListener {
-  /** One datagram; the bytes are valid only during the call. */
+  /** Receives one datagram. The bytes are valid only during the call. */
   datagram(from: Address, bytes: Uint8Array): void;
   /**
    * Receives an error that belongs to no call, such as a socket error or a datagram that the
@@ -30,11 +34,12 @@ export interface DatagramListener {
   trouble(error: Error): void;
 }
 
-/** Receives streams that others open. */
+/** Receives the streams that other nodes open. */
 export interface StreamAcceptor {
   /**
-   * Another node opened a stream. Returns its listener. `from` is the source address of the stream;
-   * its port need not be the one that the dialer is bound to.
+   * Called when another node has opened a stream, and returns the listener for that stream. `from`
+   * is the source address of the stream, whose port may differ from the port that the other node
+   * listens on.
    */
   accept(stream: TransportStream, from: Address): StreamListener;
   /** Receives an error that belongs to no stream. */
@@ -45,20 +50,22 @@ export interface StreamAcceptor {
 export type TransportListener = DatagramListener & StreamAcceptor;
 
 /**
- * Listens to one stream. After `failed`, after `ended` with the own side finished, or after
- * `abort`, no more calls follow.
+ * Listens to one stream. No more calls follow after `failed`, after `abort`, or after `ended` if
+ * the local side has finished too.
  *
  *     dialed      opened ─┐
  *                         ├─ (chunk | writable)* ─ ended ─ writable* ─ failed?
  *     accepted           ─┘
- *     at any moment, at most once, and last:  failed
+ *
+ * `failed` can be called at any time. It is called at most once, and is always the last call.
  */
 export interface StreamListener {
-  /** A stream that we opened is connected. */
+  /** Called when a stream that this node opened has connected. */
   opened(): void;
   /**
-   * Bytes in order; valid only during the call.
-   * @param isAll true if the transport knows that no further bytes of this stream wait to be read
+   * Receives the next bytes of the stream, in order. They are valid only during the call.
+   * @param isAll true if the transport knows that no further bytes of this stream are waiting to be
+   * read
    */
   chunk(bytes: Uint8Array, isAll?: boolean): void;
   /** All written data has been passed to the operating system. */
@@ -66,9 +73,10 @@ export interface StreamListener {
   /** The other side has finished writing, and all its data was delivered. */
   ended(): void;
   /**
-   * The stream is gone: `refused` if no process listens at the address, `timedOut` if the address
-   * cannot be reached, and `reset` if the other side aborted.
-   * @param code the system's reason for a failed dial, such as `EHOSTUNREACH`, for error messages
+   * Called when the stream has failed. The reason is `refused` if no process listens at the
+   * address, `timedOut` if the address cannot be reached, and `reset` if the other side aborted.
+   * @param code the system's error code for a failed connection attempt, such as `EHOSTUNREACH`,
+   * for use in error messages
    */
   failed(reason: StreamFailure, code?: string): void;
 }
@@ -76,8 +84,9 @@ export interface StreamListener {
 /** The local end of a stream. Calls after `finish` or on a closed stream do nothing. */
 export interface TransportStream {
   /**
-   * Queues bytes. Neither the caller nor the transport may change them afterwards. May be called
-   * before `opened`. `writable` follows, once for several writes made together.
+   * Queues bytes for sending. Neither the caller nor the transport may change them afterwards. This
+   * method may be called before `opened`. The listener then gets `writable`, once for several
+   * writes that were made together.
    */
   write(bytes: Uint8Array): void;
   /** Closes the local side after all data is written. No further `writable` is guaranteed. */
@@ -88,8 +97,9 @@ export interface TransportStream {
    */
   abort(): void;
   /**
-   * Makes the stream encrypt all further writes, and its end. A stream that combines small writes
-   * offers this method, because a record costs far more than its bytes.
+   * Makes the stream encrypt all further writes, and its end marker. A stream that combines small
+   * writes offers this method, because the cost per encrypted record is far higher than the cost of
+   * its bytes.
    * @internal
    */
   sealWith?(records: RecordSealer): void;
@@ -97,7 +107,10 @@ export interface TransportStream {
 
 /** Encrypts one direction of a stream. @internal */
 export interface RecordSealer {
-  /** The records for `plain`; without bytes, the record that ends the stream. */
+  /**
+   * Returns the encrypted records for `plain`. If `plain` is empty, returns the record that ends
+   * the stream.
+   */
   seal(plain: Uint8Array): Uint8Array;
 }
 
@@ -142,14 +155,17 @@ export interface StreamTransport {
   close(): Promise<void>;
 }
 
-/** A transport for datagrams and streams at one address, as a node needs it. */
+/**
+ * A transport that carries both datagrams and streams at one address. A node needs such a
+ * transport.
+ */
 export interface Transport {
-  /** Opens the sockets. Resolves with the address that others reach. */
+  /** Opens the sockets, and resolves with the address at which other nodes can reach them. */
   bind(listener: TransportListener): Promise<Address>;
   /** Sends a datagram, best effort. */
   send(to: Address, bytes: Uint8Array): void;
   /** Opens a stream to an address. */
   open(to: Address, listener: StreamListener): TransportStream;
-  /** Closes everything. */
+  /** Closes the sockets and all streams. */
   close(): Promise<void>;
 }

@@ -1,5 +1,5 @@
 /**
- * The option `discovery` in each of its forms, as one provider.
+ * Converts each form of the option `discovery` into a provider.
  * @module
  */
 import { HearsayError, optionError, splitHostPort } from "../../core/kernel/index.ts";
@@ -11,15 +11,15 @@ import type { Discovery } from "../../core/kernel/index.ts";
  */
 export type DiscoveryOption = string | readonly string[] | Discovery["find"] | Discovery;
 
-/** Whether this names one node: a host, with or without a port. @internal */
+/** Whether the entry names a single node: a host, with or without a port. @internal */
 export function isHostPort(entry: unknown): entry is string {
-  // A DNS name has at most 253 characters; the rest is room for a port.
+  // A DNS name has at most 253 characters, and the rest of the limit allows for a port.
   const split = typeof entry === "string" && entry.length <= 300 ? splitHostPort(entry) : undefined;
   return split !== undefined && split.port !== 0 && !/[,;/]/u.test(split.host);
 }
 
 /**
- * @param option names it in errors
+ * @param option the name of the option in error messages
  * @throws HearsayError `ERR_OPTION`
  * @internal
  */
@@ -30,7 +30,8 @@ export function providerOf(given: DiscoveryOption, option = "discovery"): Discov
   if (typeof provider?.find === "function" && typeof provider.name === "string") {
     return provider as Discovery;
   }
-  // Only the type: it may be a pool or a connection string, with a password.
+  // Show only the type, because the value may be a pool or a connection string that contains a
+  // password.
   const expected = "a list, a function, or a provider with `name` and `find`";
   const message = `${option}: expected ${expected}, got a value of the type ${typeof given}`;
   throw new HearsayError("ERR_OPTION", message, { option, expected, received: typeof given });

@@ -89,23 +89,29 @@ export interface ResolvedWireOptions {
   readonly encryption:
     | {
         readonly keys: readonly Uint8Array[];
-        /** In place of keys, the newest first. */
+        /**
+         * The secrets from which the keys are derived, newest first. If they are set, `keys` is
+         * empty.
+         */
         readonly secrets?: readonly string[];
         readonly verifyIncoming: boolean;
         readonly verifyOutgoing: boolean;
         readonly version: PayloadVersion;
       }
     | undefined;
-  /** Whether the program has said `secret: false`. @internal */
+  /** Whether the program has set `secret: false`. @internal */
   readonly refusesSecret?: boolean;
   readonly requireHandshake: boolean;
   readonly label: LabelRule;
   readonly compression: boolean;
-  /** Whether this address may take part; `undefined` when all may. */
+  /** Whether an address is allowed. It is `undefined` if all addresses are allowed. */
   readonly allows: ((address: Address) => boolean) | undefined;
 }
 
-/** Options after their table has checked them. Those in `Defaulted` always have a value. */
+/**
+ * The options after their option table has validated them. The options in `Defaulted` always have a
+ * value.
+ */
 export type Filled<T, Defaulted extends keyof T> = {
   readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
@@ -125,7 +131,7 @@ export const ENCRYPTION_OPTIONS: OptionTable<Required<EncryptionOptions>> = opti
     keys: option.unchecked(KEYS, undefined as never),
     verifyIncoming: option.boolean(true),
     verifyOutgoing: option.boolean(true),
-    // memberlist's default, `ProtocolVersion2Compatible`.
+    // The default is the same as memberlist's: `ProtocolVersion2Compatible`.
     protocolVersion: option.integer(1, 5, 2),
   },
   {
@@ -139,7 +145,7 @@ export const ENCRYPTION_OPTIONS: OptionTable<Required<EncryptionOptions>> = opti
 );
 
 export const WIRE_OPTIONS: OptionTable<FilledWireOptions> = optionTable<FilledWireOptions>({
-  // `resolveWireOptions` checks the first three while it converts them.
+  // `resolveWireOptions` validates the first three options while it converts them.
   secret: option.unchecked("a string of at least 24 characters, or false", undefined),
   encryption: option.unchecked("an object with keys", undefined),
   label: option.unchecked("a string of 1 to 255 bytes", undefined),
@@ -195,10 +201,7 @@ function encryptionOf(options: FilledWireOptions): ResolvedWireOptions["encrypti
   };
 }
 
-/**
- * As `optionError`, but the received value is not shown, because it may be a key in the wrong
- * place.
- */
+/** Like `optionError`, but does not show the received value, because it may be a misplaced key. */
 function keysError(name: string, expected: string, value: unknown): HearsayError {
   const received = Array.isArray(value) ? `an array of ${value.length}` : typeof value;
   const message = `${name}: expected ${expected}, got ${received}`;

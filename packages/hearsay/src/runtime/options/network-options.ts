@@ -22,15 +22,18 @@ import type { Transport } from "../host/transport.ts";
 import type { TenantContext } from "./tenant-context.ts";
 import type { ResolvedWireOptions } from "./encryption-options.ts";
 
-/** Port of memberlist and Serf. */
+/** The default port of memberlist and Serf. */
 export const DEFAULT_PORT = 7946;
 
-/** Below the 10 seconds after which Docker kills a container. */
+/** This is less than the 10 seconds after which Docker kills a container. */
 export const DEFAULT_CLOSE_TIMEOUT_MS = 8000;
 
 type MakeTenants = (context: TenantContext) => readonly Tenant[];
 
-/** Rows of both nodes' option tables. `checkBind` and `checkAdvertise` check the addresses. */
+/**
+ * The rows that the option tables of both kinds of node share. `checkBind` and `checkAdvertise`
+ * validate the addresses.
+ */
 export const NETWORK_ROWS: {
   readonly bind: OptionRow<string>;
   readonly advertise: OptionRow<undefined>;
@@ -58,7 +61,7 @@ export interface CheckedNetworkOptions {
   readonly seeds: readonly string[];
   readonly discovery: Discovery | undefined;
   readonly cluster: string | undefined;
-  /** Envelopes of packets and streams, and allowed addresses. */
+  /** The settings for the envelopes of packets and streams, and the allowed addresses. */
   readonly wire: ResolvedWireOptions;
   readonly tcpOnly: boolean;
   readonly transport: Transport | undefined;
@@ -83,7 +86,10 @@ export function checkNodeName(name: unknown, maxBytes: number): string {
   return name;
 }
 
-/** A transport of the application's own may have hosts of other kinds. */
+/**
+ * The host must be an IP address only with the built-in transport (`isOurs`), because a custom
+ * transport may have other kinds of hosts.
+ */
 export function checkBind(bind: unknown, isOurs: boolean): CheckedNetworkOptions["bind"] {
   const split = typeof bind === "string" ? splitHostPort(bind) : undefined;
   if (split === undefined || (isOurs && parseIp(split.host) === undefined)) {
@@ -104,7 +110,10 @@ export function checkAdvertise(advertise: unknown): Address {
   throw optionError("advertise", expected, advertise);
 }
 
-/** Neither a wildcard, which stands for all of a machine, nor a group of hosts. */
+/**
+ * Whether the address is neither a wildcard, which stands for all addresses of a machine, nor a
+ * multicast or broadcast address.
+ */
 function isOneHost(ip: Uint8Array): boolean {
   const first = ip[0] as number;
   return ip.some((byte) => byte !== 0) && (ip.length === 4 ? first < 224 : first !== 0xff);
@@ -122,7 +131,8 @@ export function checkSeeds(seeds: readonly string[]): readonly string[] {
 }
 
 /**
- * The address to announce: the option `advertise` with its port filled in, or the bound address.
+ * Returns the address to advertise: the option `advertise` with its port filled in, or else an
+ * address derived from the bound address.
  */
 export function advertisedAddress(
   advertise: Address | undefined,

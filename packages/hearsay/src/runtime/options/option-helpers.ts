@@ -5,19 +5,26 @@
 import { option, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions, OptionRow } from "../../core/kernel/index.ts";
 
-/** Options after their table has resolved them: those without a default are `undefined`. @internal */
+/**
+ * The options after their option table has resolved them. An omitted option without a default is
+ * `undefined`.
+ * @internal
+ */
 export type Resolved<T, Defaulted extends keyof T = never> = {
   readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
 
-/** The row of the option `signal`. @internal */
+/** The option table row for `signal`. @internal */
 export const SIGNAL_OPTION: OptionRow<AbortOptions["signal"]> = option.rule(
   "an AbortSignal",
   (signal) => typeof (signal as AbortOptions["signal"])?.addEventListener === "function",
   undefined,
 );
 
-/** The last argument of a call. @throws HearsayError `ERR_OPTION` if it is not an object */
+/**
+ * Validates the options argument of a call.
+ * @throws HearsayError `ERR_OPTION` if it is not an object
+ */
 export function asObject<T>(options: T, expected = "an object"): T {
   if (typeof options === "object" && options !== null) return options;
   throw optionError("options", expected, options);

@@ -37,12 +37,12 @@ const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>([
   "none",
 ]);
 
-/** The quorum of a policy. A larger quorum is refused. */
+/** The value of `quorum` in a policy. A larger quorum is refused. */
 const MAX_QUORUM = 65_536;
 
 const EXPECTED_POLICY = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;
 
-/** The row of the option `policy`, which jobs, locks and maps also have. @internal */
+/** The option table row for `policy`, which rings, jobs, locks and maps share. @internal */
 export const POLICY_OPTION: OptionRow<RingPolicy | undefined> = option.parsed<
   RingPolicy | undefined
 >(EXPECTED_POLICY, (_, policy) => checkPolicy(policy as RingPolicy), undefined);

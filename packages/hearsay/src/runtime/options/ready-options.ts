@@ -1,5 +1,5 @@
 /**
- * The options of waiting for a replica's first copy.
+ * The options for waiting until a replica has its first copy of the data.
  * @module
  */
 import type { AbortOptions } from "../../core/kernel/index.ts";

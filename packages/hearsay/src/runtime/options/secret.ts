@@ -1,17 +1,18 @@
 /**
- * The option `secret`: one long text, or `new,old` while it changes. No error contains it.
+ * The option `secret`: one long string, or `new,old` during a rotation. No error ever contains the
+ * secret.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 
 /**
- * The shortest secret, in characters. An attacker who records one packet can guess it offline. 144
- * bits in random base64.
+ * The minimum length of a secret, in characters. It must be long because an attacker who records
+ * one packet can try guesses offline. 24 random base64 characters hold 144 bits.
  */
 const MIN_SECRET_LENGTH = 24;
 /**
- * Secrets in the option `secret`, separated by commas. A rotation needs two, and each further one
- * slows decryption.
+ * The number of comma-separated secrets in the option `secret`. More are refused with `ERR_KEY`. A
+ * rotation needs two, and each further secret slows down decryption.
  */
 const MAX_SECRETS = 4;
 
@@ -19,8 +20,9 @@ const MAX_SECRETS = 4;
 export const MAKE_SECRET = "Generate a secret with `openssl rand -base64 32`";
 
 /**
- * The secrets in a text, the newest first. A sentence that has a comma is one secret.
- * @param option names the text in errors
+ * Returns the secrets in a string, newest first. A passphrase that contains a comma counts as one
+ * secret.
+ * @param option the name of the option in error messages
  * @throws HearsayError `ERR_KEY`
  * @internal
  */
@@ -30,7 +32,8 @@ export function secretsIn(text: unknown, option = "secret"): string[] {
   const parts = whole.split(",").map((part) => part.trim());
   const short = parts.find((part) => part.length < MIN_SECRET_LENGTH);
   if (short === undefined && parts.length <= MAX_SECRETS) {
-    // A part of the comment would be a secret of its own, which admits anyone who has read the comment.
+    // Refuse a `#` comment line that contains a comma. Part of the comment would become a separate
+    // secret, which would admit anyone who has read the comment.
     if (whole.includes("\n") && /^\s*#.*,/mu.test(whole)) {
       throw secretError(option, "a comment line with a comma, which must be removed");
     }

@@ -1,5 +1,5 @@
 /**
- * What the tenants of a node are made with.
+ * The context with which a node's tenants (its protocols) are created.
  * @module
  */
 import type { Address, Instant, PeerSampler, Peers } from "../../core/kernel/index.ts";
@@ -14,8 +14,8 @@ export interface TenantContext {
   /** The node's start time, in seconds since 1970. */
   readonly epoch: number;
   /**
-   * The monotonic time at the start in milliseconds, on the same clock as all inputs. It differs
-   * from run to run, so measure from this value, not from 0.
+   * The monotonic time at which the node started, in milliseconds, on the same clock as all inputs.
+   * It differs at each start, so measure from this value, not from 0.
    */
   readonly now: Instant;
   /**

@@ -1,5 +1,6 @@
 /**
- * Carries the caller's trace to the handler of a request or the subscribers of a topic, by the program's own OpenTelemetry.
+ * Propagates the caller's trace context to the handler of a request or the subscribers of a topic,
+ * using the program's own OpenTelemetry API.
  * @see https://opentelemetry.io/docs/specs/otel/context/api-propagators/
  * @module
  */
@@ -27,7 +28,10 @@ export function checkTracing(tracing: Tracing | undefined): Tracing | undefined 
   );
 }
 
-/** The headers of the active trace as JSON; only `traceparent` if all are too long. */
+/**
+ * Returns the headers of the active trace as JSON. If they are too long together, only
+ * `traceparent` is included.
+ */
 export function activeTrace({ context, propagation }: Tracing): string | undefined {
   const headers: Record<string, string> = {};
   propagation.inject(context.active() as never, headers);

@@ -1,5 +1,6 @@
 /**
- * The real timers and clocks as the adapters import them. Published declarations must compile without the types of Node.js.
+ * The real timers and clocks, for the adapters to import. They have their own type here, because
+ * published declarations must compile without the Node.js types.
  * @module
  */
 import { realTime } from "./real-time.ts";

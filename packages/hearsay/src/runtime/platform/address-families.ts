@@ -1,6 +1,7 @@
 /**
- * Omits the addresses of a name with both IP families at which a node can find no peer. A starting
- * node would otherwise wait for them, as it does for any instance that may be running.
+ * For a name with both IPv4 and IPv6 addresses, omits the addresses at which a node cannot find a
+ * peer. A starting node would otherwise wait for them, as it does for any instance that may be
+ * running.
  * @see docs/internals/discovery.md#names-with-both-ip-families
  * @module
  */
@@ -12,7 +13,10 @@ import { ownHosts } from "./networks.ts";
 import { familyOf, isDualStack } from "./socket-address.ts";
 import { systemCode } from "./socket-error.ts";
 
-/** fe80::/10. A connection to such an address needs a zone, which a node's addresses lack. */
+/**
+ * Matches fe80::/10. A connection to such an address needs a zone ID, which a node's addresses do
+ * not have.
+ */
 const LINK_LOCAL = /^fe[89ab][\da-f]:/iu;
 
 /**
@@ -30,8 +34,9 @@ export function withoutUnusableIpv6(ips: readonly string[]): string[] {
 }
 
 /**
- * If a name leads to a node that listens on one family, omits this host's addresses of the other
- * family. An address stays unless it refuses a connection, because another node may listen there.
+ * If a name resolves to this node, and the node listens on only one IP family, omits this host's
+ * addresses of the other family. An address is omitted only if it refuses a connection, because
+ * another node may listen there.
  * @param addresses all addresses of one name
  * @param bound where the node listens, which may be a wildcard
  */

@@ -1,5 +1,5 @@
 /**
- * The address to announce if a socket listens on all addresses of a machine.
+ * Chooses the address to advertise if a socket listens on all addresses of a machine.
  * @module
  */
 import os from "node:os";
@@ -12,18 +12,21 @@ import { essential } from "./essentials.ts";
 import { visibleInterfaces } from "./probes.ts";
 import type { Interfaces } from "./probes.ts";
 
-/** The chosen address, and the candidates. */
+/** The chosen address, and the other candidates. */
 export interface AdvertisedAddress {
   readonly address: Address;
-  /** Other addresses of the machine that might have been meant. */
+  /** The machine's other addresses that could be advertised instead. */
   readonly others: readonly Address[];
 }
 
-/** Networks inside of a machine, for its containers and virtual machines: each machine may have the same address there. */
+/**
+ * The interfaces of a machine's internal networks for containers and virtual machines. Different
+ * machines may have the same address on such a network.
+ */
 const VIRTUAL_INTERFACES =
   /^(?:docker|br-|virbr|veth|lxc|lxd|podman|cni|flannel|cali|cilium|weave|kube|nodelocaldns|vmnet|vboxnet|vEthernet \((?:WSL|Default Switch|nat))/u;
 
-/** An address of this machine that others may reach. */
+/** An address of this machine that other machines may be able to reach. */
 export interface RankedAddress {
   readonly address: Address;
   readonly interfaceName: string;
@@ -33,16 +36,20 @@ export interface RankedAddress {
 }
 
 /**
- * Chooses the address to announce for a socket bound to `bound`: that address itself, unless it is
- * a wildcard (`0.0.0.0`, `::`). Then, of the same family:
+ * Chooses the address to advertise for a socket that is bound to `bound`. The result is `bound`
+ * itself, unless that is a wildcard (`0.0.0.0`, `::`). For a wildcard, it is an address of the same
+ * family, in this order of preference:
  *
- *     1  private, on the interface of the default route        4  public, on any other
- *     2  private, on any other                                 5  on a bridge for containers or virtual machines
- *     3  public, on the interface of the default route         6  loopback: only this machine can reach it
+ *     1  a private address on the interface of the default route
+ *     2  a private address on any other interface
+ *     3  a public address on the interface of the default route
+ *     4  a public address on any other interface
+ *     5  an address on a bridge for containers or virtual machines
+ *     6  the loopback address, which only this machine can reach
  *
- * Link-local addresses do not count. memberlist only uses private addresses.
+ * Link-local addresses are ignored. memberlist uses only private addresses.
  *
- * Gotchas: behind address translation none of them is right: give the address yourself there.
+ * Behind NAT, none of these addresses is correct, so you must set the address yourself.
  */
 export function chooseAddress(
   bound: Address,
@@ -62,7 +69,7 @@ export function chooseAddress(
   return { address: first?.address ?? loopback, others: others.map(({ address }) => address) };
 }
 
-/** The machine's addresses of one family, in the order of `chooseAddress`. */
+/** Returns the machine's addresses of one family, in `chooseAddress`'s order of preference. */
 export function rankedAddresses(
   family: Family,
   port: number,
@@ -86,7 +93,7 @@ export function rankedAddresses(
 }
 
 /**
- * The address alone: see `chooseAddress`.
+ * Like `chooseAddress`, but returns only the chosen address.
  * @throws HearsayError `ERR_PLATFORM` for a wildcard, if the system refuses to list its interfaces
  */
 export function advertisableAddress(
@@ -100,7 +107,10 @@ function isWildcard(address: Address): boolean {
   return addressBytes(address).every((byte) => byte === 0);
 }
 
-/** A fallback to loopback would silently hide the node from other machines. */
+/**
+ * Throws if the interfaces cannot be listed, because falling back to loopback would silently hide
+ * the node from other machines.
+ */
 function requiredInterfaces(): Interfaces {
   return essential(
     "to choose its address, the node needs the list of network interfaces",
@@ -109,7 +119,10 @@ function requiredInterfaces(): Interfaces {
   );
 }
 
-/** RFC 1918, 6598 (shared), 4193 (unique local) are private; 3927 and fe80::/10 are link-local. */
+/**
+ * The ranges of RFC 1918, RFC 6598 (shared) and RFC 4193 (unique local) are private. The range of
+ * RFC 3927 and fe80::/10 are link-local.
+ */
 function scopeOf(ip: Uint8Array): "private" | "public" | "link" {
   const [a = 0, b = 0] = ip;
   if (ip.length === 16) {

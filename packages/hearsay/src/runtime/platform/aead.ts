@@ -1,5 +1,5 @@
 /**
- * AES-GCM and nonces by `node:crypto`.
+ * AES-GCM and nonces, implemented with `node:crypto`.
  * @module
  */
 import crypto from "node:crypto";
@@ -7,7 +7,7 @@ import type { CipherGCMTypes, KeyObject } from "node:crypto";
 import { NONCE_BYTES, TAG_BYTES } from "../../core/codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../../core/codec/index.ts";
 
-/** 64 bits of the hash distinguish the keys of a keyring. */
+/** 64 bits of the hash are enough to distinguish the keys of a keyring. */
 const FINGERPRINT_DIGITS = 16;
 
 export const nodeAead: Aead = { importKey: (bytes) => new AesGcmKey(bytes) };
@@ -31,7 +31,8 @@ class AesGcmKey implements AeadKey {
     const nonce = buffer.subarray(start - NONCE_BYTES, start);
     const cipher = crypto.createCipheriv(this.#algorithm, this.#key, nonce);
     if (aad.length > 0) cipher.setAAD(aad);
-    // Node has no way to encrypt in place. For GCM `update` returns everything, `final` nothing.
+    // Node.js cannot encrypt in place. With GCM, `update` returns all of the ciphertext, and
+    // `final` returns nothing.
     buffer.set(cipher.update(buffer.subarray(start, end)), start);
     cipher.final();
     buffer.set(cipher.getAuthTag(), end);
@@ -54,12 +55,15 @@ class AesGcmKey implements AeadKey {
 }
 
 /**
- * Nonces that count up from a random 96-bit start. Two processes repeat a nonce only if their ranges
- * overlap. The name dates from 0.3, which drew each nonce from a pool of random bytes.
+ * Nonces that count up from a random 96-bit start. Two processes repeat a nonce only if their
+ * ranges overlap. The name dates from 0.3, which drew each nonce from a pool of random bytes.
  * @see docs/internals/encryption.md
  */
 export class PooledNonces implements NonceSource {
-  /** Drawn at the first use, so that a start-up snapshot of the process does not contain it. */
+  /**
+   * The start is chosen on first use, so that a start-up snapshot of the process does not contain
+   * it.
+   */
   #next: Uint8Array | undefined;
 
   write(target: Uint8Array, at: number): void {

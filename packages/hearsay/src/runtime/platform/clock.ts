@@ -1,5 +1,6 @@
 /**
- * Node's clock: monotonic time, one-shot timers, and a way to read waiting packets first.
+ * The clock for Node.js: monotonic time, one-shot timers, and a way to read waiting packets before
+ * a callback runs.
  * @module
  */
 import type { Instant } from "../../core/kernel/index.ts";
@@ -8,27 +9,35 @@ import { ProcessHandles } from "./process-handles.ts";
 import { realTime } from "./real-time.ts";
 import { inLoadContext } from "./load-context.ts";
 
-/** Longest delay of `setTimeout`, which treats a longer one as 1 ms. */
+/** The longest delay that `setTimeout` supports. It treats a longer delay as 1 ms. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
- * Turns of the loop that `afterIo` waits at most. libuv reads 32 datagrams of a socket in one turn, so 16
- * deliver the first 512 that wait; an idle turn costs a few microseconds.
+ * The maximum number of event-loop iterations that `afterIo` waits. libuv reads 32 datagrams from a
+ * socket per iteration, so 16 iterations deliver the first 512 waiting datagrams. An idle iteration
+ * costs a few microseconds.
  */
 export const IO_TURNS = 16;
 
-/** Datagrams that libuv reads in one turn. A turn with fewer has emptied the socket. */
+/**
+ * The number of datagrams that libuv reads in one event-loop iteration. An iteration that reads
+ * fewer has emptied the socket.
+ */
 const TURN_DATAGRAMS = 32;
 
 /**
- * After so many such turns, no datagram waits. One is too few: it may not have polled the sockets.
+ * After this many consecutive iterations with fewer than `TURN_DATAGRAMS`, no datagram is waiting.
+ * One iteration is not enough, because it may not have polled the sockets.
  */
 const QUIET_TURNS = 2;
 
 /**
- * The clock's timers keep the process alive. `afterIo` relies on the order of libuv's phases: timers, then poll (sockets), then check
- * (immediates). A timer that is late because the loop was blocked runs before the packets that came
- * meanwhile; an immediate that it sets runs after one poll, and that poll does not block.
+ * The clock for Node.js. Its timers keep the process alive.
+ *
+ * `afterIo` relies on the order of libuv's phases: timers, then poll (sockets), then check
+ * (immediates). A timer that is late because the loop was blocked runs before the packets that
+ * arrived in the meantime. An immediate that the timer sets runs after one poll phase, which does
+ * not block.
  */
 export class NodeClock implements Clock {
   /** @internal */

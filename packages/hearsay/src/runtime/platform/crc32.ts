@@ -8,7 +8,10 @@ import type { Crc32 } from "../../core/codec/index.ts";
 
 let fastest: Crc32 | undefined;
 
-/** IEEE CRC-32, unsigned. Before Node 20.15, the codec's table does it. */
+/**
+ * Computes the unsigned IEEE CRC-32. Before Node.js 20.15, it falls back to the codec's
+ * table-driven implementation.
+ */
 export const nativeCrc32: Crc32 = (bytes) => {
   fastest ??= zlib.crc32 ?? crc32;
   return fastest(bytes);

@@ -1,5 +1,5 @@
 /**
- * The one place where randomness comes from the machine.
+ * The one place where a random number generator is seeded from the operating system.
  * @module
  */
 import crypto from "node:crypto";

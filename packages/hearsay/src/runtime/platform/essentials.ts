@@ -1,5 +1,5 @@
 /**
- * Turns the lack of something that a node cannot work without into an error with a remedy.
+ * Throws an error with a remedy if the platform lacks a feature that a node requires.
  * @module
  */
 import { describeThrown, HearsayError } from "../../core/kernel/index.ts";

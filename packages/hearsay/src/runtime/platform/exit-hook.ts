@@ -1,12 +1,17 @@
 /**
- * Runs code as the last act of a process that exits by `process.exit()` or an uncaught exception.
+ * Runs code at the very end of a process that exits through `process.exit()` or an uncaught
+ * exception.
  *
- * The program's own listeners of `exit` may still do work that a lock protects, so this listener
- * stays behind them. If it cannot, it does nothing, and the other nodes need other evidence.
+ * The program's own `exit` listeners may still do work that a lock protects, so this listener keeps
+ * itself last. If it is not last, it does nothing, and the other nodes must detect the exit in
+ * another way.
  * @module
  */
 
-/** Marks the listeners of all copies of this library, which would otherwise overtake each other for ever. */
+/**
+ * Marks the listeners of all copies of this library. Without the marker, the copies would keep
+ * moving their listeners behind each other forever.
+ */
 const IS_LAST = Symbol.for("hearsay.exitHook");
 
 const hooks = new Set<() => void>();
@@ -20,7 +25,7 @@ const onExit = /* @__PURE__ */ Object.assign(
   { [IS_LAST]: true },
 );
 
-/** Calls `hook` at the exit, until the returned function is called. */
+/** Calls `hook` when the process exits, unless the returned function has been called. */
 export function beforeProcessExit(hook: () => void): () => void {
   if (hooks.size === 0) process.on("exit", onExit).on("newListener", onNewListener);
   hooks.add(hook);
@@ -30,7 +35,10 @@ export function beforeProcessExit(hook: () => void): () => void {
   };
 }
 
-/** Node.js emits this before it adds the listener. */
+/**
+ * Moves our listener to the end on the next tick, because Node.js emits `newListener` before it
+ * adds the new listener.
+ */
 function onNewListener(event: string | symbol, listener: object): void {
   if (event !== "exit" || isMarked(listener)) return;
   process.nextTick(() => {

@@ -9,8 +9,9 @@ const MIB = 1 << 20;
 const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/gu;
 
 /**
- * The limit of the old generation, in bytes. V8 reports it only together with the young one, which has up to 192 MiB even where a
- * flag makes the old one small.
+ * Returns the limit of the old generation, in bytes. V8 reports only the sum of the old and the
+ * young generation, and the young generation takes up to 192 MiB even if a flag makes the old
+ * generation small.
  */
 export function heapBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;

@@ -1,9 +1,10 @@
 /**
- * What the kernel knows for certain about this process and about others.
+ * What the kernel knows for certain about this process and about other processes.
  *
  * A process is described as `SCOPE.PID.START`. The scope is a hash of everything that gives a
- * process id its meaning, and a process is judged only by another with the same scope. A node
- * in a worker thread appends `.TID`, because `worker.terminate()` stops the node without a notice.
+ * process id its meaning, and a process can only check another process with the same scope. A node
+ * in a worker thread appends `.TID`, because `worker.terminate()` stops the node without any
+ * notice.
  * @see proc(5), pid_namespaces(7), time_namespaces(7); docs/protocols/exits.md
  * @module
  */
@@ -22,7 +23,7 @@ interface ProcessStat {
   readonly pid: number;
   readonly state: string;
   readonly threads: number;
-  /** Clock ticks from the boot to the start of the process. */
+  /** The number of clock ticks from the system boot to the start of the process. */
   readonly start: string;
 }
 
@@ -54,14 +55,16 @@ export function hostProcess(address: Address, bound: Address | undefined): HostP
 }
 
 /**
- * Whether a process of this PID namespace has certainly exited.
- * @param start its start time, which tells it from a later process with the same id
+ * Whether a process in this PID namespace has certainly exited.
+ * @param start the start time of the process, which distinguishes it from a later process with the
+ * same id
  */
 export function hasExited(pid: number, start = ""): boolean {
   try {
     process.kill(pid, 0);
   } catch (error) {
-    // With `EPERM`, the process exists. Unlike a missing file in /proc, `ESRCH` does not depend on `hidepid`.
+    // With `EPERM`, the process exists. Unlike a missing file in /proc, `ESRCH` does not depend on
+    // `hidepid`.
     if (systemCode(error) === "ESRCH") return true;
   }
   const stat = statOf(pid);
@@ -71,7 +74,10 @@ export function hasExited(pid: number, start = ""): boolean {
   return isZombie || (start !== "" && start !== stat.start);
 }
 
-/** The kernel's id of this thread; `undefined` in the main thread, or if /proc does not show it. */
+/**
+ * Returns the kernel's id of this thread, or `undefined` in the main thread or if /proc does not
+ * show it.
+ */
 function workerThreadId(): string | undefined {
   const path = probe(() => fs.readlinkSync("/proc/thread-self")) ?? "";
   const [, pid, thread] = /^(\d+)\/task\/(\d+)$/u.exec(path) ?? [];
@@ -89,27 +95,38 @@ function hasThreadExited(pid: number, thread: string): boolean {
   }
 }
 
-/** Empty if the system has no such namespaces, or hides them. */
+/**
+ * Returns the id of this process's namespace, or an empty string if the system has no such
+ * namespaces or hides them.
+ */
 export function namespaceOf(kind: "net" | "pid" | "time"): string {
   return probe(() => fs.readlinkSync(`/proc/self/ns/${kind}`)) ?? "";
 }
 
-/** Identifies the running kernel, or is `undefined` if nothing does. */
+/**
+ * Returns a string that identifies the running kernel, or `undefined` if it cannot be identified.
+ */
 function machineOf(address: Address): string | undefined {
   const isLocal = isLoopback(address);
   if (process.platform === "linux") {
     const boot = probe(() => fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8"));
-    // Virtual machines that are cloned from a memory snapshot share the boot id, but not their address.
+    // Virtual machines that are cloned from a memory snapshot share the boot id, but not their
+    // address.
     return boot ? `${boot} ${isLocal ? "loopback" : addressHost(address)}` : undefined;
   }
-  // Other systems have jails or zones, which hide running processes.
+  // Only macOS and Windows are trusted here, because other systems have jails or zones, which hide
+  // running processes.
   if (!isLocal || (process.platform !== "darwin" && process.platform !== "win32")) return undefined;
-  // A tunnel can join the loopback addresses of two machines with the same name.
+  // The host name alone is not enough, because a tunnel can connect the loopback addresses of two
+  // machines with the same name.
   const home = probe(() => fs.statSync(os.homedir()));
   return home && [visibleHostname(), home.ino, home.birthtimeMs].join(" ");
 }
 
-/** `undefined` also if /proc shows another PID namespace, where the id means another process. */
+/**
+ * Also returns `undefined` if /proc shows another PID namespace, in which the id refers to a
+ * different process.
+ */
 function statOf(pid: number): ProcessStat | undefined {
   if (process.platform !== "linux" || readStat("self")?.pid !== process.pid) return undefined;
   return readStat(`${pid}`);

@@ -1,5 +1,5 @@
 /**
- * A transport with a second choice for when its address is in use.
+ * A transport that falls back to a second transport if its address is in use.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";

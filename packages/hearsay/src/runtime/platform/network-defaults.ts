@@ -1,5 +1,5 @@
 /**
- * The defaults of every node that depend on the machine's network.
+ * The option defaults that depend on the machine's network. They apply to every kind of node.
  * @module
  */
 import { resolveCompositionConfig } from "../../core/composition/index.ts";
@@ -19,7 +19,10 @@ interface NetworkOptions {
   readonly seeds?: unknown;
 }
 
-/** Leaves wrong options as they are, for their own checks. */
+/**
+ * Fills in `bind` and the packet size. Invalid options are left unchanged, so that their own checks
+ * report them.
+ */
 export function withNetworkDefaults<Options extends NetworkOptions>(
   options: Options,
 ): Options & Pick<NetworkOptions, "bind" | "composition"> {
@@ -32,7 +35,10 @@ export function withNetworkDefaults<Options extends NetworkOptions>(
   return { ...options, bind, ...(!isDefault && { composition: { ...composition, packetBytes } }) };
 }
 
-/** A node with discovery listens on both families, because the list may have either. */
+/**
+ * Returns `bind` and `advertise` for a node with discovery. Such a node listens on both IP
+ * families, because the provider may list addresses of either.
+ */
 export function addressesOf(
   { bind, advertise, transport }: NetworkOptions,
   { ip, prefersIpv6 }: { readonly ip?: string | undefined; readonly prefersIpv6?: boolean } = {},
@@ -45,7 +51,7 @@ export function addressesOf(
   return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
 }
 
-/** A program that has not asked for IPv6 listens on it only if it could not work otherwise. */
+/** A program that has not asked for IPv6 listens on IPv6 only if it could not work otherwise. */
 function needsIpv6({ seeds, advertise }: NetworkOptions): boolean {
   if (advertise !== undefined) return ipOf(advertise)?.length === 16;
   const ips = Array.isArray(seeds) ? seeds.map(ipOf) : [];

@@ -16,8 +16,9 @@ import type { Family } from "./socket-address.ts";
 import { isVisible, visibleHostname, visibleInterfaces } from "./probes.ts";
 
 /**
- * `undefined` if a node that binds `host` has no choice.
- * @param guess the address that the node would advertise without evidence
+ * Returns the networks of this machine, or `undefined` if a node that binds `host` has no choice of
+ * address.
+ * @param guess the address that the node would advertise without further information
  */
 export function hostNetworks(host: string, guess: Address | undefined): HostNetworks | undefined {
   const ip = parseIp(host);
@@ -51,8 +52,9 @@ export function ownHosts(): string[] | undefined {
 }
 
 /**
- * Docker maps the host name to a container's addresses in its own networks, but not to those in Swarm's
- * `ingress` and `docker_gwbridge`, which block traffic between tasks.
+ * Returns the candidates that `/etc/hosts` lists for the host name. Docker maps the host name to a
+ * container's addresses in its own networks, but not to its addresses in Swarm's `ingress` and
+ * `docker_gwbridge` networks, which block traffic between tasks.
  * @see moby, libnetwork/endpoint.go, `doUpdateHostsFile`
  */
 function namedAfterHost(candidates: readonly RankedAddress[]): RankedAddress[] {
@@ -77,7 +79,7 @@ function sourceFor(peer: Address): Promise<Address | undefined> {
   return new Promise<Address | undefined>((resolve) => {
     socket.on("error", () => resolve(undefined));
     socket.on("connect", () => resolve(toAddress(socket.address().address, 0)));
-    // Without `exclusive`, a worker of `node:cluster` would share a socket of its primary.
+    // Without `exclusive`, a `node:cluster` worker would share a socket of its primary process.
     socket.bind({ port: 0, exclusive: true }, () => {
       socket.connect(addressPort(peer), addressHost(peer));
     });

@@ -1,5 +1,5 @@
 /**
- * The primitives of the handshake, by `node:crypto`.
+ * The primitives of the Noise handshake, implemented with `node:crypto`.
  * @module
  */
 import crypto from "node:crypto";
@@ -15,7 +15,9 @@ export const nodeNoise: NoisePrimitives = {
   cipher: (key) => new AesGcm(key),
 };
 
-/** The primitives of one node, which checks them when it starts. */
+/**
+ * Returns the primitives for one node, which checks at start-up that the platform supports them.
+ */
 export function checkedNoise(): NoisePrimitives {
   let isSupported = false;
   return {
@@ -27,7 +29,9 @@ export function checkedNoise(): NoisePrimitives {
   };
 }
 
-/** OpenSSL can list an algorithm that its active provider refuses, so only a run is proof. */
+/**
+ * Runs each algorithm once, because OpenSSL can list an algorithm that its active provider refuses.
+ */
 function runAlgorithms(): void {
   const secret = withAlgorithm("X25519", () => {
     const pair = keyPair();
@@ -42,10 +46,14 @@ function runAlgorithms(): void {
   );
 }
 
-/** Node's types know no pair of which only one key is encoded. */
+/** The Node.js types have no overload for a key pair in which only one key is encoded. */
 type Generate = (type: string, options: object) => { publicKey: JsonWebKey; privateKey: KeyObject };
 
-/** OpenSSL 3 reads JWK many times as fast as DER. Exporting a generated key later can deadlock with the garbage collector. */
+/**
+ * The public key is encoded as JWK, which OpenSSL 3 reads many times faster than DER. It is encoded
+ * during generation, because exporting a generated key later can deadlock with the garbage
+ * collector.
+ */
 function keyPair(): NoiseKeyPair {
   const generate = crypto.generateKeyPairSync as unknown as Generate;
   const { publicKey, privateKey } = generate("x25519", { publicKeyEncoding: { format: "jwk" } });
@@ -61,7 +69,7 @@ export function keyPairOf(privateKey: KeyObject, publicKey: Uint8Array): NoiseKe
       try {
         return diffieHellman({ privateKey, publicKey: createPublicKey({ key, format: "jwk" }) });
       } catch {
-        // A point of low order, whose result would be zero.
+        // The peer's key is a low-order point, for which the result would be zero.
         return undefined;
       }
     },
@@ -69,7 +77,7 @@ export function keyPairOf(privateKey: KeyObject, publicKey: Uint8Array): NoiseKe
 }
 
 const TWO_32 = 0x1_0000_0000;
-/** Each call of OpenSSL copies it. */
+/** One buffer can be shared, because OpenSSL copies the nonce on each call. */
 const nonce = /* @__PURE__ */ Buffer.alloc(NONCE_BYTES);
 
 function nonceOf(count: number): Buffer {
@@ -105,7 +113,7 @@ class AesGcm implements NoiseCipher {
       // `final` throws only for a wrong tag.
       return undefined;
     }
-    // Parts of a plain array cost less than those of a `Buffer`.
+    // Subarrays of a plain `Uint8Array` are cheaper to create than those of a `Buffer`.
     return new Uint8Array(plain.buffer, plain.byteOffset, plain.length);
   }
 }

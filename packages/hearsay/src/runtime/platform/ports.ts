@@ -1,5 +1,5 @@
 /**
- * What a node takes from this machine.
+ * The services of this machine that a node uses.
  * @module
  */
 import type { Ports } from "../host/clock.ts";
@@ -23,7 +23,7 @@ import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { warnOfUnencrypted } from "./unencrypted.ts";
 import { nativeUtf8 } from "./utf8.ts";
 
-/** The ports that both kinds of node use on Node.js. */
+/** Returns the platform services (`Ports`) that both kinds of node use on Node.js. */
 export function socketPorts(): Ports {
   useNativeUtf8(nativeUtf8());
   const clock = new NodeClock();

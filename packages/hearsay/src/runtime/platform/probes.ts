@@ -1,12 +1,15 @@
 /**
- * Questions about the machine that a sandbox may refuse, such as the permission model of Node.js or a
- * seccomp filter. A refusal must not stop a node that can work without the answer.
+ * Queries about the machine that a sandbox, such as the Node.js permission model or a seccomp
+ * filter, may refuse. A refusal must not stop a node that can work without the information.
  * @module
  */
 import fs from "node:fs";
 import os from "node:os";
 
-/** The used fields of `os.networkInterfaces()`. Programs without `@types/node` lack Node's own type. */
+/**
+ * The fields of `os.networkInterfaces()` that hearsay uses. They are declared here because programs
+ * without `@types/node` lack the Node.js type.
+ */
 export type Interfaces = Readonly<
   Record<string, readonly { readonly address: string; readonly internal: boolean }[] | undefined>
 >;
@@ -20,7 +23,7 @@ export function probe<T>(read: () => T): T | undefined {
   }
 }
 
-/** Whether the path exists, and this process may know that. */
+/** Whether the path exists and this process is allowed to see it. */
 export function isVisible(path: string): boolean {
   return probe(() => fs.existsSync(path)) ?? false;
 }

@@ -35,7 +35,8 @@ export class ProcessHandles {
     this.#isReferenced = false;
     for (const handle of this.#referenced) handle.unref();
     this.#referenced.clear();
-    // Switching one timer for each call is cheaper than switching all sockets.
+    // A single timer keeps the process alive when needed, because calling `ref` and `unref` on it
+    // for each call is cheaper than doing so on all sockets.
     const anchor = realTime.setInterval(noop, HOUR_MS);
     process.once("beforeExit", onIdle);
     return {

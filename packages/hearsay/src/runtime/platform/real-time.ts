@@ -1,6 +1,6 @@
 /**
- * The timers and clocks as they were when the library was loaded. A node talks to real peers, so the fake timers of a test must
- * neither stop it nor discard its timers.
+ * The timers and clocks as they were when the library was loaded. A node talks to real peers, so
+ * the fake timers of a test must neither stop it nor discard its timers.
  * @module
  */
 import timers from "node:timers";
@@ -10,9 +10,9 @@ interface RealTime extends Pick<
   "setTimeout" | "clearTimeout" | "setInterval" | "clearInterval" | "setImmediate"
 > {
   nextTick(callback: () => void): void;
-  /** `performance.now()` */
+  /** The original `performance.now()`. */
   now(): number;
-  /** `Date.now()` */
+  /** The original `Date.now()`. */
   wallMs(): number;
 }
 

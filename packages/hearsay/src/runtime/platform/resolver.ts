@@ -1,8 +1,8 @@
 /**
- * Seeds to addresses, by the system's resolver.
+ * Resolves seeds to addresses with the system's resolver.
  *
- *     10.0.0.1  10.0.0.1:7946  [fd00::1]:7946  fd00::1      as they are
- *     node1.example  node1.example:7946                      every address of the name
+ *     10.0.0.1  10.0.0.1:7946  [fd00::1]:7946  fd00::1      used without a lookup
+ *     node1.example  node1.example:7946                     resolved to every address of the name
  * @module
  */
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../../core/kernel/index.ts";
@@ -28,7 +28,7 @@ const systemLookup: Lookup = async (name, signal) => {
 export class DnsResolver implements Resolver {
   readonly #lookup: Lookup;
 
-  /** @param ask resolves names; the system unless given */
+  /** @param ask the function that resolves names; by default the system's resolver */
   constructor(ask: Lookup = systemLookup) {
     this.#lookup = ask;
   }
@@ -54,7 +54,8 @@ export class DnsResolver implements Resolver {
     const found = await this.#ask(seed, split.host, signal);
     const addresses = new Set<Address>();
     for (const { address } of found) {
-      // Link-local answers with a zone are of no use to the others and fail to parse.
+      // A link-local address with a zone ID fails to parse and is skipped. It would be useless to
+      // other nodes.
       const bytes = parseIp(address);
       if (bytes !== undefined) addresses.add(formatAddress(bytes, port) as Address);
     }

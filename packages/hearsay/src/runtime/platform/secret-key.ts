@@ -1,5 +1,5 @@
 /**
- * The key that a secret stands for. All versions of hearsay must derive the same.
+ * Derives the encryption key from a secret. All versions of hearsay must derive the same key.
  * @see RFC 5869; docs/internals/encryption.md
  * @module
  */

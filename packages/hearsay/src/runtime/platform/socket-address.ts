@@ -1,10 +1,10 @@
 /**
- * Between addresses as text and addresses as sockets take them.
+ * Converts between hearsay's address strings and the hosts and ports that sockets use.
  *
- * Zone ids ("fe80::1%eth0") have no place on the wire and no meaning on another machine: they are
- * removed from addresses that the system reports, and refused in bound ones. So packets from
- * link-local IPv6 addresses arrive but cannot be answered; a cluster needs unique-local or global
- * ones.
+ * Zone IDs ("fe80::1%eth0") cannot be sent on the wire, and mean nothing on another machine. They
+ * are removed from addresses that the system reports, and refused in bind addresses. Packets from
+ * link-local IPv6 addresses therefore arrive but cannot be answered, so a cluster needs
+ * unique-local or global addresses.
  * @module
  */
 import { addressHost, formatAddress, parseIp } from "../../core/kernel/index.ts";
@@ -17,7 +17,10 @@ export function familyOf(address: Address): Family {
   return address.charCodeAt(0) === 0x5b ? 6 : 4;
 }
 
-/** Canonical address of what the system calls `host` and `port`; `undefined` if it is no IP. */
+/**
+ * Returns the canonical address for a `host` and `port` that the system has reported, or
+ * `undefined` if the host is not an IP address.
+ */
 export function toAddress(host: string, port: number): Address | undefined {
   const last = host.length - 1;
   const slot = (port + host.charCodeAt(last) + 10 * host.charCodeAt(last - 1)) & (SOURCE_SLOTS - 1);
@@ -34,9 +37,12 @@ interface Source {
   readonly address: Address | undefined;
 }
 
-/** A power of two. */
+/** This must be a power of two. */
 const SOURCE_SLOTS = 256;
-/** Each source is looked up in the peer table, which must flatten and hash a new string first. */
+/**
+ * A cache of recent source addresses. Each source is looked up in the peer table, which would have
+ * to flatten and hash a newly built string every time.
+ */
 const recentSources = Array.from<Source | undefined>({ length: SOURCE_SLOTS });
 
 function formatSource(host: string, port: number): Address | undefined {
@@ -47,11 +53,11 @@ function formatSource(host: string, port: number): Address | undefined {
 }
 
 /**
- * Peers whose IPv6 text is remembered; parsing it for each datagram costs half as much as its
- * receipt. More than a usual cluster has.
+ * The number of IPv6 hosts whose canonical form is cached, which is more than a typical cluster
+ * has. Parsing the host for each datagram would cost half as much as receiving the datagram.
  */
 const CACHED_HOSTS = 4_096;
-/** From the system's text to ours, brackets included. */
+/** Maps the system's spelling of an IPv6 host to the canonical spelling, including the brackets. */
 const canonicalHosts = new Map<string, string>();
 
 function learnHost(host: string): string | undefined {
@@ -65,18 +71,25 @@ function learnHost(host: string): string | undefined {
   return canonical;
 }
 
-/** The host of `to` as a socket of this family takes it, or `undefined` if it cannot. */
+/**
+ * Returns the host of `to` in the form that a socket of this family accepts, or `undefined` if the
+ * socket cannot reach it.
+ */
 export function socketHost(to: Address, family: Family, isDual = false): string | undefined {
   if (familyOf(to) === family) return addressHost(to);
   return isDual ? `::ffff:${addressHost(to)}` : undefined;
 }
 
-/** Binding these before a connect would change nothing, but would take a local port for each connection. */
+/**
+ * Binding to one of these addresses before connecting would not change the source address, but
+ * would reserve a local port for each connection.
+ */
 const DEFAULT_SOURCES: ReadonlySet<string> = new Set(["0.0.0.0", "::", "127.0.0.1", "::1"]);
 
 /**
- * The source address of a connection from a node at `bound`, or `undefined` to let the system choose.
- * Not every system connects between loopback and another address, and none connects across families.
+ * Returns the source address for a connection from a node at `bound`, or `undefined` to let the
+ * system choose. Some systems cannot connect a loopback address with another address, and no system
+ * connects across IP families.
  */
 export function sourceHost(bound: Address, to: Address): string | undefined {
   const host = addressHost(bound);

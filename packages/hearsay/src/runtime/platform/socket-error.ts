@@ -1,5 +1,5 @@
 /**
- * The system's socket errors, as messages with a remedy.
+ * Converts the system's socket errors into messages with a remedy.
  * @module
  */
 import { addressPort, HearsayError } from "../../core/kernel/index.ts";
@@ -8,14 +8,14 @@ import { familyOf } from "./socket-address.ts";
 
 export type SocketProtocol = "UDP" | "TCP";
 
-/** The system's code, such as `EADDRINUSE`. */
+/** Returns the system's error code, such as `EADDRINUSE`. */
 export function systemCode(error: unknown): string {
   // In the `vm` context of a test runner, Node's own errors are not instances of `Error`.
   const code = (error as { readonly code?: unknown } | null | undefined)?.code;
   return typeof code === "string" ? code : "unknown";
 }
 
-/** Why `bind` rejects. */
+/** Returns the error with which `bind` rejects. */
 export function bindError(error: unknown, protocol: SocketProtocol, at: Address): HearsayError {
   const [code, rule, remedy] = explainBind(error, protocol, at);
   return new HearsayError(code, `cannot bind ${protocol} ${at}: ${rule}; ${remedy}`, {

@@ -10,12 +10,18 @@ import { systemCode } from "./socket-error.ts";
 
 type Answer = Promise<readonly { readonly address: string }[]>;
 
-/** Names without an answering name server that a process remembers. Beyond the limit, it forgets them all. */
+/**
+ * The number of host names for which a process remembers that no name server answered. Beyond the
+ * limit, the process forgets them all.
+ */
 const MAX_UNANSWERED_NAMES = 16_384;
 
 const running = new Map<string, { answer: Answer; signals: Set<AbortSignalLike | undefined> }>();
 const unanswered = new Set<string>();
-/** Names that got no answer last time take turns, which leaves a thread for all other names. */
+/**
+ * Names whose last lookup got no response are looked up one at a time, which leaves a thread free
+ * for all other names.
+ */
 let retries: Promise<void> | undefined;
 
 /**

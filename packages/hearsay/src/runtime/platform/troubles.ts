@@ -1,8 +1,8 @@
 /**
- * Counts errors, and reports them at a limited rate.
+ * Counts errors, and reports each kind of error at most once per `TROUBLE_INTERVAL_MS`.
  *
  *     seen      x x x x x x x x           x
- *     reported  x            x (7 more)   x          one of a kind each `TROUBLE_INTERVAL_MS`
+ *     reported  x            x (7 more)   x
  * @module
  */
 import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
@@ -10,7 +10,7 @@ import type { ErrorCode } from "../../core/kernel/index.ts";
 import { realTime } from "./real-time.ts";
 
 // A flood of errors must not flood the log.
-/** At most one report of a kind in this time. */
+/** Each kind of error is reported at most once per interval. */
 export const TROUBLE_INTERVAL_MS = 1_000;
 
 interface Kind {
@@ -19,7 +19,10 @@ interface Kind {
   reportedAt: number;
 }
 
-/** Kinds are system codes and names from this code, so there are few. */
+/**
+ * The number of kinds needs no limit, because a kind is either a system error code or a name that
+ * hearsay defines.
+ */
 export class SocketTroubles {
   readonly #report: (error: Error) => void;
   readonly #kinds = new LazyMap<string, Kind>();
@@ -34,7 +37,7 @@ export class SocketTroubles {
     return new Map(Array.from(this.#kinds, ([kind, { count }]) => [kind, count]));
   }
 
-  /** `describe` is called only if this one will be reported. */
+  /** Counts an error. `describe` is called only if the error will be reported. */
   note(kind: string, code: ErrorCode, describe: () => string, cause?: unknown): void {
     let row = this.#kinds.get(kind);
     if (row === undefined) {

@@ -1,5 +1,6 @@
 /**
- * Datagrams over UDP and streams over TCP at one address: what memberlist has, and what nodes use. Or streams alone.
+ * The transport that nodes use, like memberlist's: datagrams over UDP and streams over TCP at one
+ * address. There is also a TCP-only variant.
  * @module
  */
 import { randomInt } from "node:crypto";
@@ -26,10 +27,11 @@ export const PORT_ATTEMPTS = 16;
 const DYNAMIC_PORTS = [49_152, 65_536] as const;
 
 /**
- * A transport on UDP and TCP.
+ * Creates a transport that uses UDP and TCP.
  *
- * Port 0 takes a port that is free for both; a given port is tried once. Bound to a wildcard, it
- * returns `0.0.0.0` or `[::]`; `advertisableAddress` chooses the address to announce.
+ * Port 0 picks a port that is free for both protocols, whereas a fixed port is tried only once. If
+ * the transport is bound to a wildcard, its `bind` method returns `0.0.0.0` or `[::]`; use
+ * `advertisableAddress` to choose the address to advertise.
  *
  * @example const transport = udpTcp({ bind: "0.0.0.0:7946" });
  * @throws HearsayError `ERR_ADDRESS`
@@ -48,15 +50,16 @@ export function udpTcp(options: UdpTcpOptions): Transport {
 }
 
 /**
- * Windows assigns TCP ports in order, and reserves UDP ports in blocks of hundreds. After one failure, the system's next port would
- * be in the same block.
+ * Retries use a random port, because Windows assigns TCP ports in order, and reserves UDP ports in
+ * blocks of hundreds. After one failure, the system's next port would be in the same block.
  */
 function withRandomPort(address: Address): Address {
   return toAddress(addressHost(address), randomInt(...DYNAMIC_PORTS)) as Address;
 }
 
 /**
- * A transport on TCP alone, for nodes that are `tcpOnly`: no UDP port is opened, and no datagram comes or goes.
+ * Creates a transport that uses only TCP, for nodes with `tcpOnly`. It opens no UDP port, and
+ * neither sends nor receives datagrams.
  *
  * @throws HearsayError `ERR_ADDRESS`
  */
@@ -71,7 +74,10 @@ export function tcpAlone(options: TcpOptions): Transport {
   );
 }
 
-/** Two nodes may have one port number, the first at `0.0.0.0` and the second at `[::]`. */
+/**
+ * If a dual-stack address is in use, falls back to an IPv6-only socket. Two nodes may share a port
+ * number, the first at `0.0.0.0` and the second at `[::]`.
+ */
 function onFreeFamilies<Options extends TcpOptions>(
   options: Options,
   make: (options: Options) => Transport,

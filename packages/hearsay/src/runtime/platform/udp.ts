@@ -5,13 +5,13 @@
  *                  ▲                     │ callback
  *                  └─────── free ◀───────┘
  *
- * `node:dgram` keeps the buffer until its callback, so each datagram is copied into a slot. Sends
- * in flight are limited: a further datagram is dropped and counted. Nothing is ever sent from a callback,
- * because a chain of those starves the loop.
+ * `node:dgram` keeps the buffer until it calls back, so each datagram is copied into a slot. The
+ * number of sends in flight is limited, and further datagrams are dropped and counted. Nothing is
+ * ever sent from a send callback, because a chain of such callbacks starves the event loop.
  *
- * The system loses datagrams too. On Linux `net.core.rmem_max` caps the receive buffer at 208 KiB
- * unless raised (see `receiveBufferBytes`), and no error says so.
- * @see Node's documentation of `node:dgram`
+ * The operating system drops datagrams too. On Linux, `net.core.rmem_max` silently caps the receive
+ * buffer at 208 KiB unless it is raised (see `receiveBufferBytes`).
+ * @see the Node.js documentation of `node:dgram`
  * @module
  */
 import dgram from "node:dgram";
@@ -33,7 +33,9 @@ import { SocketTroubles } from "./troubles.ts";
 
 /** Options of `UdpDatagrams`. */
 export interface UdpOptions {
-  /** `ip:port`; port 0 takes a free one. `[::]` takes both IPv4 and IPv6. */
+  /**
+   * The `ip:port` to listen on. Port 0 picks a free port, and `[::]` listens on both IPv4 and IPv6.
+   */
   readonly bind: string;
   /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
   readonly ipv6Only?: boolean;
@@ -54,25 +56,25 @@ export interface UdpOptions {
   readonly receiveBufferBytes?: number;
 }
 
-/** Room for the largest datagram. */
+/** The smallest socket buffer that holds the largest datagram. */
 const MIN_BUFFER = 64 << 10;
 /**
- * Memory that a slot keeps; larger datagrams get their own for the time of the send. The next power
- * of two above the default packet of 1,400 bytes.
+ * The size of a slot's buffer, which is the next power of two above the default packet size of
+ * 1,400 bytes. A larger datagram gets its own buffer for the duration of the send.
  */
 const SLOT_BYTES = 2_048;
 /**
- * Send buffers that a process keeps for reuse after a burst. Further datagrams allocate their own
- * buffers.
+ * The number of send buffers that a process keeps for reuse after a burst. Further datagrams
+ * allocate their own buffers.
  */
 const MAX_FREE_SLOTS = 128;
 
 type UdpLimits = Required<Omit<UdpOptions, "bind" | "ipv6Only" | "handles">>;
 
 export const UDP_OPTIONS: OptionTable<UdpLimits> = optionTable<UdpLimits>({
-  // The slots take 2 MiB at most.
+  // With the default, the slots take at most 2 MiB.
   maxSendsInFlight: option.integer(1, 1 << 20, 1024),
-  // Twice memberlist's `udpRecvBufSize`.
+  // The default is twice memberlist's `udpRecvBufSize`.
   receiveBufferBytes: option.integer(MIN_BUFFER, 1 << 30, 4 << 20),
 });
 
@@ -87,7 +89,7 @@ export class UdpDatagrams implements DatagramTransport {
   #sendsInFlight = 0;
   #state: "fresh" | "binding" | "bound" | "closed" = "fresh";
   #socket: Socket | undefined;
-  /** Set while something may be delivered. */
+  /** Set while datagrams and errors may be delivered. */
   #listener: DatagramListener | undefined;
   #receiveBuffer = 0;
   #closing: Promise<void> | undefined;
@@ -98,7 +100,7 @@ export class UdpDatagrams implements DatagramTransport {
     this.#family = familyOf(this.#at);
     this.#isDual = isDualStack(this.#at, options);
     this.#handles = options.handles;
-    // The object may also have the options of TCP.
+    // Pick the UDP options, because the object may also contain TCP options.
     const limits = UDP_OPTIONS.resolve({
       maxSendsInFlight: options.maxSendsInFlight ?? undefined,
       receiveBufferBytes: options.receiveBufferBytes ?? undefined,
@@ -107,7 +109,10 @@ export class UdpDatagrams implements DatagramTransport {
     this.#wantedBuffer = limits.receiveBufferBytes;
   }
 
-  /** Packets that were not sent, and errors: system codes, `sendsInFlight`, `wrongFamily`, … */
+  /**
+   * The number of unsent packets and errors of each kind. A kind is a system error code, or a name
+   * such as `sendsInFlight` or `wrongFamily`.
+   */
   get troubles(): ReadonlyMap<string, number> {
     return this.#troubles.counts;
   }
@@ -126,7 +131,8 @@ export class UdpDatagrams implements DatagramTransport {
     const socket = dgram.createSocket({
       type: this.#family === 4 ? "udp4" : "udp6",
       ipv6Only: this.#family === 6 && !this.#isDual,
-      // Addresses are IPs already; asking the system's resolver would cost a fifth of each send.
+      // Skip the system's resolver: the hosts are already IP addresses, and the lookup would take a
+      // fifth of the time of each send.
       lookup: (host, _options, callback) => callback(null, host, this.#family),
     });
     this.#socket = socket;
@@ -199,7 +205,9 @@ export class UdpDatagrams implements DatagramTransport {
     this.#troubles.note(code, "ERR_SOCKET", describe, error);
   }
 
-  /** macOS refuses a datagram that is larger than the send buffer, which has 9,216 bytes by default. */
+  /**
+   * macOS refuses a datagram that is larger than the send buffer, which has 9,216 bytes by default.
+   */
   #growSendBuffer(socket: Socket): void {
     try {
       if (socket.getSendBufferSize() < MIN_BUFFER) socket.setSendBufferSize(MIN_BUFFER);
@@ -209,7 +217,9 @@ export class UdpDatagrams implements DatagramTransport {
     }
   }
 
-  /** Linux grants less without an error; BSD and macOS refuse a size above their limit. */
+  /**
+   * Linux silently grants a smaller buffer, whereas BSD and macOS refuse a size above their limit.
+   */
   #growReceiveBuffer(socket: Socket): void {
     for (let size = this.#wantedBuffer; size >= MIN_BUFFER; size >>= 1) {
       try {
@@ -236,7 +246,7 @@ const SEND_ERRORS: Readonly<Record<string, string>> = {
 
 type SendCallback = (error: unknown, to: Address) => void;
 
-/** All sockets of the process share them. */
+/** The unused slots, which all sockets of the process share. */
 const freeSlots: SendSlot[] = [];
 
 /** A reusable buffer and callback for sending one datagram. */

@@ -14,11 +14,11 @@ const VARIABLES = ["HEARSAY_SECRET", "HEARSAY_SECRET_FILE"];
 
 export function warnOfUnencrypted(node: UnencryptedNode): void {
   const { name, bound, hasOwnTransport, isIntended, hasKeys } = node;
-  // A deployment that provides a secret expects encryption, whatever the program says. For the
-  // agent, `HEARSAY_SECRET=false` is no secret.
+  // A deployment that provides a secret expects encryption, regardless of the program's options.
+  // For the agent, `HEARSAY_SECRET=false` means that there is no secret.
   const variable = VARIABLES.find((one) => process.env[one] && process.env[one] !== "false");
   if ((isIntended && variable === undefined) || isLoopback(bound)) return;
-  // The program's transport may be a network in memory, whose addresses are made up.
+  // A custom transport may be an in-memory network, whose addresses are fictitious.
   if (hasOwnTransport && !isOnThisMachine(bound)) return;
   const although = variable === undefined ? "" : ` although ${variable} is set`;
   const risk = hasKeys

@@ -10,7 +10,9 @@ import type { Logger } from "../host/clock.ts";
 
 const CODE = "HEARSAY_SECRET_WEAK";
 
-/** The warning goes to the node's logger, or else to the process. */
+/**
+ * The warning goes to the node's logger, or is emitted as a process warning if there is no logger.
+ */
 export function warnOfWeakSecret({
   secret,
   logger,
@@ -32,7 +34,10 @@ export function warnOfWeakSecret({
   guarded.warn({ code: CODE }, message);
 }
 
-/** Why a secret is weak. Of the shortest random secrets in base64, about one in 100,000 gets a reason. */
+/**
+ * Returns why a secret is weak, or `undefined` if it is not. Of random base64 secrets with the
+ * minimum length, about one in 100,000 is reported as weak.
+ */
 export function weaknessOf(secret: string): string | undefined {
   if (new Set(secret).size <= 4 || unpredictableCharacters(secret) <= 12) {
     return "it repeats characters or follows a sequence";
@@ -43,7 +48,10 @@ export function weaknessOf(secret: string): string | undefined {
   return isWords(secret) ? "it consists of words" : undefined;
 }
 
-/** Counts the characters that neither continue a run such as `aaa` or `123`, nor repeat an earlier part. */
+/**
+ * Counts the characters that neither continue a run such as `aaa` or `123`, nor repeat an earlier
+ * part.
+ */
 function unpredictableCharacters(secret: string): number {
   const seen = new Set<string>();
   let count = 2;
@@ -57,9 +65,13 @@ function unpredictableCharacters(secret: string): number {
   return count;
 }
 
-/** A sentence, or words in `kebab-case`, `SNAKE_CASE` or `CamelCase`, possibly with a number at the end. */
+/**
+ * Whether the secret is a sentence, or words in `kebab-case`, `SNAKE_CASE` or `CamelCase`, possibly
+ * with a number at the end.
+ */
 function isWords(secret: string): boolean {
-  // Not a line break: `openssl rand -base64 64` prints two lines.
+  // Only a space separates words, not a line break, because `openssl rand -base64 64` prints two
+  // lines.
   if (/(?:^| )\p{L}{2,}[,.]? \p{L}/u.test(secret)) return true;
   const words = secret.replace(/\d{0,6}[!?.]{0,3}$/u, "");
   const count = (pattern: RegExp): number => words.match(pattern)?.length ?? 0;

@@ -1,5 +1,5 @@
 /**
- * Turns a call with a definition into a call with a name.
+ * Converts a call that passes a definition into a call that passes a name.
  * @module
  */
 import { checkOptions, optionError } from "../../core/kernel/index.ts";
@@ -18,7 +18,7 @@ export function nameAndOptions<T, Options extends { readonly encoding?: unknown 
   throw optionError("encoding", "none, because the definition has a schema", "an encoding");
 }
 
-/** Anything but an object counts as a name, and is checked as one. */
+/** Any value that is not an object is treated as a name, and is validated later as a name. */
 export function isDefinition<D extends { readonly kind: string }>(
   given: string | D,
   kind: string,

@@ -1,5 +1,6 @@
 /**
- * A request, topic or map, defined once for both ends: its name, its types and its schemas.
+ * Definitions of requests, topics and maps. A definition gives the name, the types and the schemas
+ * once, for both the sender and the receiver.
  * @see docs/guides/development.md#types-and-validation
  * @module
  */
@@ -27,9 +28,15 @@ export interface RequestDefinition<
   readonly valueSchema: Validator<Value> | undefined;
   /** @internal */
   readonly answerSchema: Validator<Answer> | undefined;
-  /** @internal @deprecated From 0.3; it refuses an asynchronous schema. Use the schema itself. */
+  /**
+   * @internal
+   * @deprecated Kept for version 0.3. It refuses an asynchronous schema, so use the schema itself.
+   */
   readonly checkValue: (value: unknown) => Value;
-  /** @internal @deprecated From 0.3; it refuses an asynchronous schema. Use the schema itself. */
+  /**
+   * @internal
+   * @deprecated Kept for version 0.3. It refuses an asynchronous schema, so use the schema itself.
+   */
   readonly checkAnswer: (answer: unknown) => Answer;
   /** Exists only for type checking. */
   readonly types?: (value: Value, answer: Answer) => [Value, Answer];
@@ -51,13 +58,19 @@ export interface ValueDefinition<Kind extends "topic" | "map", in out T, in Inpu
 
 /** Schemas of a request. A part without a schema is not validated. */
 export interface RequestSchemas<Value, Answer, ValueInput = any, AnswerInput = any> {
-  /** The caller passes the schema's input, and the handler gets its output. */
+  /**
+   * The schema of the request's value. The caller passes the schema's input, and the handler gets
+   * its output.
+   */
   readonly value?: Schema<Value, ValueInput>;
-  /** The handler returns the schema's input, and the caller gets its output. In a stream, it applies to each part. */
+  /**
+   * The schema of the response. The handler returns the schema's input, and the caller gets its
+   * output. In a stream, the schema applies to each part.
+   */
   readonly answer?: Schema<Answer, AnswerInput>;
 }
 
-// `Validator` checks a schema, because its error names the definition.
+// The schema is checked by `Validator` instead, whose error names the definition.
 const SCHEMA = option.unchecked("a Standard Schema", undefined);
 const SCHEMAS_OPTIONS = callOptionTable({ value: SCHEMA, answer: SCHEMA }, { group: "schemas" });
 

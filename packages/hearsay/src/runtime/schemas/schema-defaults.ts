@@ -1,22 +1,29 @@
 /**
- * Adds a schema's defaults to a value before it is sent. Otherwise a default such as a random id or the current time would differ
- * for every reader. Converted fields stay as they were given, because each reader converts them.
+ * Adds a schema's defaults to a value before the value is sent. Otherwise a default such as a
+ * random id or the current time would differ for every reader. Fields that the schema converts are
+ * sent as they were given, because each reader converts them.
  *
- *     given { price: "3" } ──schema──▶ output { price: 3, id: "x7" } ──▶ sent { price: "3", id: "x7" }
+ *     given            { price: "3" }
+ *     schema's output  { price: 3, id: "x7" }
+ *     sent             { price: "3", id: "x7" }
  *
- * Standard Schema does not say what is a default. So a field counts as one if only the output has it, and if the schema gives the
- * same output when the field is added to the input.
+ * Standard Schema does not expose which fields are defaults. A field therefore counts as a default
+ * if only the output has it, and if the schema gives the same output when the field is added to the
+ * input.
  * @see docs/internals/messaging.md#schemas
  * @module
  */
 import { afterValidation, fieldAt } from "./validator.ts";
 import type { Path, Validation, Validator } from "./validator.ts";
 
-/** The second attempt omits the fields that the schema has refused or converted in the first. */
+/**
+ * The second attempt omits the fields that the schema has refused or converted in the first
+ * attempt.
+ */
 const ATTEMPTS = 2;
 
 /**
- * The JSON text with the defaults.
+ * Returns the JSON text with the defaults added.
  * @param output the schema's output for `text`
  */
 export function addDefaults(
@@ -45,7 +52,7 @@ export function addDefaults(
   return attempt(addedPaths(JSON.parse(text), output, []), ATTEMPTS);
 }
 
-/** The fields that only the output has, if JSON can carry them. */
+/** Returns the paths of the fields that only the output has, and that JSON can represent. */
 function addedPaths(input: unknown, output: unknown, path: Path, found: Path[] = []): Path[] {
   if (!isObject(input) || !isObject(output)) return found;
   if (Array.isArray(input) !== Array.isArray(output)) return found;
@@ -65,12 +72,12 @@ function hasJson(value: unknown): boolean {
   }
 }
 
-/** Compares by JSON, in any order of fields. */
+/** Compares two values as JSON, ignoring the order of fields. */
 function isSame(a: unknown, b: unknown): boolean {
   try {
     return JSON.stringify(a, canonical) === JSON.stringify(b, canonical);
   } catch {
-    // An output with a cycle.
+    // The output contains a cycle.
     return false;
   }
 }

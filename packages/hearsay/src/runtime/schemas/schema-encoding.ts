@@ -1,10 +1,11 @@
 /**
- * The encoding of a topic or map with a schema: JSON of the schema's input.
+ * The encoding of a topic or map that has a schema. The bytes are the JSON form of the schema's
+ * input.
  *
  *     write:  input ──JSON──▶ validate ──▶ add defaults ──▶ bytes
  *     read:   bytes ──JSON──▶ validate ──▶ output
  *
- * A writer validates the value as the readers will see it, after JSON.
+ * A writer validates the value as the readers will see it, after a round trip through JSON.
  * @module
  */
 import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
@@ -17,12 +18,14 @@ import type { Validated, Validation, Validator } from "./validator.ts";
 
 export interface Encoded<T> {
   readonly bytes: Uint8Array;
-  /** What a reader gets. */
+  /** The value that a reader gets. */
   readonly output: T;
 }
 
 export class SchemaEncoding<T> implements TopicEncoding<T> {
-  /** Marks the class, because `instanceof` fails for a definition from another copy of the library. */
+  /**
+   * Marks the class, because `instanceof` fails for a definition from another copy of the library.
+   */
   readonly "~hearsay" = "schema";
   readonly takesViews = true;
   /** The program's schema object. */
@@ -34,7 +37,10 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
     this.#validator = validator;
   }
 
-  /** Takes a copy of the value at once. */
+  /**
+   * Validates and encodes a value. The value is copied immediately, even if the schema is
+   * asynchronous.
+   */
   write(given: unknown): Validation<Encoded<T>> {
     const validator = this.#validator;
     // JSON has no `undefined`, but the schema may have a default for it.
@@ -51,7 +57,7 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
     return parsed.error === undefined ? this.#validator.validate(parsed.value) : parsed;
   }
 
-  /** `undefined` if the schema is asynchronous. */
+  /** Like `read`, but returns `undefined` if the schema is asynchronous. */
   readNow(bytes: Uint8Array): Validated<T> | undefined {
     const parsed = parseJson(bytes);
     return parsed.error === undefined ? this.#validator.validateNow(parsed.value) : parsed;
@@ -69,7 +75,7 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
     return valueOf(this.readNow(bytes) ?? { error: this.asynchronous() });
   }
 
-  /** The error of a synchronous call. */
+  /** Returns the error for a synchronous call that cannot use the asynchronous schema. */
   asynchronous(): HearsayError {
     const message = `${this.#validator.of} has an asynchronous schema, so a synchronous call such as get() cannot read its values. Use watch() or a synchronous schema. A node of createNode can also await latest(key)`;
     const details = { option: "schema", expected: "a synchronous schema" };
@@ -95,13 +101,16 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
   }
 }
 
-/** `undefined` for an encoding without a schema. */
+/** Returns the encoding as a `SchemaEncoding`, or `undefined` if it has no schema. */
 export function schemaOf<T>(encoding: TopicEncoding<T> | undefined): SchemaEncoding<T> | undefined {
   const candidate = encoding as SchemaEncoding<T> | undefined;
   return candidate?.["~hearsay"] === "schema" ? candidate : undefined;
 }
 
-/** Each definition has its own encoding, so two encodings are also the same if they have one schema. */
+/**
+ * Each definition has its own encoding object, so two encodings also count as the same if they have
+ * the same schema.
+ */
 export function isSameEncoding<T>(
   a: TopicEncoding<T> | undefined,
   b: TopicEncoding<T> | undefined,

@@ -1,5 +1,5 @@
 /**
- * The types that a schema gives to writes and reads.
+ * The types that writes and reads get from a schema.
  * @see https://standardschema.dev, version 1
  * @module
  */
@@ -26,14 +26,18 @@ export interface Schema<T, Input = any> {
 }
 
 /**
- * What a write takes: the schema's `Input`, or its `Output` if JSON turns that into an input, as it turns a `Date` into a string.
- * Without an input type (`any`), a write takes `Output`.
+ * The type that a write accepts: the schema's `Input`, and also its `Output` if JSON turns that
+ * into a valid input, as it turns a `Date` into a string. Without an input type (`any`), a write
+ * accepts `Output`.
  */
 export type Written<Output, Input> = 0 extends 1 & Input
   ? Output
   : Input | ([Output] extends [Input] ? never : [AsJson<Output>] extends [Input] ? Output : never);
 
-/** Arrays have a branch of their own, because a mapped type would not end for a recursive array. */
+/**
+ * Arrays need their own branch, because a mapped type would recurse forever on a recursive array
+ * type.
+ */
 type AsJson<T> = T extends { toJSON(): infer Json }
   ? Json
   : T extends readonly [unknown, ...unknown[]]

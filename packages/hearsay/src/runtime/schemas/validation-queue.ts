@@ -1,6 +1,7 @@
 /**
- * Keeps calls and messages in order while an asynchronous schema validates them. Validations run concurrently, and each
- * continuation runs after those before it. While no validation is pending, a continuation runs synchronously.
+ * Keeps calls and messages in order while an asynchronous schema validates them. Validations run
+ * concurrently, but each continuation runs after all earlier continuations. While no validation is
+ * pending, a continuation runs synchronously.
  * @module
  */
 import { CONVERGENCE_MS, HearsayError } from "../../core/kernel/index.ts";
@@ -9,12 +10,21 @@ import type { Validated, Validation } from "./validator.ts";
 /** Calls back after a time, and returns a function that cancels the call. */
 export type After = (ms: number, callback: () => void) => () => void;
 
-/** How long an asynchronous schema may take for one value, in ms. Then the value is refused with `ERR_INVALID`, because later values wait for it. */
+/**
+ * How long an asynchronous schema may take to validate one value, in milliseconds. After that, the
+ * value is refused with `ERR_INVALID`, because later values are waiting for it.
+ */
 const MAX_VALIDATION_MS = 2 * CONVERGENCE_MS;
-/** Values of one topic, map or request that wait for an asynchronous schema. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * The number of values of one topic, map or request that may wait for an asynchronous schema.
+ * Further values are refused with `ERR_QUEUE_FULL`.
+ */
 const MAX_VALIDATIONS = 131_072;
 
-/** For a call that has no value to validate, but must not overtake earlier calls. */
+/**
+ * The validation result for a call that has no value to validate, but must not overtake earlier
+ * calls.
+ */
 export const NO_VALUE: Validated<undefined> = { value: undefined };
 
 export class ValidationQueue {
@@ -23,18 +33,24 @@ export class ValidationQueue {
   #last: Promise<void> | undefined;
   #size = 0;
 
-  /** @param of names the definition in errors */
+  /** @param of the name of the definition in error messages */
   constructor(of: string, after: After) {
     this.#of = of;
     this.#after = after;
   }
 
-  /** Resolves when the continuations that wait now have been called; `undefined` if none waits. */
+  /**
+   * A promise that resolves when all continuations that are currently waiting have been called, or
+   * `undefined` if none is waiting.
+   */
   get pending(): Promise<void> | undefined {
     return this.#last;
   }
 
-  /** Returns what `next` returns, or a promise of it. */
+  /**
+   * Calls `next` with the result of the validation, after all earlier continuations. Returns the
+   * result of `next`, or a promise of it.
+   */
   add<T, R>(
     validation: Validation<T>,
     next: (outcome: Validated<T>) => R | Promise<R>,

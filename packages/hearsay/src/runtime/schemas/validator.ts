@@ -1,22 +1,23 @@
 /**
- * Validates values with a schema of any library that follows Standard Schema, such as zod, Valibot, ArkType and Yup.
- * A synchronous schema is applied synchronously; only an asynchronous schema costs a promise.
+ * Validates values with a schema from any library that implements Standard Schema, such as zod,
+ * Valibot, ArkType and Yup. A synchronous schema is applied synchronously, and only an asynchronous
+ * schema needs a promise.
  * @module
  */
 import { cutText, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { Schema, SchemaIssue, SchemaResult } from "./schema.ts";
 
-/** The schema's output, or the reason for a refusal. */
+/** The schema's output, or the reason why the schema refused the value. */
 export type Validated<T> =
   | { readonly value: T; readonly error?: undefined }
   | { readonly error: Error; readonly paths?: readonly Path[] };
 
-/** The promise never rejects. */
+/** A validation result, or a promise of one. The promise never rejects. */
 export type Validation<T> = Validated<T> | Promise<Validated<T>>;
 
 export type Path = readonly PropertyKey[];
 
-/** Issues that an error names, so that its message fits on a line. */
+/** The number of issues that an error lists. It is small, so that the message fits on one line. */
 const NAMED_ISSUES = 3;
 const DATE_HINT =
   " (JSON turns a Date into a string: use a schema that revives it, such as z.coerce.date())";
@@ -29,7 +30,7 @@ export class Validator<T> {
   readonly #standard: Schema<T>["~standard"];
 
   /**
-   * @param root begins the path in errors, such as `value`
+   * @param root the start of the path in error messages, such as `value`
    * @throws HearsayError `ERR_OPTION`
    */
   constructor(schema: Schema<T>, root: string, of: string) {
@@ -45,13 +46,13 @@ export class Validator<T> {
   }
 
   /**
-   * A schema that throws refuses the value.
-   * @param given the value before JSON, for a hint in the error
+   * Validates a value. If the schema throws, the value counts as refused.
+   * @param given the value before its conversion to JSON, which is used for a hint in the error
    */
   validate(value: unknown, given?: unknown): Validation<T> {
     try {
       const result = this.#standard.validate(value);
-      // Not `instanceof`: under Jest, a promise can come from another realm.
+      // `instanceof` would not work, because under Jest, a promise can come from another realm.
       if (!("then" in result)) return this.#outcomeOf(result, given);
       return Promise.resolve(result)
         .then((late) => this.#outcomeOf(late, given))
@@ -61,14 +62,18 @@ export class Validator<T> {
     }
   }
 
-  /** For a synchronous call. `undefined` if the schema is asynchronous. */
+  /**
+   * Validates a value for a synchronous call. Returns `undefined` if the schema is asynchronous.
+   */
   validateNow(value: unknown): Validated<T> | undefined {
     const validation = this.validate(value);
     if (!(validation instanceof Promise)) return validation;
-    // zod also returns a promise when a synchronous schema throws. Only its own method tells the two apart.
+    // zod also returns a promise when a synchronous schema throws. Only zod's own `safeParse`
+    // distinguishes that case from an asynchronous schema.
     const zod = this.schema as { safeParse?(value: unknown, options: object): unknown };
     try {
-      // zod's compiled parser throws a TypeError for an asynchronous transform.
+      // `jitless` is needed because zod's compiled parser throws a TypeError for an asynchronous
+      // transform.
       if ((this.#standard as { vendor?: string }).vendor === "zod")
         zod.safeParse?.(value, { jitless: true });
     } catch (error) {
@@ -95,7 +100,7 @@ export class Validator<T> {
     return { error: new HearsayError("ERR_INVALID", message, { option }), paths };
   }
 
-  /** `value.items[2].price`. */
+  /** Formats a path, such as `value.items[2].price`. */
   #describe(path: Path): string {
     // Yup gives an index as a string.
     const steps = path.map(String).map((key) => (/^\d+$/.test(key) ? `[${key}]` : `.${key}`));
@@ -111,7 +116,7 @@ export function afterValidation<T, R>(
   return validation instanceof Promise ? validation.then(next) : next(validation);
 }
 
-/** @throws the error of a refusal */
+/** @throws the validation error, if the value was refused */
 export function valueOf<T>(outcome: Validated<T>): T {
   if (outcome.error !== undefined) throw outcome.error;
   return outcome.value;

@@ -7,9 +7,12 @@
 export interface Capacity {
   /** What is limited, such as `mapKeys`. Later versions may add kinds. */
   readonly kind: string;
-  /** The map or ring. Absent if the limit applies to the whole node. */
+  /** The name of the map or ring. It is absent if the limit applies to the whole node. */
   readonly name?: string | undefined;
-  /** Can exceed `limit`, because a replica accepts writes that other nodes have acknowledged. */
+  /**
+   * The amount in use. It can exceed `limit`, because a replica accepts writes that other nodes
+   * have acknowledged.
+   */
   readonly used: number;
   readonly limit: number;
 }

@@ -1,5 +1,5 @@
 /**
- * What subsystems need of their node, also before it runs.
+ * What subsystems need from their node, even before the node is running.
  * @module
  */
 import type { Command, HearsayError } from "../../core/kernel/index.ts";
@@ -9,7 +9,9 @@ import type { MachineDriver } from "../driver/driver.ts";
 import type { NodeMachine } from "../../core/composition/index.ts";
 import type { Lasting } from "../events/lasting-troubles.ts";
 
-/** What every node has while it runs. Each feature adds the protocols that it uses. */
+/**
+ * The parts that every node has while it is running. Each feature adds the protocols that it uses.
+ */
 export interface RunningMachine {
   readonly driver: MachineDriver;
   readonly machine: NodeMachine;
@@ -19,29 +21,37 @@ export interface SubsystemHost<Running extends RunningMachine = RunningMachine, 
   /** @internal */
   readonly calls: Calls;
   readonly wire: NodeWire;
-  /** While it runs. */
+  /** The parts of the running node, or `undefined` while the node is not running. */
   readonly running: Running | undefined;
-  /** @throws HearsayError `ERR_STATE` while it does not run */
+  /** @throws HearsayError `ERR_STATE` if the node is not running */
   need(): Running;
-  /** Settles with the outcome of the command; rejects with `ERR_STATE` while the node does not run. */
+  /**
+   * Sends a command, and settles with its result. Rejects with `ERR_STATE` if the node is not
+   * running.
+   */
   request(
     tenant: string,
     command: (id: number) => Command & { readonly id: number },
   ): Promise<unknown>;
-  /** The same with a callback. */
+  /** Like `request`, but with a callback. */
   ask(
     tenant: string,
     command: (id: number) => Command & { readonly id: number },
     done: (error?: Error) => void,
   ): void;
-  /** Resolves when the first attempt to join has ended; `undefined` if it is not under way. */
+  /**
+   * Returns a promise that resolves when the first attempt to join has ended, or `undefined` if
+   * that attempt is not in progress.
+   */
   firstJoin(): Promise<void> | undefined;
   trouble(error: Error): void;
   trouble(error: HearsayError, lasting: Lasting | undefined): void;
-  /** A trouble that also becomes a process warning if the program has no listener. */
+  /**
+   * Emits a `trouble` event, which also becomes a process warning if the program has no listener.
+   */
   warn(error: HearsayError): void;
-  /** A function of the application's has thrown; `what` names it. */
+  /** Reports that one of the application's functions has thrown. `what` names the function. */
   threw(what: string, error: unknown): void;
-  /** Hands an event to the application. */
+  /** Emits an event to the application. */
   emit(event: Event): void;
 }

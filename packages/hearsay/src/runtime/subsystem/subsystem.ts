@@ -6,12 +6,19 @@ import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { Capacity } from "./capacity.ts";
 
 export interface Subsystem {
-  /** The node runs: from now on commands arrive. */
+  /** Called when the node has started. From then on, commands reach the machine. */
   start(): void;
-  /** Returns true if it has taken the event of the node's machine. No other subsystem then sees events of that type. */
+  /**
+   * Offers an event from the node's machine, and returns true if the subsystem has consumed it. No
+   * other subsystem then sees events of that type.
+   */
   deliver(event: NodeEvent): boolean;
-  /** The usage of its limits. Called only while the node, named `self`, runs. @internal */
+  /**
+   * Returns the usage of the subsystem's limits. It is called only while the node is running, and
+   * `self` is the node's name.
+   * @internal
+   */
   capacities?(self: string): Capacity[];
-  /** The node was stopped: ends whatever waits. */
+  /** Called when the node has stopped. Ends all pending calls and waits. */
   close(error: Error): void;
 }

@@ -1,15 +1,15 @@
 /**
- * Recognises the platform of this process by its variables.
- * @see docs/deploy.md#other-platforms has the source of each
+ * Recognises the platform of this process by its environment variables.
+ * @see docs/deploy.md#other-platforms, which gives the source for each platform
  * @module
  */
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 export interface Platform {
-  /** Such as `this is Fly.io (FLY_APP_NAME)`. */
+  /** Why this platform was chosen, such as `this is Fly.io (FLY_APP_NAME)`. */
   readonly reason: string;
-  /** As in `HEARSAY_DISCOVERY`. */
+  /** The discovery provider, in the syntax of `HEARSAY_DISCOVERY`. */
   readonly discovery: string;
   /** The first part of the node's name. @default the name of the machine */
   readonly instance?: string | undefined;
@@ -17,9 +17,12 @@ export interface Platform {
   readonly ip?: string | undefined;
   readonly prefersIpv6?: boolean;
   readonly region?: string | undefined;
-  /** Replaces the default of the option, where the platform's default grace period is shorter and no variable shows the actual one. */
+  /**
+   * Replaces the default of `closeTimeoutMs` on a platform whose default grace period is shorter,
+   * and where no variable shows the actual grace period.
+   */
   readonly closeTimeoutMs?: number;
-  /** Why the instances may not find each other, and what to do. */
+  /** A warning that says why the instances may not find each other, and what to do. */
   readonly doubt?: string;
 }
 
@@ -31,8 +34,9 @@ const UNLISTED =
 type Traits = Omit<Platform, "reason" | "discovery"> & { readonly discovery?: string };
 
 /**
- * Each platform, with the variable that identifies it. The first match wins: Knative has the
- * variable of Cloud Run, and Heroku's spaces have `DYNO`.
+ * Each platform, with the variable that identifies it. The first match wins. The order matters
+ * because Knative on Kubernetes also sets the variable of Cloud Run, and Heroku's private spaces
+ * also set `DYNO`.
  */
 const PLATFORMS: readonly (readonly [
   variable: string,
@@ -98,7 +102,7 @@ export function platformOf(env: Variables, isContainer: () => boolean): Platform
     if (!value) continue;
     return { reason: `this is ${name} (${variable})`, discovery: "local", ...traits(value, env) };
   }
-  // A container for development needs no warning.
+  // Warn only in production, because a development container needs no warning.
   if (env["NODE_ENV"] === "production" && isContainer()) {
     return { reason: "this is a container", discovery: "local", doubt: UNLISTED };
   }

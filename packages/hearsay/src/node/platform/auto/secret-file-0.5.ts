@@ -1,7 +1,8 @@
 /**
- * Programs of 0.5 read a secret file as UTF-8 and kept its `\r`, so they derived other keys than the
- * agent from a file that was saved on Windows. Their secrets count as old secrets of a rotation,
- * which lets such a cluster upgrade node by node.
+ * In version 0.5, the library read a secret file as UTF-8 and kept its `\r`. For a file that was
+ * saved on Windows, it therefore derived different keys than the agent did. This module adds the
+ * secrets that 0.5 would have read as the old secrets of a rotation, so that such a cluster can
+ * upgrade node by node.
  * @module
  */
 import { secretsIn } from "../../../runtime/options/secret.ts";
@@ -12,11 +13,11 @@ export function withSecretsOf05(secret: string, bytes: Uint8Array): string {
     const current = secretsIn(secret);
     const all = [...new Set([...current, ...secretsIn(new TextDecoder().decode(bytes))])];
     const rotation = all.join(",");
-    // A sentence with a comma cannot be part of a rotation.
+    // A passphrase that contains a comma cannot be part of a rotation.
     const isUsable = all.length > current.length && secretsIn(rotation).length === all.length;
     return isUsable ? rotation : secret;
   } catch {
-    // 0.5 refused the file, or a rotation cannot have so many secrets.
+    // Either version 0.5 refused this file, or there are too many secrets for a rotation.
     return secret;
   }
 }

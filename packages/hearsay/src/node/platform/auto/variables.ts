@@ -1,5 +1,6 @@
 /**
- * The options that `HEARSAY_*` variables give to a node with `discovery`. The program's own options go first.
+ * Reads options from the `HEARSAY_*` environment variables, for a node with the option `discovery`.
+ * The program's own options take precedence.
  * @module
  */
 import fs from "node:fs";
@@ -12,8 +13,8 @@ import type { Variables } from "./platforms.ts";
 import { withSecretsOf05 } from "./secret-file-0.5.ts";
 
 /**
- * Bytes of the file that `HEARSAY_SECRET_FILE` names, as in the agent. A larger file is refused
- * with `ERR_KEY`.
+ * The size in bytes of the file that `HEARSAY_SECRET_FILE` names. The agent has the same limit. A
+ * larger file is refused with `ERR_KEY`.
  */
 const MAX_SECRET_FILE_BYTES = 64 * 1024;
 
@@ -41,7 +42,9 @@ export function withVariables<Options extends Partial<NodeOptions<never>>>(
   return { ...options, ...read, ...(secret !== undefined && { secret }) };
 }
 
-/** An empty variable is refused: a deployment has probably failed to set the secret. */
+/**
+ * Refuses an empty `HEARSAY_SECRET`, because the deployment has probably failed to set the secret.
+ */
 function secretOf(env: Variables): string | undefined {
   const path = env["HEARSAY_SECRET_FILE"];
   const given = env["HEARSAY_SECRET"];

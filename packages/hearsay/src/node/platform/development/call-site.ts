@@ -1,11 +1,13 @@
 /**
- * Reads from the stack which module of a development server has made a call. No server offers a hook for that to a library.
+ * Finds out from the call stack which module has made a call under a development server. No server
+ * offers libraries a hook for this. The script of an application frame is:
  *
- * | server              | a frame of the application                 | the top level of its module               |
- * | ------------------- | ------------------------------------------ | ----------------------------------------- |
- * | Vite                | evaluated code that is named by its path   | the function that starts in line 1        |
- * | Next.js, webpack    | `webpack-internal:///(LAYER)/./PATH`       | the same                                  |
- * | Next.js, Turbopack  | a chunk in `server/chunks`, and its map    | a function that starts in no source line  |
+ * - under Vite, evaluated code that is named by its path;
+ * - under Next.js with webpack, `webpack-internal:///(LAYER)/./PATH`;
+ * - under Next.js with Turbopack, a chunk in `server/chunks` that has a source map.
+ *
+ * Under Vite and webpack, the top level of a module is the function that starts in line 1. Under
+ * Turbopack, it is a function whose start maps to no source line.
  * @module
  */
 import modules from "node:module";
@@ -16,9 +18,11 @@ import { fileURLToPath } from "node:url";
 export interface Frame {
   /** The source file. */
   readonly file: string;
-  /** Next.js keeps one copy of a module for pages and one for route handlers. */
+  /**
+   * Identifies the copy of the module. Next.js keeps one copy for pages and one for route handlers.
+   */
   readonly layer: string;
-  /** Changes when the file is edited. */
+  /** The hash of the script, which changes when the file is edited. */
   readonly hash: string;
   readonly position: string;
   readonly isTopLevel: boolean;
@@ -27,13 +31,19 @@ export interface Frame {
 }
 
 export interface CallSite {
-  /** The application's frames, from the innermost to the top level of a module if the stack reaches it. */
+  /**
+   * The application's frames, innermost first. They end at the top level of a module, if the stack
+   * reaches that far.
+   */
   readonly frames: readonly Frame[];
   /** The script of the package that has made the call for the application, such as an adapter. */
   readonly library: string | undefined;
 }
 
-/** Frames that are read of a stack. Enough for an adapter, a framework and the application's helpers. */
+/**
+ * The number of stack frames to read. It is enough for an adapter, a framework and the
+ * application's helpers.
+ */
 const DEPTH = 50;
 
 /** @param callee the function whose caller is wanted */
@@ -64,7 +74,7 @@ function stackOf(callee: Function): readonly NodeJS.CallSite[] {
     const holder: { stack?: unknown } = {};
     Error.captureStackTrace(holder, callee);
     const { stack } = holder;
-    // Bun's call sites have fewer methods.
+    // Bun's call sites lack some of the methods that this module needs.
     return Array.isArray(stack) && typeof stack[0]?.getScriptHash === "function" ? stack : [];
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
@@ -103,7 +113,7 @@ function sourceOf(site: NodeJS.CallSite, script: string): string | undefined {
   return source?.startsWith("file:") ? fileURLToPath(source) : undefined;
 }
 
-/** The last mapping at or before a position, which counts from 0. */
+/** Returns the last source map entry at or before a position. `line` and `column` count from 0. */
 function mappingOf(
   script: string,
   line: number,

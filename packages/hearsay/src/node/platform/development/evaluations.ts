@@ -1,8 +1,9 @@
 /**
- * Tells a new evaluation of a module from a further call by the same evaluation, and undoes what the old evaluation has registered.
+ * Distinguishes a new evaluation of a module from another call by the same evaluation, and undoes
+ * what the old evaluation has registered.
  *
- * A module was evaluated again if its code has changed, or if its top level repeats a call. A loop also repeats a call, but in
- * the asynchronous context of the first call.
+ * A module was evaluated again if its code has changed, or if its top level repeats a call. A loop
+ * also repeats a call, but it does so in the asynchronous context of the first call.
  * @see docs/internals/testing.md#hot-reload
  * @module
  */
@@ -13,24 +14,29 @@ import { probe } from "../../../runtime/platform/probes.ts";
 
 /** A job, handler, subscriber or listener that a module has added to a node. */
 export interface Registration {
-  /** Equal for a registration and its replacement. */
+  /** A registration and its replacement have the same key. */
   readonly key: string;
-  /** Whether the module may skip the call at its next evaluation and still need the result, as with `globalThis.x ??= …`. */
+  /**
+   * Whether the module may skip the call at its next evaluation and still need the result, as with
+   * `globalThis.x ??= …`.
+   */
   readonly mayBeCached: boolean;
   readonly undo: () => void;
 }
 
-/** One run of a module's top level, and of the functions that it has started. */
+/** One execution of a module's top level, including the functions that it has started. */
 export class Evaluation {
   readonly file: string;
   readonly hash: string;
   readonly editedAt: number;
   readonly calls: Set<string> = new Set();
-  /** The cluster of each node that it has created. */
+  /** The cluster of each node that this evaluation has created. */
   readonly clusters: string[] = [];
   isReplaced = false;
   #own: Registration[] = [];
-  /** Registrations of earlier evaluations that stay until this one repeats them. */
+  /**
+   * Registrations of earlier evaluations, which stay in effect until this evaluation repeats them.
+   */
   #inherited: Registration[] = [];
 
   constructor({ file, hash }: Frame) {
@@ -57,11 +63,11 @@ export class Evaluation {
 export class Evaluations {
   /** For each module, the evaluation of each layer. */
   readonly #modules = new Map<string, Map<string, Evaluation>>();
-  /** The evaluations that have led to the running code, the latest last. */
+  /** The evaluations that have led to the running code, from the earliest to the latest. */
   readonly #context = new ModuleContext<readonly Evaluation[]>();
 
   /**
-   * The evaluation that makes a call; none for a call by a request's handler.
+   * Returns the evaluation that makes a call, or `undefined` if a request handler makes it.
    * @param call the node's cluster, the method and its name argument
    */
   of({ frames }: CallSite, call: string): Evaluation | undefined {
@@ -71,12 +77,18 @@ export class Evaluations {
     return latest?.isReplaced === false ? latest : undefined;
   }
 
-  /** For a call that no top level has led to, such as one in a framework's start-up hook. */
+  /**
+   * Returns the evaluation for a call that does not originate in the top level of any module, such
+   * as a call in a framework's start-up hook.
+   */
   ofFunction(caller: Frame, call: string): Evaluation {
     return this.#enter(`${caller.file} function`, { ...caller, isAsync: true }, call);
   }
 
-  /** The node's sockets and timers must not inherit the context of a module. */
+  /**
+   * Runs a function outside the context of any module, because the node's sockets and timers must
+   * not inherit that context.
+   */
   outside<T>(act: () => T): T {
     return this.#context.exit(act);
   }
@@ -85,7 +97,8 @@ export class Evaluations {
     const layers = this.#modules.get(module) ?? new Map<string, Evaluation>();
     this.#modules.set(module, layers);
     const context = this.#context.value ?? [];
-    // The context of an awaited function does not reach the loop around it, so only its arguments tell its calls apart.
+    // The context of an awaited function does not reach the loop around it, so the calls that the
+    // function makes can only be distinguished by their arguments.
     const key = frame.isAsync ? `${frame.position} ${call}` : frame.position;
     let current = layers.get(frame.layer);
     if (current?.hash !== frame.hash || (current.calls.has(key) && !context.includes(current))) {
@@ -104,12 +117,18 @@ export class Evaluations {
   }
 }
 
-/** A package may cache anything. */
+/**
+ * Whether the caller may cache the result of the call across reloads. A package is always assumed
+ * to do so.
+ */
 export function mayBeCached({ frames, library }: CallSite): boolean {
   return library !== undefined || usesGlobals(frames);
 }
 
-/** The application's own code caches across reloads in the global object. */
+/**
+ * Whether the source of any frame uses the global object or `hot.data`, which is where application
+ * code caches values across reloads.
+ */
 export function usesGlobals(frames: readonly Frame[]): boolean {
   return frames.some(({ file }) => {
     const source = probe(() => fs.readFileSync(file, "utf8")) ?? "";

@@ -1,13 +1,17 @@
 /**
- * Lets a reloaded module open a topic or a map again with its new schema, encoding or merge function.
- * An open topic or map refuses another object, so it gets one that forwards to the latest.
+ * Lets a reloaded module open a topic or a map again with its new schema, encoding or merge
+ * function. An open topic or map refuses a different object for these options, so it is given a
+ * proxy that forwards to the latest object.
  * @module
  */
 
 export class LatestOptions {
   readonly #forwarders = new Map<string, { latest: any; readonly forwarder: unknown }>();
 
-  /** The arguments of `node.topic` or `node.map`, with forwarders. */
+  /**
+   * Returns the arguments of `node.topic` or `node.map`, with `encoding` and `merge` replaced by
+   * proxies.
+   */
   arguments(method: string, [named, options, ...rest]: any[]): unknown[] {
     const prefix = `${method} ${named?.name ?? named}`;
     return [this.#forwarded(prefix, named), this.#forwarded(prefix, options), ...rest];

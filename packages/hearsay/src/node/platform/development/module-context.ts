@@ -1,8 +1,10 @@
 /**
- * A value that follows the asynchronous work of a module, from the middle of its top level.
+ * A value that propagates through the asynchronous work of a module, and can be set in the middle
+ * of the module's top level.
  *
- * `AsyncLocalStorage.enterWith` cannot do that before Node.js 24. It leaves the value on the running resource, and all promises
- * that are older than the first context share one resource, so the server and its requests would inherit the value.
+ * `AsyncLocalStorage.enterWith` cannot do that before Node.js 24. It leaves the value on the
+ * current async resource, and all promises that are older than the first context share one
+ * resource, so the server and its requests would inherit the value.
  * @see https://nodejs.org/api/async_hooks.html#async_hooksexecutionasyncresource
  * @module
  */
@@ -11,7 +13,10 @@ import type { AsyncHook } from "node:async_hooks";
 
 export class ModuleContext<T> {
   readonly #values = new WeakMap<object, T>();
-  /** A hook slows promises down, so it is enabled only once a development server was recognized. */
+  /**
+   * An async hook slows promises down, so it is enabled only after a development server has been
+   * detected.
+   */
   #hook: AsyncHook | undefined;
 
   get value(): T | undefined {
@@ -26,7 +31,8 @@ export class ModuleContext<T> {
     }).enable();
     const resource = executionAsyncResource();
     this.#set(resource, value);
-    // A promise runs one callback. Any other resource may run unrelated code later.
+    // A promise runs only one callback. Any other resource may run unrelated code later, so its
+    // value is removed again.
     if (!(resource instanceof Promise)) queueMicrotask(() => this.#values.delete(resource));
   }
 

@@ -1,5 +1,6 @@
 /**
- * Jobs, handlers, channels and aggregates under a development server. A node has one of each name, which a reload fills with new code.
+ * Jobs, handlers, channels and aggregates under a development server. A node allows only one of
+ * each per name, so each name has a slot that a reload fills with the new code.
  * @module
  */
 import type { ChannelListener } from "../../../cluster/channels/api/listener-calls.ts";
@@ -22,7 +23,7 @@ export interface NamedSlot {
   close(): void;
 }
 
-/** @param freed to be called when the program itself frees the name */
+/** @param freed the function to call when the program itself frees the name */
 type MakeSlot = (open: Method, freed: () => void) => NamedSlot;
 
 export const SLOTS: Readonly<Record<"handle" | "aggregate" | "single" | "channel", MakeSlot>> = {
@@ -32,7 +33,10 @@ export const SLOTS: Readonly<Record<"handle" | "aggregate" | "single" | "channel
   channel: channelSlot,
 };
 
-/** For names that are free again at once. */
+/**
+ * Makes slots that close and reopen on each reload. This works where closing frees the name
+ * immediately.
+ */
 function reopened<T>(end: (opened: T) => void): MakeSlot {
   return (open) => {
     let opened: T | undefined;
@@ -44,7 +48,10 @@ function reopened<T>(end: (opened: T) => void): MakeSlot {
   };
 }
 
-/** The name of a stopped job is taken until its function has returned, so the job stays. */
+/**
+ * Keeps the job open and replaces only its code, because the name of a stopped job stays taken
+ * until its function has returned.
+ */
 function jobSlot(open: Method, freed: () => void): NamedSlot {
   let job: SingleJob | undefined;
   let code: ReplaceableJob | undefined;
@@ -74,7 +81,10 @@ function jobSlot(open: Method, freed: () => void): NamedSlot {
   };
 }
 
-/** A channel closes asynchronously too, and its peers would lose messages meanwhile. */
+/**
+ * Keeps the channel open and replaces only its listener, because a channel closes asynchronously,
+ * and its peers would lose messages in the meantime.
+ */
 function channelSlot(open: Method, freed: () => void): NamedSlot {
   let channel: ReliableChannel<unknown> | undefined;
   let current: ChannelListener = {};
@@ -91,7 +101,7 @@ function channelSlot(open: Method, freed: () => void): NamedSlot {
         channel = open(name, forwarder) as ReliableChannel<unknown>;
         intercept(channel, "close", (close) => () => (freed(), close()));
       }
-      // After the caller has got its channel.
+      // Replay `up` for each member asynchronously, after the caller has received its channel.
       for (const member of members) {
         const replay = (): unknown => listener.up?.(member);
         inLoadContext(() => Promise.resolve().then(replay)).catch((error: unknown) => {

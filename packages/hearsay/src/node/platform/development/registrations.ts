@@ -1,5 +1,6 @@
 /**
- * Records which module has added each job, handler, subscriber, watcher and listener to a node, so that a reload replaces them.
+ * Records which module has added each job, handler, subscriber, watcher and listener to a node, so
+ * that a reload replaces them.
  * @module
  */
 import type { HearsayNode } from "../../node.ts";
@@ -15,7 +16,7 @@ import type { NamedSlot } from "./named-slots.ts";
 
 /** Methods of a node that return an object with listeners of its own. */
 const OPENERS = ["topic", "map", "set", "counter", "ring", "presence"] as const;
-/** Methods that return a function that unsubscribes, an iterator, or an entry of presence. */
+/** Methods that return an unsubscribe function, an iterator or a presence entry. */
 const LISTENERS = [
   "on",
   "once",
@@ -28,7 +29,10 @@ const LISTENERS = [
   "track",
   Symbol.asyncIterator,
 ] as const;
-/** How long a reloaded module may take to register a job or a channel again, before the node gives it up. */
+/**
+ * How long a reloaded module may take to register a job or a channel again, before the node closes
+ * that job or channel.
+ */
 const VACANT_MS = 2000;
 
 interface Tenancy {
@@ -42,10 +46,13 @@ export class Registrations {
   readonly #tenancies = new Map<string, Tenancy>();
   readonly #watched = new WeakSet<object>();
   readonly #options = new LatestOptions();
-  /** The node's methods call each other. */
+  /** Prevents nested calls from being recorded, because the node's methods call each other. */
   #isInCall = false;
 
-  /** @param cluster tells calls on this node from equal calls on the nodes of other clusters */
+  /**
+   * @param cluster distinguishes calls on this node from identical calls on the nodes of other
+   * clusters
+   */
   constructor(evaluations: Evaluations, cluster: string) {
     this.#cluster = cluster;
     this.#evaluations = evaluations;
@@ -57,7 +64,7 @@ export class Registrations {
       try {
         this.#watchListeners(node[part], part);
       } catch {
-        // The node's options leave this part out.
+        // The node's options disable this part.
       }
     }
     for (const method of OPENERS) {
@@ -107,7 +114,8 @@ export class Registrations {
     const key = `${this.#cluster} ${method} ${nameOf(args)}`;
     const known = this.#tenancies.get(key);
     const isKept = known !== undefined && !mayReplace(known.owner, owner, site);
-    // The node refuses the name as it does in production, unless the program has freed it.
+    // Let the node refuse the duplicate name as it does in production, unless the program has freed
+    // the name.
     if (isKept && (method === "single" || method === "channel")) return open(...args);
     const freed = (): void => {
       if (this.#tenancies.get(key)?.slot === slot) this.#tenancies.delete(key);
@@ -154,8 +162,9 @@ export class Registrations {
 }
 
 /**
- * The application may move a name to another module. A package, however, may try a name in order to find a free one,
- * so it replaces only what it has registered for an earlier evaluation of the same module.
+ * Whether a call may replace the existing registration of a name. The application may move a name
+ * to another module. A package, however, may try names in order to find a free one, so it replaces
+ * only what it has registered for an earlier evaluation of the same module.
  */
 function mayReplace(
   before: Evaluation | undefined,

@@ -1,5 +1,6 @@
 /**
- * Gives a module that a development server evaluates again the node that it had before, with its members and its maps.
+ * When a development server evaluates a module again, gives the module its previous node, with the
+ * node's members and maps.
  * @see docs/guides/development.md
  * @module
  */
@@ -15,25 +16,35 @@ import { Evaluations, usesGlobals } from "./evaluations.ts";
 import type { Evaluation } from "./evaluations.ts";
 import { Registrations } from "./registrations.ts";
 
-/** The state of the process on the global object, because Next.js also reloads this library. On a node, a mark for adapters. */
+/**
+ * The key of the process-wide state, which is kept on the global object because Next.js also
+ * reloads this library. On a node, the same key is a marker for adapters.
+ */
 const RELOADS = Symbol.for("hearsay.reloads");
 
 interface KeptNode {
   readonly node: HearsayNode;
   readonly options: string;
-  /** Calls of `start()` that are expected: one for each evaluation that got the node. */
+  /**
+   * The number of `start()` calls that are still expected: one for each evaluation that got the
+   * node.
+   */
   starts: number;
-  /** The latest evaluation that got the node, and how many nodes that evaluation had created before. */
+  /**
+   * The latest evaluation that got the node, and how many nodes that evaluation had created before.
+   */
   owner: Evaluation;
   position: number;
 }
 
 /**
- * `undefined` outside of development and with `HEARSAY_HOT_RELOAD=false`: no stack is read then. Vite and Next.js set `NODE_ENV`.
+ * Returns the hot-reload state of the process. Returns `undefined` outside of development and with
+ * `HEARSAY_HOT_RELOAD=false`, and no call stack is read in that case. Vite and Next.js set
+ * `NODE_ENV`.
  * @throws HearsayError `ERR_OPTION`
  */
 export function reloads(): Reloads | undefined {
-  // Bundlers replace the literal `process.env.NODE_ENV`.
+  // Read the variable through `env`, because bundlers replace the literal `process.env.NODE_ENV`.
   const { env, argv } = process;
   if (env["NODE_ENV"] !== "development") return undefined;
   const setting = env["HEARSAY_HOT_RELOAD"] || "true";
@@ -41,17 +52,24 @@ export function reloads(): Reloads | undefined {
   if (setting !== "true" && setting !== "1") {
     throw optionError("HEARSAY_HOT_RELOAD", "true or false", setting);
   }
-  // Vitest evaluates modules as Vite does, and a test resets them in order to get another node.
+  // Hot reload is off in tests: Vitest evaluates modules as Vite does, but a test resets modules in
+  // order to get a new node.
   if (testRunName({ env, script: argv[1], cwd: "" }) !== "") return undefined;
   return ((globalThis as { [RELOADS]?: Reloads })[RELOADS] ??= new Reloads());
 }
 
 export class Reloads {
   readonly #evaluations = new Evaluations();
-  /** By the module that has created the node, the cluster, and the number of the call for that cluster. */
+  /**
+   * The key consists of the module that created the node, the cluster, and the index of the call
+   * among the module's calls for that cluster.
+   */
   readonly #kept = new Map<string, KeptNode>();
 
-  /** @param create gets the node that it replaces, because the options have changed */
+  /**
+   * @param create creates the node. If the options have changed, it receives the node that is being
+   * replaced.
+   */
   node(
     options: Partial<NodeOptions>,
     create: (replaced?: HearsayNode) => HearsayNode,
@@ -90,8 +108,9 @@ export class Reloads {
   }
 
   /**
-   * The node that the module created at this position before an edit changed the cluster. A function that is called again can
-   * look like a reload, and a cached node is still in use, so neither case closes a node of another cluster.
+   * Returns the node that the module created at this position before an edit changed the cluster. A
+   * function that is called again can look like a reload, and a cached node is still in use. Both
+   * cases return `undefined`, so that a node of another cluster is not closed.
    */
   #abandoned(owner: Evaluation, position: number, { frames }: CallSite): KeptNode | undefined {
     const old = [...this.#kept.values()].find(
@@ -109,7 +128,7 @@ export class Reloads {
     new Registrations(this.#evaluations, cluster).watch(node);
   }
 
-  /** @param closed the close of the replaced node, which may have the same port */
+  /** @param closed resolves when the replaced node, which may use the same port, has closed */
   #keep(key: string, kept: KeptNode, closed: Promise<void> | undefined): void {
     const { node } = kept;
     const forget = (): void => {

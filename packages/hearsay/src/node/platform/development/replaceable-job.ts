@@ -1,5 +1,5 @@
 /**
- * The function of a job whose code can be replaced while the node keeps the job.
+ * A job function whose code can be replaced while the job stays open on the node.
  * @module
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
@@ -25,7 +25,10 @@ export class ReplaceableJob {
     replaced.abort(new HearsayError("ERR_STATE", message));
   }
 
-  /** Stays pending after the code has returned, because a job that has returned would not run its next version. */
+  /**
+   * The function that the node runs. Its promise stays pending after the code has returned, because
+   * a finished job would not run the next version of its code.
+   */
   readonly run = async ({ signal: ended, token }: SingleRun): Promise<void> => {
     while (!ended.aborted) {
       const [code, controller] = [this.#code, new AbortController()];

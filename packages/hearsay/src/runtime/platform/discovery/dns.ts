@@ -1,5 +1,5 @@
 /**
- * A provider that asks DNS: for A and AAAA records, or for SRV records.
+ * A discovery provider that queries DNS for A and AAAA records, or for SRV records.
  * @module
  */
 import crypto from "node:crypto";
@@ -45,7 +45,7 @@ export const DNS_DISCOVERY_OPTIONS: OptionTable<DnsDiscoveryOptions> =
 
 type Resolver = InstanceType<(typeof dns)["Resolver"]>;
 
-/** A name server gives these codes for a service that has no instances yet. */
+/** The error codes that a name server returns for a service that has no instances yet. */
 const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
 
 /**
@@ -71,10 +71,10 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
     const records = await firstFound(names, (name) => orNone(resolver.resolveSrv(name)), signal);
     const clock = new NodeClock();
     const found = pageOf(records, query).map(async ({ name, port: its }) => {
-      // RFC 2782: the target "." says that there is no such service.
+      // In RFC 2782, the target "." means that there is no such service.
       if (name === "" || name === ".") return [];
-      // A target that fails or hangs is listed by name. The node then uses the other targets, and
-      // treats the list as incomplete until the name resolves.
+      // A target whose lookup fails or hangs is listed by name. The node then uses the other
+      // targets, and treats the list as incomplete until the name resolves.
       const byName = (): string[] => [name];
       const deadline = { clock, at: later(clock.now(), RESPONSE_MS), onTimeout: byName };
       const hosts = servers ? byServers(resolver, name) : within(bySystem(name), { deadline });
@@ -86,9 +86,9 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
 }
 
 /**
- * Each target costs a lookup, so a gossip node resolves a few at a time. Name servers shuffle their
- * records. A hash gives each node a stable order of its own, which also spreads the nodes over the
- * targets.
+ * Selects one page of SRV records. Each target costs a lookup, so a gossip node resolves only a few
+ * at a time. Name servers shuffle their records, so the records are sorted by a hash. That gives
+ * each node its own stable order, which also spreads the nodes over the targets.
  */
 function pageOf(records: readonly SrvRecord[], query: DiscoveryQuery): readonly SrvRecord[] {
   const { enough, address, page } = query;
@@ -104,32 +104,38 @@ function pageOf(records: readonly SrvRecord[], query: DiscoveryQuery): readonly 
 }
 
 /**
- * If the query with a search domain times out or is refused, glibc tries the bare name, and reports
- * only that the bare name does not exist. So an empty answer counts once each domain confirms it.
+ * Resolves a name with the system's search domains. If the query with a search domain times out or
+ * is refused, glibc tries the bare name, and reports only that the bare name does not exist. An
+ * empty result is therefore trusted only after a separate query for each domain has confirmed it.
  */
 async function bySearch(host: string, signal: AbortSignalLike): Promise<readonly string[]> {
   const lookUp = async (name: string): Promise<string[]> => {
-    // Rings rely on the age of a list, so the answer to an earlier query must not count as new.
+    // Wait for any lookup in flight instead of sharing it. Rings rely on the age of a list, so the
+    // response to an earlier query must not count as fresh.
     await within(afterLookup(name), { signal });
     return bySystem(name);
   };
   const found = await lookUp(host);
   if (found.length > 0) return found;
   const searched = searchedNames(host).filter((name) => name !== host);
-  // A final dot turns the search off.
+  // A trailing dot turns the search off.
   return firstFound(searched, (name) => lookUp(name.replace(/\.?$/u, ".")), signal);
 }
 
 /**
- * The system knows search domains and `/etc/hosts`. `ADDRCONFIG` is not enough, because glibc
- * counts a link-local address as IPv6.
+ * Uses the system's resolver, which knows the search domains and `/etc/hosts`. `ADDRCONFIG` is not
+ * enough to filter out unusable IPv6 addresses, because glibc counts a link-local address as IPv6
+ * connectivity.
  */
 async function bySystem(name: string): Promise<string[]> {
   const found = await orNone(lookUpName(name, { hints: ADDRCONFIG }));
   return withoutUnusableIpv6(found.map(({ address }) => address));
 }
 
-/** The records of the first name that has some. A failure counts only if no other name has records. */
+/**
+ * Returns the records of the first name that has any. A failed lookup is thrown only if no other
+ * name has records.
+ */
 async function firstFound<T>(
   names: readonly string[],
   lookUp: (name: string) => Promise<readonly T[]>,
@@ -155,7 +161,7 @@ async function byServers(resolver: Resolver, name: string): Promise<string[]> {
 }
 
 function resolverOf(servers: readonly string[] | undefined): Resolver {
-  // Two short tries, because discovery asks again anyway.
+  // Two short attempts are enough, because discovery repeats the lookup anyway.
   const resolver = new dns.Resolver({ timeout: 1000, tries: 2 });
   try {
     if (servers !== undefined) resolver.setServers(servers);

@@ -1,5 +1,5 @@
 /**
- * A provider that reads a file, as a template of Nomad or Consul writes it.
+ * A discovery provider that reads a file, such as one that a Nomad or Consul template writes.
  * @module
  */
 import disk from "node:fs/promises";
@@ -11,8 +11,8 @@ import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
 /**
- * Bytes of the file of `fileDiscovery`. A larger one counts as a failure. The limit leaves room for
- * the longest list of addresses that a provider may return.
+ * The size in bytes of the file that `fileDiscovery` reads. A larger file counts as a failed
+ * lookup. The limit is large enough for the longest list of addresses that a provider may return.
  */
 const MAX_LIST_FILE_BYTES: number = 1 << 20;
 
@@ -24,7 +24,8 @@ const MAX_LIST_FILE_BYTES: number = 1 << 20;
 export function fileDiscovery(path: string): Discovery {
   if (typeof path !== "string" || path === "") throw optionError("path", "a path", path);
   const whole = resolve(path);
-  // A read from a stalled network file system cannot be cancelled, and each read takes a thread.
+  // Concurrent lookups share one read, because a read from a stalled network file system cannot be
+  // cancelled, and each read occupies a thread.
   let reading: Promise<string> | undefined;
   const find = async (): Promise<string[]> => {
     reading ??= textOf(whole).finally(() => (reading = undefined));
@@ -39,7 +40,7 @@ async function textOf(path: string): Promise<string> {
   const cure = "write it with one host[:port] in each line, and let this user read it";
   let received: string;
   try {
-    // Opening a pipe would block a thread forever.
+    // Check the file type first, because opening a pipe would block a thread forever.
     const stats = await disk.stat(path);
     const isSound = stats.isFile() && stats.size <= MAX_LIST_FILE_BYTES;
     if (isSound) return fileText(await disk.readFile(path));

@@ -2,16 +2,16 @@
  * Decides from the status of pods which processes have exited.
  *
  * A process is described by its pod's UID, its container, and a time at which it was running. The
- * runs of one container never overlap, so the process has exited if that container started or
- * finished later. Both times come from the clock of the pod's machine. A restart count would not do:
- * the status lags, so a new process cannot learn its own count.
+ * lifetimes of one container never overlap, so the process has exited if that container started or
+ * finished after that time. Both times come from the clock of the pod's machine. A restart count
+ * would not work, because the pod's status lags, so a new process cannot learn its own count.
  * @see docs/protocols/exits.md#kubernetes
  * @module
  */
 import fs from "node:fs";
 import { readAccountFile } from "../services/service-account.ts";
 
-/** The fields that are read of a Pod. */
+/** The fields of a Pod that hearsay reads. */
 export interface Pod {
   readonly metadata?: {
     readonly name?: string;
@@ -45,7 +45,9 @@ interface ContainerStatus {
   readonly lastState?: ContainerState;
 }
 
-/** A container that the kubelet has lost (`ContainerStatusUnknown`) is `terminated` without times. */
+/**
+ * A container that the kubelet has lost (`ContainerStatusUnknown`) is `terminated` without times.
+ */
 interface ContainerState {
   readonly running?: { readonly startedAt?: string };
   readonly terminated?: { readonly finishedAt?: string | null };
@@ -53,9 +55,12 @@ interface ContainerState {
 
 export interface PodProcess {
   readonly uid: string;
-  /** Empty if unknown: the process is then in any of the pod's containers. */
+  /**
+   * The name of the container. It is empty if unknown, and the process may then be in any of the
+   * pod's containers.
+   */
   readonly container: string;
-  /** Ms since 1970. */
+  /** A time at which the process was running, in milliseconds since 1970. */
   readonly runningAt: number;
 }
 
@@ -67,16 +72,25 @@ interface PodRecord {
   readonly changedAt: ReadonlyMap<string, number>;
 }
 
-/** Pods whose containers a node remembers, also after their deletion. The least recently seen is forgotten. */
+/**
+ * The number of pods whose containers a node remembers, even after the pods are deleted. Beyond the
+ * limit, the least recently seen pod is forgotten.
+ */
 const MAX_PODS = 4096;
 /** The clock may be set back by this much while a container starts. */
 const CLOCK_STEP_MS = 1000;
 
 export class PodHistory {
-  /** By UID, because a StatefulSet reuses the name of a force-deleted pod that may still run. */
+  /**
+   * The records are keyed by UID, because a StatefulSet reuses the name of a force-deleted pod that
+   * may still be running.
+   */
   readonly #records = new Map<string, PodRecord>();
 
-  /** Answers of the API server may arrive out of order, so times only advance. */
+  /**
+   * Records the status of a pod. The recorded times only advance, because responses of the API
+   * server may arrive out of order.
+   */
   observe(pod: Pod): void {
     const { uid, name } = pod.metadata ?? {};
     if (uid === undefined || name === undefined) return;
@@ -124,14 +138,17 @@ export function parsePodProcess(description: string): PodProcess | undefined {
   return uid === undefined ? undefined : { uid, container, runningAt: Number(at) };
 }
 
-/** Whether the container with this name may be running; in a pod that has none, any container. */
+/**
+ * Whether the container with this name may be running. If the pod has no container of that name,
+ * whether any of its containers may be running.
+ */
 export function mayRun(pod: Pod, container: string): boolean {
   const named = statusesOf(pod).filter(({ name }) => name === container);
   const statuses = named.length > 0 ? named : (pod.status?.containerStatuses ?? []);
   return statuses.length === 0 || statuses.some(({ state }) => state?.running !== undefined);
 }
 
-/** The UID of this pod, which a projected token of its service account contains. */
+/** Returns the UID of this pod, which is read from the projected token of its service account. */
 export function ownPodUid(serviceAccountDirectory: string): string | undefined {
   try {
     const [, payload = ""] = readAccountFile(serviceAccountDirectory, "token").split(".");
@@ -145,8 +162,9 @@ export function ownPodUid(serviceAccountDirectory: string): string | undefined {
 }
 
 /**
- * The name of this container, or empty. The kubelet mounts the termination log from
- * `pods/UID/containers/NAME/ID`; sandboxes such as gVisor hide that path.
+ * Returns the name of this container, or an empty string if it is unknown. The name is read from
+ * the path `pods/UID/containers/NAME/ID`, from which the kubelet mounts the termination log.
+ * Sandboxes such as gVisor hide that path.
  */
 export function ownContainer(): string {
   try {
@@ -168,7 +186,10 @@ function statusesOf({ status }: Pod): ContainerStatus[] {
   ];
 }
 
-/** Init containers other than sidecars have finished before any of these starts. */
+/**
+ * Returns the containers that may run once the pod is initialized. Init containers other than
+ * sidecars have finished before any of these containers starts.
+ */
 function lastingContainers({ spec, status }: Pod): string[] {
   const sidecars = spec?.initContainers?.filter(({ restartPolicy }) => restartPolicy === "Always");
   return [

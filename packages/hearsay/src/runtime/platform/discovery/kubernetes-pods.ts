@@ -11,7 +11,7 @@ import { ServiceFailure } from "../services/service-failure.ts";
 import type { Pod } from "./kubernetes-exits.ts";
 import { realTime } from "../real-time.ts";
 
-/** The fields that are read of a PodList, a Status and a WatchEvent. */
+/** The fields that hearsay reads from a PodList, a Status or a WatchEvent. */
 interface ApiObject {
   readonly metadata?: { readonly continue?: string; readonly resourceVersion?: string };
   readonly items?: readonly Pod[];
@@ -20,9 +20,15 @@ interface ApiObject {
   readonly object?: (Pod & Pick<ApiObject, "metadata">) | null;
 }
 
-/** Pods in one answer, at first. Most have up to 10 kB, but sidecars and many variables can make them far larger. */
+/**
+ * The initial number of pods per page. Most pods take up to 10 kB, but sidecars and many
+ * environment variables can make them far larger.
+ */
 const PAGE_PODS = 50;
-/** A watch is renewed after this time, because a proxy may have dropped it silently. A refused watch is retried then. */
+/**
+ * A watch is renewed after this time, because a proxy may have dropped it silently. A refused watch
+ * is retried after the same time.
+ */
 const WATCH_MS = 5 * MINUTE_MS;
 /** The longest `Retry-After` that is obeyed, so that a wrong header cannot turn discovery off. */
 const MAX_RETRY_AFTER_MS = 5 * MINUTE_MS;
@@ -31,11 +37,15 @@ const MAX_RETRY_AFTER_MS = 5 * MINUTE_MS;
  * which exceeds the default `aloneAfterMs`.
  */
 const MAX_STARTING_RETRY_AFTER_MS = 5 * SECOND_MS;
-/** After its first list, a node can wait 30 s for its address, and 30 s for its cluster. */
+/**
+ * How long after its first list a node counts as starting. It can wait 30 s for its address, and 30
+ * s for its cluster.
+ */
 const START_MS = MINUTE_MS;
 /**
- * Field selectors. Evicted and completed pods stay listed until they are deleted. The watch has no
- * such selector: for a pod that stops matching, the server would send the previous status.
+ * The field selectors for lists. They are needed because evicted and completed pods stay listed
+ * until they are deleted. The watch uses no such selector, because for a pod that stops matching,
+ * the server would send only the previous status.
  */
 const UNFINISHED = "status.phase!=Succeeded,status.phase!=Failed";
 const FINISHED = "status.phase!=Pending,status.phase!=Running";
@@ -50,9 +60,15 @@ export class Pods {
   /** The time of the first 429 since the last successful read. */
   #throttledSince: number | undefined;
   #firstListAt = Infinity;
-  /** The latest list, while its pods are to be watched. */
+  /**
+   * The selector and version of the latest list. It is set for as long as the listed pods should be
+   * watched.
+   */
   #listed: { readonly labelSelector: string; readonly version: string } | undefined;
-  /** Where the next watch continues. A new list cannot replace the events since then, because it omits deleted pods. */
+  /**
+   * The resource version at which the next watch resumes. A new list cannot replace the events
+   * since that version, because a list omits deleted pods.
+   */
   #watchedVersion: string | undefined;
   /** The latest watch, until it ends normally or is due for renewal. */
   #watch: { readonly until: number; isOpen: boolean; stop(): void } | undefined;
@@ -61,7 +77,7 @@ export class Pods {
   /** The continue token of `readFinished`. */
   #nextFinished: string | undefined;
 
-  /** @param observe gets every pod that is read or that changes */
+  /** @param observe receives every pod that is read or that changes */
   constructor(options: KubernetesArbiterOptions, observe: (pod: Pod) => void) {
     const target = resolveKubernetesOptions(options);
     this.#api = new KubernetesApi(target);
@@ -69,7 +85,7 @@ export class Pods {
     this.#observe = observe;
   }
 
-  /** Whether changes of the listed pods arrive by themselves. */
+  /** Whether a watch is open, so that changes to the listed pods arrive without polling. */
   get isWatching(): boolean {
     return this.#watch?.isOpen === true;
   }
@@ -96,10 +112,12 @@ export class Pods {
   }
 
   /**
-   * Reads one page, and watches nothing. A continue token expires within minutes. The server then
-   * answers 410 with a token for the same position in the current list. Without such a token, or
-   * if the server does not recognize the old one (400), the list starts again.
-   * @see https://kubernetes.io/docs/reference/kubernetes-api/common-parameters/common-parameters/#continue
+   * Reads one page, without starting a watch. A continue token expires within minutes. The server
+   * then responds with 410 and a token for the same position in the current list. If there is no
+   * such token, or if the server does not recognize the old token (400), the list starts from the
+   * beginning.
+   * @see
+   * https://kubernetes.io/docs/reference/kubernetes-api/common-parameters/common-parameters/#continue
    */
   async pageAt(
     token: string | undefined,
@@ -151,12 +169,15 @@ export class Pods {
     this.#watch?.stop();
     this.#watch = undefined;
     this.#listed = undefined;
-    // Another node may start with the same provider.
+    // Reset the throttling state, because another node may start with the same provider.
     this.#firstListAt = Infinity;
     this.#throttled = this.#throttledSince = undefined;
   }
 
-  /** A deleted pod shows its terminated containers only for a moment, which polling would miss. */
+  /**
+   * Starts or renews the watch. A watch is needed because a deleted pod shows its terminated
+   * containers only for a moment, which polling would miss.
+   */
   #keepWatching(): void {
     if (this.#listed === undefined) return;
     if (this.#watch !== undefined && realTime.now() < this.#watch.until) return;
@@ -191,7 +212,10 @@ export class Pods {
     if (type !== "BOOKMARK") this.#observe(object ?? {});
   }
 
-  /** Halves the size of this page and all later ones until the answer fits. */
+  /**
+   * Reads one page. If the response is too large, halves the size of this page and all later pages
+   * until it fits.
+   */
   async #page(
     query: URLSearchParams,
     abort: AbortOptions,
@@ -214,7 +238,10 @@ export class Pods {
     return `/api/v1/namespaces/${this.#namespace}/pods`;
   }
 
-  /** For an `accepted` failure, returns only the metadata of the Status. */
+  /**
+   * Sends a GET request. For an error status in `accepted`, returns only the metadata of the Status
+   * object instead of throwing.
+   */
   async #get(
     rest: string,
     abort: AbortOptions,
@@ -236,8 +263,9 @@ export class Pods {
   }
 
   /**
-   * A starting node that gets no list becomes `alone`, and runs every job. Its `aloneAfterMs` may
-   * be short, so it waits no longer than the server has been limiting its requests.
+   * Returns when to retry after a 429. A starting node that gets no list becomes `alone`, and runs
+   * every job. Its `aloneAfterMs` may be short, so it waits at most as long as the server has
+   * already been limiting its requests.
    */
   #retryAt(retryAfter: string | undefined): number {
     const now = realTime.now();

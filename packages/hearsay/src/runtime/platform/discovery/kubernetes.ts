@@ -1,5 +1,6 @@
 /**
- * A provider that lists pods at the API server of Kubernetes, also those that are not ready.
+ * A discovery provider that lists pods through the Kubernetes API server, including pods that are
+ * not ready.
  * @module
  */
 import os from "node:os";
@@ -54,8 +55,8 @@ export const KUBERNETES_DISCOVERY_OPTIONS: OptionTable<KubernetesDiscoveryOption
   );
 
 /**
- * The first is recommended by Kubernetes, the second is older. `PART_LABELS` distinguish the parts
- * of an application.
+ * The labels that name an application. Kubernetes recommends the first, and the second is an older
+ * convention. `PART_LABELS` distinguish the parts of an application.
  */
 const NAME_LABELS = ["app.kubernetes.io/name", "app"];
 const COMPONENT_LABEL = "app.kubernetes.io/component";
@@ -64,10 +65,13 @@ const PART_LABELS = ["app.kubernetes.io/instance", COMPONENT_LABEL];
 const UNSTABLE_LABELS =
   /hash$|generation$|pod-name$|pod-index$|version$|^topology\.|controller-uid$/u;
 
-/** Pages of pods in one lookup of a gossip node, or in one search for a finished pod. */
+/**
+ * The number of pages of pods that are read in one lookup of a gossip node, or in one search for a
+ * finished pod. The next lookup or search continues from there.
+ */
 const MAX_PAGES_A_LOOKUP = 4;
 
-/** Without a watch, the pod of a missing process is read at most once in this time. */
+/** Without a watch, the pod of a missing process is read at most once per interval. */
 const POLL_MS = 200;
 
 /**
@@ -85,9 +89,12 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
   let selector = given;
   let overdue: readonly string[] = [];
   let mayDescribe = false;
-  /** When the pods of recently missed processes were last read. */
+  /** For each pod whose process recently went missing, when the pod was last read. */
   const polledAt = new Map<string, number>();
-  /** The pods in the latest list, and those read since. Others may have finished unobserved. */
+  /**
+   * The pods in the latest list, and the pods that were read since. Other pods may have finished
+   * without being observed.
+   */
   let currentUids = new Set<string | undefined>();
   const addressesOf = (some: readonly Pod[]): string[] =>
     withPort(
@@ -119,7 +126,8 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
       uid ??= all.find((pod) => isOwn(pod, address))?.metadata?.uid;
       mayDescribe = true;
       currentUids = new Set(all.map(({ metadata }) => metadata?.uid));
-      // A pod that has ended keeps its address in the list, and another pod may have it by now.
+      // A finished pod keeps its address in the list, although another pod may already have that
+      // address.
       const running = all.filter((pod) => !hasEnded(pod) && mayRun(pod, container));
       const late = running.filter(isOverdue);
       overdue = addressesOf(late);
@@ -127,7 +135,8 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
     },
     overdue: () => overdue,
     describeProcess() {
-      // The first call waits for the pod's status, which corrects a process whose clock is faked.
+      // The first call returns nothing until the pod's status has been read, because that status
+      // corrects the time of a process whose clock is faked.
       const isKnown = mayDescribe;
       mayDescribe = true;
       if (!isKnown || uid === undefined) return undefined;
@@ -142,7 +151,7 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
       for (const [pod, at] of polledAt) if (now - at >= POLL_MS) polledAt.delete(pod);
       const isCurrent = pods?.isWatching === true && uids.has(other.uid);
       if (name === undefined) {
-        // The API server cannot select a pod by its UID.
+        // Search the finished pods, because the API server cannot select a pod by its UID.
         for (let i = 0; i < MAX_PAGES_A_LOOKUP && history.nameOf(other.uid) === undefined; i++)
           await pods?.readFinished(abort);
       } else if (!isCurrent && !polledAt.has(name)) {
@@ -160,18 +169,21 @@ function hasEnded({ status }: Pod): boolean {
   return status?.phase === "Succeeded" || status?.phase === "Failed";
 }
 
-/** `deletionTimestamp` is the end of the grace period. */
+/** Whether the pod's grace period is over. `deletionTimestamp` is the end of the grace period. */
 function isOverdue({ metadata }: Pod): boolean {
   return Date.parse(metadata?.deletionTimestamp ?? "") < realTime.wallMs();
 }
 
-/** For a token that names no pod. The name alone may belong to the replacement of a force-deleted pod. */
+/**
+ * Recognizes this process's own pod, for when the token names no pod. The name alone is not enough,
+ * because it may belong to the replacement of a force-deleted pod.
+ */
 function isOwn({ metadata, status }: Pod, address: string): boolean {
   const ips = [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)];
   return metadata?.name === podName() && ips.includes(splitHostPort(address)?.host ?? "");
 }
 
-/** Not `HOSTNAME`: the usual Dockerfile of Next.js sets that to 0.0.0.0. */
+/** Does not use `HOSTNAME`, because the usual Dockerfile of Next.js sets it to 0.0.0.0. */
 function podName(): string {
   return process.env["POD_NAME"] || os.hostname();
 }
@@ -183,7 +195,8 @@ function selectorOf({ metadata }: Pod): string {
     return isNamed ? [...NAME_LABELS, ...PART_LABELS].includes(key) : !UNSTABLE_LABELS.test(key);
   });
   const terms = chosen.map(([key, value]) => `${key}=${value}`);
-  // Pods with a component would not select this pod either.
+  // This pod has no component label, so exclude the pods that have one. Their selector would not
+  // match this pod either.
   if (!chosen.some(([key]) => key === COMPONENT_LABEL)) terms.push(`!${COMPONENT_LABEL}`);
   if (chosen.length > 0) return terms.join(",");
   throw new ServiceFailure({

@@ -1,13 +1,17 @@
 /**
- * A registry for the processes of one machine: an empty file for each node, in a folder that only this user can read.
+ * A registry for the processes of one machine. Each node has an empty file in a folder that only
+ * this user can read. The file's modification time is the time at which the entry expires.
  *
- *     TMPDIR/hearsay-UID/GROUP_PID_ADDRESS          its time of change is when it expires
+ *     TMPDIR/hearsay-UID/GROUP_PID_ADDRESS
  *
- * Nodes without a common secret are in different groups. Each also has a file in its application's group, which shows the mismatch.
+ * Nodes without a common secret are in different groups. Each node also has a file in the group of
+ * its application, so that a mismatch of secrets can be detected.
  *
- * A paused process cannot renew its entry, so an expired entry is listed while its process exists and its port is taken.
+ * A paused process cannot renew its entry, so an expired entry is still listed while its process
+ * exists and its port is in use.
  *
- * File operations are synchronous: the folder is tiny, and must not wait behind the program's work in Node's thread pool.
+ * File operations are synchronous, because the folder is tiny, and they must not wait behind the
+ * program's work in the Node.js thread pool.
  * @module
  */
 import crypto from "node:crypto";
@@ -24,8 +28,8 @@ import { systemCode } from "../socket-error.ts";
 import { realTime } from "../real-time.ts";
 
 /**
- * Other programs' entries that expired so long ago are deleted. A day, so that no paused process
- * loses its entry.
+ * The entries of other programs are deleted this long after they expired. It is a whole day, so
+ * that no paused process loses its entry.
  */
 const STALE_MS = DAY_MS;
 
@@ -34,14 +38,15 @@ interface Entry {
   readonly pid: number;
   readonly address: string;
   readonly path: string;
-  /** The time since it expired; negative before. */
+  /** The time since the entry expired. It is negative if the entry has not expired yet. */
   readonly ageMs: number;
 }
 
 /**
- * @param identities a node lists those that share one of these with it
- * @param name names it in messages
- * @param application another process that has this in common with a node, but no identity, has a different secret
+ * @param identities a node lists the nodes that share at least one of these identities with it
+ * @param name the name of the provider in messages
+ * @param application identifies the application. Another process that has the same application but
+ * no common identity has a different secret.
  */
 export function localDiscovery(
   identities: readonly string[],
@@ -71,7 +76,9 @@ export function localDiscovery(
       const listed = new Set<string>();
       for (const { address, path, ageMs } of entries) {
         if (ageMs <= 0 || (await isTaken(address))) listed.add(address);
-        // Its node was in a worker thread, or another process has its id. A file that is being created looks just expired.
+        // The entry is stale: its node was in a worker thread, or another process has reused the
+        // PID. Do not delete it too early, because a file that is being created looks as if it has
+        // just expired.
         else if (ageMs > CONVERGENCE_MS) fs.rmSync(path, { force: true });
       }
       return [...listed];
@@ -86,7 +93,8 @@ export function localDiscovery(
 }
 
 function groupOf(identity: string): string {
-  // Containers can share the folder without sharing loopback or process ids.
+  // The namespaces are part of the group, because containers can share the folder without sharing
+  // loopback or process ids.
   const text = [identity, namespaceOf("net"), namespaceOf("pid")].join("\n");
   return crypto.createHash("sha256").update(text).digest("hex").slice(0, 24);
 }
@@ -95,15 +103,20 @@ function fileOf(group: string, pid: number, address: string): string {
   return `${group}_${pid}_${encodeURIComponent(address)}`;
 }
 
-/** One process that creates nodes with different secrets does so on purpose. */
+/**
+ * Whether the entry belongs to another process of this application with a different secret. This
+ * process is ignored, because a process that creates nodes with different secrets does so on
+ * purpose.
+ */
 function hasOtherSecret(entry: Entry, folder: string, groups: readonly string[]): boolean {
   const { pid, address, path, ageMs } = entry;
   if (groups.includes(entry.group) || pid === process.pid || ageMs > 0) return false;
   if (groups.some((group) => fs.existsSync(join(folder, fileOf(group, pid, address))))) {
     return false;
   }
-  // A node creates this file last and deletes it first, so the node is not just leaving. But if it
-  // has crashed meanwhile, its other files may have been removed first.
+  // A node creates this file last and deletes it first, so if the file still exists, the node is
+  // not merely leaving. But if the node has crashed in the meantime, its other files may have been
+  // removed first.
   return fs.existsSync(path) && !hasExited(pid);
 }
 
@@ -114,7 +127,10 @@ function warnOfOtherSecret({ pid, address }: Entry): void {
   process.emitWarning(`${problem}. ${fix}`, { type: "HearsayWarning", code: "ERR_KEY" });
 }
 
-/** Opening a file that is there does not change its time, so it never seems expired meanwhile. */
+/**
+ * Creates or renews an entry. Opening an existing file does not change its modification time, so
+ * the entry never looks expired during a renewal.
+ */
 function register(path: string, ttlMs: number): void {
   const expires = new Date(realTime.wallMs() + ttlMs);
   fs.closeSync(fs.openSync(path, "a"));
@@ -133,7 +149,10 @@ function entryOf(folder: string, file: string, groups: readonly string[]): Entry
   return undefined;
 }
 
-/** Another user must not plant addresses here, nor read them. */
+/**
+ * Calls `act` with the registry's folder, after checking that the folder is private. Other users
+ * must not be able to add or read addresses.
+ */
 function inFolder<T>(act: (folder: string) => T): T {
   const uid = process.getuid?.();
   const folder = join(os.tmpdir(), `hearsay-${uid ?? "user"}`);
@@ -152,11 +171,15 @@ function inFolder<T>(act: (folder: string) => T): T {
   throw new ServiceFailure({ expected, received: "a folder that other users can access", cure });
 }
 
-/** Whether a socket has this address. Binding it sends nothing, and works while its owner is paused. */
+/**
+ * Whether a socket is bound to this address. The test tries to bind the address, which sends
+ * nothing, and works even while the owner is paused.
+ */
 async function isTaken(address: string): Promise<boolean> {
   const { host = "", port = 0 } = splitHostPort(address) ?? {};
   const server = net.createServer((socket) => socket.destroy());
-  // Node.js binds TCP with SO_REUSEADDR, so macOS grants an address whose owner has bound a wildcard.
+  // Test UDP as well. Node.js binds TCP with SO_REUSEADDR, so macOS allows binding an address whose
+  // owner has bound a wildcard.
   const socket = dgram.createSocket(host.includes(":") ? "udp6" : "udp4");
   const codes = await Promise.all([
     new Promise((resolve) => {

@@ -1,5 +1,6 @@
 /**
- * Providers as text, for `HEARSAY_DISCOVERY`, the option `discovery` and the agent's flag.
+ * Parses the string form of discovery providers, for `HEARSAY_DISCOVERY`, the option `discovery`
+ * and the agent's flag.
  * @module
  */
 import { optionError } from "../../../core/kernel/index.ts";
@@ -13,9 +14,9 @@ const EXPECTED =
   "dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…";
 
 /**
- * All but `auto` and `local`, which depend on the program.
- * @param option names the text in errors
- * @param others what else the caller accepts, for errors
+ * Parses every provider except `auto` and `local`, which depend on the program.
+ * @param option the name of the option in error messages
+ * @param others the other values that the caller accepts, for error messages
  * @throws HearsayError `ERR_OPTION`
  */
 export function providerFromText(
@@ -30,6 +31,6 @@ export function providerFromText(
     if (kind === "file") return fileDiscovery(rest);
     if (kind === "list") return providerOf(rest.trim().split(/[\s,]+/u), option);
   }
-  // A connection string has a password.
+  // Hide the credentials, in case the value is a connection string with a password.
   throw optionError(option, others + EXPECTED, text.replace(/\/\/.*@/su, "//…@"));
 }

@@ -1,5 +1,6 @@
 /**
- * Applies the system's search domains to a name, which Node.js does for `lookup` but not for `resolveSrv`.
+ * Applies the system's search domains to a name, which Node.js does for `lookup` but not for
+ * `resolveSrv`.
  * @see resolv.conf(5)
  * @module
  */

@@ -1,8 +1,10 @@
 /**
- * Any text as printable ASCII, and back.
+ * Converts any string to printable ASCII, and back.
  *
- * PostgreSQL stores no NUL, a database may have another encoding than UTF-8, and UTF-8 makes all lone surrogates the same. So `%`
- * and each UTF-16 unit that is not printable ASCII become `%` and four hex digits. Stored records depend on this form.
+ * PostgreSQL cannot store NUL, a database may use an encoding other than UTF-8, and UTF-8 turns all
+ * lone surrogates into the same character. Therefore `%`, and each UTF-16 code unit that is not
+ * printable ASCII, is written as `%` followed by four hex digits. Stored records depend on this
+ * format.
  * @module
  */
 

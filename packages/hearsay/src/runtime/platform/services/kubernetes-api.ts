@@ -1,5 +1,5 @@
 /**
- * Requests to the API server of Kubernetes, as a service account.
+ * Sends requests to the Kubernetes API server, authenticated as a service account.
  * @module
  */
 import crypto from "node:crypto";
@@ -29,25 +29,28 @@ export interface ApiAnswer {
 
 export interface WatchListener {
   line(line: string): void;
-  /** The answer has ended or failed. It may be called twice. `status` is `undefined` if no answer came. */
+  /**
+   * Called when the response has ended or failed, possibly twice. `status` is `undefined` if no
+   * response arrived.
+   */
   end(status: number | undefined): void;
 }
 
 /**
- * Bytes of a response of the Kubernetes API server. A longer response is an error. By default, etcd
- * stores at most 1.5 MiB for one object.
+ * The size in bytes of a response from the Kubernetes API server. A longer response is an error. By
+ * default, etcd stores at most 1.5 MiB for one object.
  */
 const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
 
 /**
- * Load balancers drop idle connections silently, so hearsay closes them first. Half of their usual
- * minute.
+ * Load balancers drop idle connections silently, usually after a minute, so hearsay closes them
+ * after half that time.
  */
 const IDLE_MS = 30_000;
 
 const WRONG_HOST = "ERR_TLS_CERT_ALTNAME_INVALID";
 
-/** An answer has exceeded `MAX_API_ANSWER_BYTES`. */
+/** The error for a response that exceeds `MAX_API_ANSWER_BYTES`. */
 export class OversizedAnswer extends ServiceFailure {
   constructor(server: string) {
     super({
@@ -60,7 +63,7 @@ export class OversizedAnswer extends ServiceFailure {
 
 export class KubernetesApi {
   readonly #target: KubernetesTarget;
-  /** Its idle connections do not keep the process alive. */
+  /** The agent's idle connections do not keep the process alive. */
   readonly #agent: Agent;
 
   constructor(target: KubernetesTarget) {
@@ -72,7 +75,7 @@ export class KubernetesApi {
     this.#agent = new https.Agent({ keepAlive: true, timeout: IDLE_MS, ...identity });
   }
 
-  /** @throws ServiceFailure if no answer comes; the reason of the signal */
+  /** @throws ServiceFailure if no response arrives, or the signal's reason if the signal aborts */
   send(request: ApiRequest, { signal }: AbortOptions): Promise<ApiAnswer> {
     const { server, timeoutMs } = this.#target;
     const clock = new NodeClock();
@@ -92,8 +95,8 @@ export class KubernetesApi {
   }
 
   /**
-   * Reads an answer that consists of lines and has no end. It does not keep the process alive.
-   * @returns a function that ends it
+   * Reads an endless response line by line. The connection does not keep the process alive.
+   * @returns a function that ends the watch
    * @throws ServiceFailure if the files of the service account cannot be read
    */
   watch(path: string, listener: WatchListener): () => void {
@@ -118,7 +121,7 @@ export class KubernetesApi {
 
   #begin({ method, path, body }: ApiRequest): ClientRequest {
     const { server, serviceAccountDirectory } = this.#target;
-    // Kubernetes replaces both files while the pod runs.
+    // Read both files for every request, because Kubernetes replaces them while the pod runs.
     const token = readAccountFile(serviceAccountDirectory, "token");
     const ca = readAccountFile(serviceAccountDirectory, "ca.crt");
     try {
@@ -126,7 +129,8 @@ export class KubernetesApi {
         method,
         agent: this.#agent,
         ca,
-        // NODE_TLS_REJECT_UNAUTHORIZED=0 must not give the token to another server.
+        // Always verify, so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot leak the token to another
+        // server.
         rejectUnauthorized: true,
         headers: {
           accept: "application/json",
@@ -143,8 +147,8 @@ export class KubernetesApi {
 }
 
 /**
- * Replaces the check of the host name, which in some versions of Node.js rejects every IPv6 address. TLS has
- * verified the chain by then.
+ * Replaces the host name check, which in some versions of Node.js rejects every IPv6 address. TLS
+ * has already verified the certificate chain at this point.
  * @see https://github.com/nodejs/node/issues/64144
  */
 function checkIpv6Identity(ip: string, { raw }: PeerCertificate): Error | undefined {

@@ -21,9 +21,15 @@ export interface KubernetesArbiterOptions {
    * @default the namespace of the service account
    */
   readonly namespace?: string | undefined;
-  /** The API server, as `https://host:port`. @default from `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT` */
+  /**
+   * The API server, as `https://host:port`.
+   * @default from `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`
+   */
   readonly server?: string | undefined;
-  /** The directory with the files `token`, `ca.crt` and `namespace`. @default "/var/run/secrets/kubernetes.io/serviceaccount" */
+  /**
+   * The directory with the files `token`, `ca.crt` and `namespace`.
+   * @default "/var/run/secrets/kubernetes.io/serviceaccount"
+   */
   readonly serviceAccountDirectory?: string | undefined;
   /** The timeout of each call to the API server, in milliseconds. @default 10000 */
   readonly timeoutMs?: number | undefined;
@@ -32,7 +38,7 @@ export interface KubernetesArbiterOptions {
 export interface KubernetesTarget {
   readonly cluster: string;
   readonly namespace: string;
-  /** An origin. */
+  /** The origin of the API server, as `https://host:port`. */
   readonly server: string;
   readonly serviceAccountDirectory: string;
   readonly timeoutMs: number;
@@ -52,13 +58,13 @@ export const KUBERNETES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Set
       (value) => typeof value === "string" && value !== "",
       "/var/run/secrets/kubernetes.io/serviceaccount",
     ),
-    // A last resort, since callers abort slow calls themselves.
+    // This timeout is a last resort, because callers abort slow calls themselves.
     timeoutMs: option.integer(1, HOUR_MS, 10_000),
   },
   { needsObject: true },
 );
 
-/** @throws HearsayError `ERR_OPTION`; ServiceFailure if a default is needed outside of a pod */
+/** @throws HearsayError `ERR_OPTION`, or ServiceFailure if a default is needed outside of a pod */
 export function resolveKubernetesOptions(given: KubernetesArbiterOptions): KubernetesTarget {
   const options = KUBERNETES_ARBITER_OPTIONS.resolve(given ?? null);
   const { serviceAccountDirectory } = options;

@@ -8,7 +8,8 @@ import { describeThrown } from "../../../core/kernel/index.ts";
 import { ServiceFailure } from "./service-failure.ts";
 
 /**
- * Synchronous: the files are small and in memory, and a renewal must not wait behind the program's work in Node's thread pool.
+ * Reads a file of the service account. The read is synchronous, because the files are small and in
+ * memory, and a lease renewal must not wait behind the program's work in the Node.js thread pool.
  * @throws ServiceFailure
  */
 export function readAccountFile(directory: string, name: "token" | "ca.crt" | "namespace"): string {
@@ -24,7 +25,8 @@ export function readAccountFile(directory: string, name: "token" | "ca.crt" | "n
     const received = `"${describeThrown(cause).message}"`;
     throw new ServiceFailure({ ...failure, received, cause });
   }
-  // Without a `ca`, Node would trust the public authorities.
+  // Refuse an empty file, because with an empty `ca`, Node.js would trust the public certificate
+  // authorities.
   if (text === "") throw new ServiceFailure({ ...failure, received: "an empty file" });
   return text;
 }

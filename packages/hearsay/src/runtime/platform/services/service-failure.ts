@@ -1,5 +1,6 @@
 /**
- * What goes wrong with PostgreSQL or Kubernetes. Arbiters and discovery each report it under their own code.
+ * A failure of an external service, such as PostgreSQL or Kubernetes. Arbiters and discovery each
+ * report it under their own error code.
  * @module
  */
 

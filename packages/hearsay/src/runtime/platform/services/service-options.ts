@@ -5,7 +5,10 @@
 import { option } from "../../../core/kernel/index.ts";
 import type { OptionRow } from "../../../core/kernel/index.ts";
 
-/** Characters in the option `cluster` of an arbiter. With a name, they must fit into an entry of PostgreSQL's index. */
+/**
+ * The number of characters in the option `cluster` of an arbiter. A longer value is refused,
+ * because it must fit into a PostgreSQL index entry together with a name.
+ */
 const MAX_CLUSTER_LENGTH = 128;
 
 export const CLUSTER_OPTION: OptionRow<string> = option.rule(
