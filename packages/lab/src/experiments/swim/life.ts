@@ -65,7 +65,7 @@ export const LIFE: Experiment<LifeParameters> = {
   docs: {
     ...CLUSTER_DOCS,
     seconds: "duration of the steady state, seconds",
-    churnSeconds: "duration of the churn, seconds",
+    churnSeconds: "time between two crashes, seconds; 0 for none",
     news: "changes of tags",
     joins: "nodes that join, one after the other",
     crashes: "members that crash",
