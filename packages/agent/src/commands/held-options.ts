@@ -1,5 +1,5 @@
 /**
- * What the commands for rings, jobs, locks, requests and presence share.
+ * Options and helpers shared by the commands for rings, jobs, locks, requests and presence.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -33,7 +33,10 @@ export async function callsOf(agent: AgentClient | Promise<AgentClient>): Promis
   return new code.HeldCalls(client);
 }
 
-/** A flag with seconds, in ms. @throws UsageError */
+/**
+ * Reads a flag that is given in seconds, and returns milliseconds.
+ * @throws UsageError
+ */
 export function msFlag(flags: Flags, key: string): number | undefined {
   const text = flags[key];
   if (text === undefined) return undefined;
@@ -42,7 +45,7 @@ export function msFlag(flags: Flags, key: string): number | undefined {
   throw new UsageError(`--${key}: expected seconds, 0.001 to 86400, got ${JSON.stringify(text)}`);
 }
 
-/** A body of any JSON value, also of one that is no object. */
+/** Wraps any JSON value, including a primitive, as a request body. */
 export function jsonBody(value: unknown): object {
   return { toJSON: () => value };
 }

@@ -1,5 +1,6 @@
 /**
- * All commands by their names, in the groups and the order of the help. Each is loaded when it is asked for, and all for the help.
+ * The table of all commands, grouped and ordered as in the help. A command is loaded only when it
+ * is invoked, but the help loads all commands.
  * @module
  */
 import { LAB_COMMANDS } from "@hearsay/terminal/lab-commands";
@@ -11,7 +12,10 @@ const loadLab: Load = async () => (await import("./lab.ts")).addLabCommands;
 const loadHolding: Load = async () => (await import("./single.ts")).addJobsAndLocks;
 const loadRequests: Load = async () => (await import("./request.ts")).addRequests;
 
-/** A heading of the help. Checks find the lists of commands by its last word. */
+/**
+ * A heading in the help. It must end in "commands", because the repository's checks find the
+ * command lists by that word.
+ */
 type Heading = `${string} commands`;
 
 /** Commands that share a file must be in the same group. */
@@ -76,13 +80,16 @@ const GROUPS: Readonly<Record<Heading, Readonly<Record<string, Load>>>> = {
 
 const COMMANDS = new Map(Object.values(GROUPS).flatMap((group) => Object.entries(group)));
 
-/** `hearsay help sim` is `hearsay sim --help`: the lab has the help of its own commands. */
+/**
+ * Rewrites `hearsay help sim` to `hearsay sim --help`, because the lab package prints the help of
+ * its own commands.
+ */
 export function withoutHelp(args: readonly string[]): readonly string[] {
   const [first, name = ""] = args;
   return first === "help" && COMMANDS.has(name) ? [name, "--help"] : args;
 }
 
-/** Commands that need to know all others. */
+/** The commands that need all other commands to be loaded. */
 const NEED_ALL_COMMANDS = new Set(["completion"]);
 
 /** Loads the named command, or all commands for the help and for an unknown name. */

@@ -26,7 +26,7 @@ export const addInfo: AddCommand = (program, context) => {
     });
 };
 
-/** One row for each capacity, instead of one for each of its fields. */
+/** Formats each capacity as a single table row, instead of one row per field. */
 function usageByName({ capacities = [] }: Partial<HearsayStats>): Record<string, string> {
   return Object.fromEntries(
     capacities.map(({ kind, name, used, limit }) => [

@@ -1,5 +1,5 @@
 /**
- * `--prefix`, `--limit` and `--after`, of the commands that list a map or a set.
+ * The options `--prefix`, `--limit` and `--after` of the commands that list a map or a set.
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
@@ -22,7 +22,10 @@ export function keyChoiceOf(flags: Flags): PageQuery {
   return { prefix, after, limit: wholeNumberFlag(flags, "limit", 1) };
 }
 
-/** On stderr, so that the output stays a list. JSON has `next`. */
+/**
+ * Reports that more results are available. The hint goes to stderr, so that stdout contains only
+ * the list. JSON output needs no hint, because it has the field `next`.
+ */
 export function reportRest({ terminal }: CommandContext, flags: Flags, next?: string): void {
   if (next === undefined || flags["json"] === true) return;
   terminal.stderr.write(

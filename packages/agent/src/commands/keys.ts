@@ -1,5 +1,5 @@
 /**
- * `hearsay keys`: the cluster's keys on one agent, for rotation.
+ * `hearsay keys`: lists and rotates the cluster's encryption keys on one agent.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -24,7 +24,9 @@ To rotate a key, complete each step on every agent before you start the next ste
 An agent with a secret refuses these steps. Change its secret instead: deploy HEARSAY_SECRET=new,old everywhere, then
 HEARSAY_SECRET=new.`;
 
-/** Characters that a command reads as a key. The longest key has 44. */
+/**
+ * The maximum length of a line that a command reads as a key. The longest key has 44 characters.
+ */
 const MAX_KEY_LINE_CHARS = 256;
 
 type Change = (agent: AgentClient, key: string) => Promise<KeysJson>;
@@ -77,7 +79,10 @@ const use: Change = async (agent, key) => agent.useKey(await asFingerprint(key))
 
 const remove: Change = async (agent, key) => agent.removeKey(await asFingerprint(key));
 
-/** The agent knows its keys: the secret need not travel again. */
+/**
+ * Converts a key to its fingerprint. The agent already has the key, so there is no need to send the
+ * secret again.
+ */
 async function asFingerprint(text: string): Promise<string> {
   const { fingerprintOf, isFingerprint, isKey } = await import("../secrets/key-text.ts");
   if (isFingerprint(text)) return text;

@@ -1,5 +1,5 @@
 /**
- * `hearsay kv`: the maps that the cluster shares.
+ * `hearsay kv`: reads and writes the cluster's shared maps.
  * @module
  */
 import { expected, UsageError } from "@hearsay/terminal";
@@ -239,7 +239,10 @@ function howOf(flags: Flags): WriteQuery {
   return { copies: copiesOf(flags), ...mapQueryOf(flags), ttlMs: ttlOf(flags) };
 }
 
-/** As headers. @throws UsageError */
+/**
+ * Converts `--if-match` or `--if-absent` to HTTP precondition headers.
+ * @throws UsageError
+ */
 function conditionsOf({ ifMatch, ifAbsent }: Flags): Record<string, string> {
   if (ifMatch === undefined) return ifAbsent === true ? { "if-none-match": "*" } : {};
   if (ifAbsent === true) throw new UsageError("expected --if-match or --if-absent, got both");

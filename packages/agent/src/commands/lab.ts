@@ -1,6 +1,6 @@
 /**
- * The commands of `@hearsay/lab`: listed here, carried out there. The package is optional, and nothing of it is loaded for any
- * other command.
+ * Registers the commands that `@hearsay/lab` implements. That package is optional, and is not
+ * loaded for any other command.
  * @module
  */
 import { existsSync } from "node:fs";
@@ -34,7 +34,7 @@ export const addLabCommands: AddCommand = (program, context) => {
   });
 };
 
-/** The package itself, and not something that it needs. */
+/** Whether the missing module is the lab package itself, rather than one of its dependencies. */
 function isMissing(error: unknown): boolean {
   const { code, message } = error as NodeJS.ErrnoException;
   return code === "ERR_MODULE_NOT_FOUND" && message.includes("'@hearsay/lab'");
@@ -48,7 +48,11 @@ async function notInstalled(name: string): Promise<CommandError> {
   );
 }
 
-/** A project has a `package.json` beside its `node_modules`. An install from git has the agent in a deeper folder than a pack does. */
+/**
+ * Detects a global installation: a project has a `package.json` next to its `node_modules`, and a
+ * global installation does not. The path is split at the first `node_modules`, because an
+ * installation from git nests the agent deeper than an installation from a tarball.
+ */
 async function isGlobal(): Promise<boolean> {
   const { PACKAGE_FOLDER } = await import("../package-folder.ts");
   const [project] = PACKAGE_FOLDER.href.split("/node_modules/", 1);

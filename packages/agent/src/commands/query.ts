@@ -10,10 +10,13 @@ import type { OptionSpec } from "../configuration/options.ts";
 import { addOptions, clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
-/** Longest timeout of a query in seconds. The API does not wait longer. */
+/** The maximum timeout of a query, in seconds. The API does not wait longer. */
 const MAX_SECONDS = 60;
 
-/** Each takes one value, as with `serf query`: the name of the query may follow. */
+/**
+ * Each filter option takes a single value, as in `serf query`, so that the query name can follow
+ * the option.
+ */
 const FILTERS: readonly OptionSpec[] = [
   {
     key: "node",
@@ -50,7 +53,7 @@ export const addQuery: AddCommand = (program, context) => {
         ...(timeoutMs !== undefined && { timeoutMs }),
       });
       context.show(flags, result, readable(result));
-      // A script needs to know that there was no answer.
+      // The exit status tells a script that no member answered.
       if (result.answers.length === 0) context.end(1);
     });
 };

@@ -34,7 +34,7 @@ export const addRequests: AddCommand = (program, context) => {
       if ((key === undefined) === (member === undefined)) {
         throw new UsageError("request: expected either --key or --member");
       }
-      // Time for a failover, and short enough for a person to wait.
+      // The default timeout is long enough for a failover, and short enough for a person to wait.
       const query = { key, member, retry, timeoutMs: msFlag(flags, "timeout") ?? 10_000 };
       const body = text === undefined ? undefined : jsonBody(valueOf(text));
       const result = await (await callsOf(context.client(flags))).request(name, query, body);

@@ -46,10 +46,10 @@ export const addRing: AddCommand = (program, context) => {
     .addHelpText("after", ONCE_HELP)
     .action(async (ring: string, key: string, flags: Flags) => {
       const ttlMs = wholeNumberFlag(flags, "ttlMs", 1000);
-      // Time for a failover, and short enough for a person to wait.
+      // The default timeout is long enough for a failover, and short enough for a person to wait.
       const query = { ...ringQuery(flags), ttlMs, timeoutMs: msFlag(flags, "timeout") ?? 10_000 };
       const result = await (await callsOf(context.client(flags))).once(ring, key, query);
-      // Cron mails all output.
+      // Print nothing by default, because cron sends any output by email.
       if (flags["json"] === true) context.printJson(result);
       if (!result.isFirst) context.end(EXIT.found);
     });

@@ -1,5 +1,5 @@
 /**
- * `hearsay set`: the sets that the cluster shares.
+ * `hearsay set`: reads and writes the cluster's shared sets.
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";

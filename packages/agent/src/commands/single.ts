@@ -51,7 +51,7 @@ export const addJobsAndLocks: AddCommand = (program, context) => {
         "how long to wait for the lock; 0 takes it only if it is free",
       );
     declared.action(async (name: string, command: string[], flags: Flags) => {
-      // As long as Docker waits between the two signals.
+      // The default matches the time that Docker waits between SIGTERM and SIGKILL.
       const graceMs = msFlag(flags, "grace") ?? 10_000;
       const timeoutMs = flags["timeout"] === "0" ? 0 : msFlag(flags, "timeout");
       const query = { ...ringQuery(flags), ring: flags["ring"], timeoutMs };

@@ -1,14 +1,15 @@
 /**
- * Values on the command line.
+ * Parses values that are given on the command line.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
 import { inexactNumber } from "../files/exact-numbers.ts";
 
 /**
- * Valid JSON is taken as JSON: `true`, `7`, `"7"`, `{"on":true}`. A number that would not read back as it was typed, such as `1.10`
- * or one of twenty digits, stays text.
- * @throws UsageError for an object or a list with a number that would change
+ * Parses the argument as JSON if it is valid JSON (`true`, `7`, `"7"`, `{"on":true}`), and returns
+ * it as a string otherwise. A number that would not read back as it was typed, such as `1.10` or a
+ * 20-digit integer, also stays a string.
+ * @throws UsageError if an object or an array contains a number that would lose precision
  */
 export function valueOf(text: string): unknown {
   const value = parsed(text);

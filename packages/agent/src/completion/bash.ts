@@ -1,5 +1,5 @@
 /**
- * The completion script for bash, 3.2 and later. It needs no package of completions.
+ * The completion script for bash 3.2 and later. It does not need the bash-completion package.
  * @module
  */
 import type { Place, Word } from "./places.ts";

@@ -76,7 +76,9 @@ function described(words: readonly Word[]): string {
     .join("\n");
 }
 
-/** In single quotes fish reads a backslash before a quote and before another backslash. */
+/**
+ * Inside single quotes, fish treats a backslash before a quote or another backslash as an escape.
+ */
 function quoted(text: string): string {
   return `'${text.replaceAll(/['\\]/gu, String.raw`\$&`)}'`;
 }

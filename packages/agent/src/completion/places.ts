@@ -1,20 +1,21 @@
 /**
- * Where the cursor can be on a command line, and what fits there.
+ * The positions ("places") that the cursor can have on a command line, and the completions that are
+ * valid at each place.
  *
  *     hearsay kv set --copies |      the place `kv set`, the value of `--copies`
  *
- * Each shell's script has this table in its own syntax, and walks the line in the same way: from place to place by the names of
- * commands, past the value of each option that takes one.
+ * Each shell's script contains this table in its own syntax. All scripts scan the line in the same
+ * way: a command name leads to the next place, and the value of an option is skipped.
  * @module
  */
 import type { CommandTree, ValueForm } from "@hearsay/terminal/command-tree";
 
 export interface Place {
-  /** The commands up to here: `kv set`; empty for the program alone. */
+  /** The command path, such as `kv set`. It is empty for the program itself. */
   readonly at: string;
   readonly commands: readonly Word[];
   readonly options: readonly Word[];
-  /** Flags that take a value, by what it is. */
+  /** The flags that take a value, grouped by the kind of value. */
   readonly values: ReadonlyMap<string, readonly string[]>;
   readonly takesFile: boolean;
 }
@@ -24,7 +25,7 @@ export interface Word {
   readonly description: string;
 }
 
-/** The program's own place is the first. */
+/** Flattens a command tree into places. The first place is the root of the tree. */
 export function placesOf({ options, takesFile, commands }: CommandTree, at = ""): Place[] {
   const values = new Map<string, string[]>();
   for (const { flags, value } of options) {
@@ -44,7 +45,7 @@ export function placesOf({ options, takesFile, commands }: CommandTree, at = "")
   return [place, ...commands.flatMap((child) => placesOf(child, `${at} ${child.name}`.trim()))];
 }
 
-/** `file`, `directory`, `text`, or the values with spaces between them. */
+/** Returns `file`, `directory`, `text`, or `one of` followed by the space-separated choices. */
 function formText(value: ValueForm): string {
   return typeof value === "string" ? value : `one of ${value.join(" ")}`;
 }

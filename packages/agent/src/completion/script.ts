@@ -1,5 +1,5 @@
 /**
- * A script that completes command lines, made from the commands that the help is made from.
+ * Generates a shell completion script from the same command definitions as the help.
  *
  *     commander's definitions ─▶ tree ─▶ places ─┬─▶ bash
  *     @hearsay/lab, if installed ─▶ tree ─┘      ├─▶ zsh
@@ -17,7 +17,7 @@ import { zshScript } from "./zsh.ts";
 
 const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
-/** `undefined` for another shell. */
+/** Returns the completion script, or `undefined` if the shell is not supported. */
 export async function scriptFor(
   shell: string,
   program: Command,
@@ -30,7 +30,10 @@ export async function scriptFor(
   return SCRIPTS[shell as keyof typeof SCRIPTS](placesOf({ ...tree, commands }));
 }
 
-/** The package is optional, and that of 0.1 has no trees: then its commands are completed without options. */
+/**
+ * The lab package is optional, and its version 0.1 exports no command trees. In both cases, the
+ * lab's commands are completed without their options.
+ */
 async function labTrees(terminal: Terminal): Promise<readonly CommandTree[]> {
   const lab = await import("@hearsay/lab").catch(() => undefined);
   return lab !== undefined && "commandTrees" in lab ? lab.commandTrees(terminal) : [];

@@ -1,11 +1,13 @@
 /**
- * What the completion scripts of bash and zsh have in common: the same functions find out where the cursor is.
+ * The shell functions that the completion scripts for bash and zsh share to determine the position
+ * of the cursor.
  * @module
  */
 import type { Place } from "./places.ts";
 
 /**
- * The function that says of a flag which value it takes: `form` is empty for a flag without one.
+ * Generates the shell function that sets `form` to the kind of value that a flag takes. `form` is
+ * empty if the flag takes no value.
  *
  *     _hearsay_form 'kv set' --copies
  */
@@ -23,7 +25,10 @@ ${cases.join("\n")}
 }`;
 }
 
-/** Sets `at` to the command before the cursor, and `form` to the value that is expected there. `words` are those before the cursor. */
+/**
+ * Generates shell code that sets `at` to the command before the cursor, and `form` to the kind of
+ * value expected there. `words` is a shell expression for the words before the cursor.
+ */
 export function walk(words: string): string {
   return `  _hearsay_place ''
   for word in ${words}; do

@@ -1,5 +1,6 @@
 /**
- * The completion script for zsh: a file `_hearsay` in a directory of `fpath`, or read by `source`.
+ * The completion script for zsh. It can be installed as `_hearsay` in a directory of `fpath`, or
+ * loaded with `source`.
  * @module
  */
 import type { Place, Word } from "./places.ts";
@@ -55,7 +56,7 @@ fi
 `;
 }
 
-/** In `word:description` a colon of the word has a backslash, and no word has one. */
+/** In `word:description`, a colon in the word would need escaping, but no word contains a colon. */
 function described(words: readonly Word[]): string {
   return words.map(({ text, description }) => quoted(`${text}:${description}`)).join(" ");
 }

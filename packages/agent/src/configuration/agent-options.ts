@@ -5,10 +5,16 @@
 import { DEFAULT_HTTP, TOKEN_OPTIONS } from "./options.ts";
 import type { OptionSpec } from "./options.ts";
 
-/** Requests per second that the API accepts: about what one core serves (docs/benchmarks.md). */
+/**
+ * The default rate limit of the API, in requests per second. It is about what one core can serve
+ * (docs/benchmarks.md).
+ */
 export const DEFAULT_HTTP_RATE = 20_000;
 
-/** Serf's agent lets scripts run for any time, and a deployment can take long. An hour. */
+/**
+ * The default timeout of an event handler is one hour, because Serf's agent has no timeout and a
+ * deployment script can take a long time.
+ */
 export const DEFAULT_HANDLER_SECONDS = 3600;
 
 export const PRESETS = ["lan", "wan", "local"] as const;

@@ -1,5 +1,5 @@
 /**
- * The options of an agent, by flag, environment or file.
+ * Parses an agent's options from flags, environment variables and configuration files.
  * @module
  */
 import { hostname } from "node:os";
@@ -46,7 +46,10 @@ import {
 import type { Rule } from "./rules.ts";
 import { CLUSTER, keyTexts, LABEL } from "./wire-rules.ts";
 
-/** The ranges of numeric options. Wide, so that they only catch mistakes such as a wrong unit. */
+/**
+ * The ranges of numeric options. They are wide, so that they only catch mistakes such as a wrong
+ * unit.
+ */
 const RECORD_BYTES = { least: 0x1_0000, most: 0x4000_0000 } as const;
 const HANDLER_SECONDS = { least: 1, most: 86_400 } as const;
 const SNAPSHOT_SECONDS = { least: 1, most: 3600 } as const;
@@ -84,12 +87,12 @@ const POLICY: Rule<RingPolicy> = {
   },
 };
 
-/** One label of a DNS name, with what Serf puts around it. */
+/** Whether the text still fits into one DNS label after Serf has added its prefix. */
 function isServiceName(text: string): boolean {
   return /^[^.]+$/u.test(text) && Buffer.byteLength(text) <= 57;
 }
 
-/** A sandbox may hide the host's name. Only an agent without `--name` then fails. */
+/** A sandbox may hide the host name. In that case, only an agent without `--name` fails. */
 function defaultName(): string {
   try {
     return hostname();
@@ -120,7 +123,10 @@ const AGENT_FIELDS = {
   encrypt: keyTexts,
   encryptFile: atMostOne(ANY_TEXT),
   keyring: atMostOne(ANY_TEXT),
-  /** These two need keys. They have no default here, so that one without keys can be refused. */
+  /**
+   * These two options require keys. They have no default here, so that the agent can reject them
+   * when they are set without keys.
+   */
   verifyIncoming: atMostOne(ON_OFF),
   verifyOutgoing: atMostOne(ON_OFF),
   requireHandshake: off,
@@ -168,12 +174,18 @@ const AGENT_FIELDS = {
   readyJson: off,
 };
 
-/** Where the flags of `serf agent` are among ours, as `name=value`. */
+/**
+ * The key in the parsed flags under which the flags of `serf agent` are stored, as `name=value`
+ * strings.
+ */
 export const SERF_FLAGS = "serfFlags";
 
 export type AgentSettings = Settings<typeof AGENT_FIELDS>;
 
-/** What files say: options, and with `--serf-config` also what has no option. */
+/**
+ * The contents of the configuration files: the options and, with `--serf-config`, the Serf settings
+ * that have no equivalent option.
+ */
 export type AgentConfig = ConfigFile &
   Partial<Pick<SerfConfig, "node" | "notices" | "differences" | "isEmpty">>;
 
@@ -204,7 +216,7 @@ const LIMITED_TOKENS = [
   "httpReadTokenFile",
 ] as const;
 
-/** What only members of a cluster of Serf can do. */
+/** The options that work only in a cluster that uses Serf's application protocol. */
 const SERF_ONLY: readonly {
   readonly flag: string;
   isGiven(settings: AgentSettings): boolean;
@@ -217,7 +229,7 @@ const SERF_ONLY: readonly {
   { flag: "--yield-name", isGiven: ({ yieldName }) => yieldName },
 ];
 
-/** An option that needs another one beside it, which is not there. */
+/** Finds an option that requires another option that is missing. */
 function unmetRequirementOf(
   settings: AgentSettings,
 ): { readonly key: keyof AgentSettings; readonly rule: string } | undefined {
@@ -236,7 +248,7 @@ function unmetRequirementOf(
       rule: "an admin token as well, from --http-token-file or HEARSAY_HTTP_TOKEN",
     };
   }
-  // A short key of the RPC could be guessed from the network.
+  // A short RPC key does not count as a token, because it could be guessed over the network.
   const hasToken = (httpToken ?? httpTokenFile) !== undefined || isToken(rpcAuth ?? "");
   if (!isLoopback(http.host) && !hasToken) return { key: "http", rule: LOOPBACK_RULE };
   const hasKey = rpcAuth !== undefined || rpcOpen;
@@ -277,7 +289,11 @@ function unmetRequirementOf(
   return lonely && { key: lonely, rule: KEYS_RULE };
 }
 
-/** The paths of `--config`, and of all that has Serf's configuration. @throws UsageError */
+/**
+ * Returns the path of `--config`, the paths of Serf's configuration, and the fields set by Serf's
+ * flags.
+ * @throws UsageError
+ */
 function configPaths(flags: Flags, env: Environment) {
   const [own, serf] = [CONFIG_OPTION, SERF_CONFIG_OPTION].map((option) => {
     const value = givenValue(option, { flags, env });
@@ -293,20 +309,26 @@ export function hasOption(key: keyof AgentSettings, sources: OptionSources): boo
   return givenValue(option, sources) !== undefined;
 }
 
-/** Whether there is a file that SIGHUP can read again. @throws UsageError */
+/**
+ * Whether there is a configuration file that SIGHUP can reload.
+ * @throws UsageError
+ */
 export function hasConfigFile(flags: Flags, env: Environment): boolean {
   const { own, serf } = configPaths(flags, env);
   return own.length + serf.length > 0;
 }
 
-/** Loads what the file of `--config` needs, if it is YAML or TOML. @throws UsageError */
+/**
+ * Loads the parser for the `--config` file, if that file is YAML or TOML.
+ * @throws UsageError
+ */
 export function configReader(flags: Flags, env: Environment): Promise<TextReader | undefined> {
   return readerOf(configPaths(flags, env).own[0] ?? "");
 }
 
 /**
- * The files of `--config` and `--serf-config` as one; the first wins.
- * @param reader what `configReader` has loaded
+ * Reads and merges the files of `--config` and `--serf-config`. `--config` takes precedence.
+ * @param reader the parser that `configReader` loaded
  * @throws UsageError
  */
 export function agentConfig(
@@ -338,7 +360,7 @@ export function agentConfig(
   };
 }
 
-/** Where the command line has another word than the library. */
+/** Maps the library's option names to the command line's names, where the two differ. */
 const OWN_KEYS: Readonly<Record<string, string>> = {
   seeds: "join",
   tags: "tag",
@@ -350,18 +372,21 @@ const OWN_KEYS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Rewrites the library's error about an option with the names of the command line.
- * @returns `undefined` for an error that is not the library's
+ * Rewrites the library's error about an option so that it uses the command line's option names.
+ * @returns `undefined` if the error does not come from the library
  */
 export function optionMessage(error: unknown, sources: OptionSources): UsageError | undefined {
   if (!(error instanceof HearsayError)) return undefined;
   const key = error.option?.split(/[.[]/u)[0] ?? "";
   const own = OWN_KEYS[key] ?? key;
   const option = AGENT_OPTIONS.find((spec) => spec.key === own);
-  // The message about a secret has the remedy, and never the secret. Too many tags may come from their file.
+  // Two messages are passed on unchanged. The message about a secret already includes the remedy
+  // and never includes the secret. Oversized tags may come from the tags file rather than from
+  // `--tag`.
   const isComplete = own === "secret" || error.code === "ERR_META_TOO_LARGE";
   if (option === undefined || isComplete) return new UsageError(error.message);
-  // The library names the bytes that are left of a packet, which no user has given.
+  // The library's message cites the bytes that remain in a packet, which is not the number that the
+  // user gave.
   if (own === "maxPacketBytes") {
     const rule = "a size that leaves room for data after the label and the encryption overhead";
     return invalidOption(option, sources, rule, givenValue(option, sources));

@@ -1,7 +1,9 @@
 /**
- * The environment of the programs that hearsay starts for a user: event handlers, and the programs of `single`, `lock` and `handle`.
+ * The environment of the programs that hearsay starts for a user: event handlers, and the programs
+ * of `single`, `lock` and `handle`.
  *
- * The hidden variables come from the tables of options, so an option that is marked `secret` is hidden without a change here.
+ * The hidden variables come from the tables of options, so an option that is marked `secret` is
+ * hidden without a change here.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";
@@ -11,7 +13,10 @@ import type { OptionSpec } from "./options.ts";
 
 const OPTIONS: readonly OptionSpec[] = [...AGENT_OPTIONS, ...CLIENT_OPTIONS];
 
-/** Commands accept the first as a token. Scripts that start Serf's agent often keep the cluster key in the others. */
+/**
+ * The commands accept `SERF_RPC_AUTH` as a token. Scripts that start Serf's agent often keep the
+ * cluster key in the other two variables.
+ */
 const SERF_VARIABLES = ["SERF_RPC_AUTH", "SERF_ENCRYPT", "SERF_ENCRYPT_KEY"];
 
 const HIDDEN = new Set([
@@ -19,7 +24,10 @@ const HIDDEN = new Set([
   ...SERF_VARIABLES,
 ]);
 
-/** `env`, without hearsay's secrets if `hideSecrets` is set. Variables that only name a file stay. */
+/**
+ * Returns `env`, without hearsay's secrets if `hideSecrets` is set. Variables that only name a file
+ * are kept.
+ */
 export function childEnvironment(
   env: Environment,
   { hideSecrets }: { readonly hideSecrets: boolean },

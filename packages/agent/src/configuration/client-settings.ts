@@ -1,5 +1,5 @@
 /**
- * The options of commands that use an agent, by flag or environment.
+ * Parses the options of client commands from flags and environment variables.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";
@@ -13,8 +13,8 @@ import { ANY_TEXT, atMostOne, one, several, tags, textThat } from "./rules.ts";
 import type { Rule } from "./rules.ts";
 
 /**
- * Where an agent is asked: `host:port`, or a URL where a proxy stands before it. An agent can be given port 0, for any free port; to ask
- * it takes the port that it has.
+ * The address at which a client reaches an agent: `host:port`, or a URL if the agent is behind a
+ * proxy. Port 0 is rejected: it lets an agent pick a free port, but a client needs the actual port.
  */
 const SERVED: Rule<string> = {
   expected: `${API_ADDRESS.expected}, with a port other than 0, or a URL such as https://agent.example`,
@@ -34,7 +34,7 @@ function urlOf(text: string): string | undefined {
   return isPlain ? `${origin}${pathname.replace(/\/+$/u, "")}` : undefined;
 }
 
-/** The key of Serf's RPC is a token too, so any length will do. */
+/** A token may have any length here, because the key of Serf's RPC is also accepted as a token. */
 const TOKEN_FIELDS = {
   httpToken: atMostOne(textThat("one line with a token", (text) => /^[^\n]+$/u.test(text))),
   httpTokenFile: atMostOne(ANY_TEXT),
@@ -42,7 +42,7 @@ const TOKEN_FIELDS = {
 
 const CLIENT_FIELDS = { http: one(SERVED, DEFAULT_HTTP), ...TOKEN_FIELDS };
 
-/** The same token for all. */
+/** `hearsay doctor` accepts several agents, and sends the same token to all of them. */
 const DOCTOR_FIELDS = { http: several(SERVED), ...TOKEN_FIELDS };
 
 const TAGS_FIELDS = {
@@ -61,7 +61,7 @@ export function doctorSettings(flags: Flags, env: Environment): Settings<typeof 
   return { http: http.length === 0 ? [DEFAULT_HTTP] : http, ...withRpcKey(token, env) };
 }
 
-/** Either flag for the token overrides both variables. */
+/** If `--http-token` or `--http-token-file` is given, both token variables are ignored. */
 function sourcesOf(flags: Flags, env: Environment): { flags: Flags; env: Environment } {
   if ((flags["httpToken"] ?? flags["httpTokenFile"]) === undefined) return { flags, env };
   return {
@@ -70,7 +70,10 @@ function sourcesOf(flags: Flags, env: Environment): { flags: Flags; env: Environ
   };
 }
 
-/** An agent without a token of its own wants the key of its RPC, which scripts for Serf have in a variable. */
+/**
+ * Falls back to the RPC key. An agent that has no API token requires its RPC key instead, and
+ * scripts written for Serf keep that key in an environment variable.
+ */
 function withRpcKey<T extends Settings<typeof TOKEN_FIELDS>>(settings: T, env: Environment): T {
   if ((settings.httpToken ?? settings.httpTokenFile) !== undefined) return settings;
   const key = env["HEARSAY_RPC_AUTH"]?.trim() || env["SERF_RPC_AUTH"];

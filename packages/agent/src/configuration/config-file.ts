@@ -1,6 +1,6 @@
 /**
- * The file of `--config`: an object with the options' keys, such as `{"bind": "0.0.0.0:7946", "tag": {"role": "web"}}`, in JSON, YAML
- * or TOML.
+ * The file of `--config`: an object with the options' keys, such as `{"bind": "0.0.0.0:7946",
+ * "tag": {"role": "web"}}`, in JSON, YAML or TOML.
  * @module
  */
 import { statSync } from "node:fs";
@@ -17,7 +17,10 @@ import { isSerfField } from "./serf-fields.ts";
 
 const SERF_REMEDY = "pass it with --serf-config instead of --config";
 
-/** The reader for a file that is not JSON by its name. Most agents never load one. */
+/**
+ * Loads the YAML or TOML parser if the file extension calls for it. The import is lazy because most
+ * agents need neither parser.
+ */
 export async function readerOf(path: string): Promise<TextReader | undefined> {
   if (/\.ya?ml$/iu.test(path)) return (await import("../files/yaml-text.ts")).readYaml;
   if (/\.toml$/iu.test(path)) return (await import("../files/toml-text.ts")).readToml;
@@ -25,7 +28,7 @@ export async function readerOf(path: string): Promise<TextReader | undefined> {
 }
 
 /**
- * @param reader what `readerOf` gives for the path
+ * @param reader the parser that `readerOf` returned for the path
  * @throws UsageError
  */
 export function readConfigFile(
@@ -93,7 +96,10 @@ function isFolder(path: string): boolean {
   }
 }
 
-/** JSON is read under every name, also where it has comments that YAML would refuse. */
+/**
+ * Tries JSON first, whatever the file extension, because JSON may contain comments that the YAML
+ * parser would reject.
+ */
 function structureOf(path: string, text: string, reader: TextReader | undefined): StructuredText {
   try {
     return { value: parseJsonText(path, text) };
@@ -108,8 +114,10 @@ function structureOf(path: string, text: string, reader: TextReader | undefined)
 }
 
 /**
- * Warns of options below the header `[tag]`, where TOML makes them tags. A tag may have such a name on purpose.
- * @throws UsageError for a secret, which all members would see, and for a list, which no tag can be
+ * Returns warnings for options below the header `[tag]`, where TOML treats them as tags. This is
+ * not an error, because a tag may have the name of an option on purpose.
+ * @throws UsageError for a secret, because all members would see it, and for a list, because a tag
+ * cannot hold a list
  */
 function misplacedOptions(
   header: string,
@@ -118,7 +126,8 @@ function misplacedOptions(
   at: (key: string) => string,
 ): string[] {
   return Object.keys(table).flatMap((key) => {
-    // Also as a flag or in a file of Serf: `http-token`, `rpc_auth`, `encrypt_key`.
+    // Also match the spellings of flags and of Serf's files: `http-token`, `rpc_auth`,
+    // `encrypt_key`.
     const plain = key
       .replaceAll(/[-_]/gu, "")
       .toLowerCase()
@@ -140,7 +149,10 @@ function unknownKey(key: string, options: readonly OptionSpec[], isSerfs: boolea
   return isSerfs ? `${unknown}.` : `${unknown}; hearsay agent --help lists all options`;
 }
 
-/** As a flag would have it. @throws UsageError */
+/**
+ * Converts a value from the file to the string form that a flag would have.
+ * @throws UsageError
+ */
 function textOf(option: OptionSpec, value: unknown, place: string): string | readonly string[] {
   if (option.list === true) {
     const isRecord = typeof value === "object" && value !== null && !Array.isArray(value);

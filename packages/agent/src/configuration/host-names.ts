@@ -1,5 +1,6 @@
 /**
- * Host names in `--bind` and `--advertise`. Members announce IP addresses, so a name is resolved once, at the start, as Serf does.
+ * Host names in `--bind` and `--advertise`. Members announce IP addresses, so a name is resolved
+ * once, at the start, as Serf does.
  * @module
  */
 import { isIP } from "node:net";
@@ -8,10 +9,13 @@ import { splitHostPort } from "hearsay/kernel";
 import type { AgentSettings } from "./agent-settings.ts";
 import { formatHostPort } from "./host-port.ts";
 
-/** The IP addresses of a name; rejects with the system's error. */
+/** Resolves a host name to its IP addresses, or rejects with the system's error. */
 export type HostLookup = (name: string) => Promise<readonly string[]>;
 
-/** Its last part has a letter, unlike that of a wrong IP address. */
+/**
+ * The last label must not be all digits, so that a malformed IP address is not taken for a host
+ * name.
+ */
 const HOST_NAME = /^(?:[\w-]+\.)*(?!\d+\.?$)[\w-]+\.?$/u;
 
 export function isHostName(host: string): boolean {
@@ -19,8 +23,9 @@ export function isHostName(host: string): boolean {
 }
 
 /**
- * The settings with IP addresses in place of host names. Anything else stays, for the checks of the node.
- * @throws CommandError, because a name server may answer at the next start
+ * Returns the settings with host names replaced by IP addresses. Other values are left for the node
+ * to validate.
+ * @throws CommandError rather than UsageError, because the name server may answer at the next start
  */
 export async function withAddresses(
   settings: AgentSettings,
@@ -34,7 +39,10 @@ export async function withAddresses(
   return { ...settings, bind, advertise: formatHostPort({ host: announced, port: named.port }) };
 }
 
-/** IPv4 goes first, as in Serf: both agents must announce the same address. */
+/**
+ * Prefers IPv4, as Serf does, because this agent must announce the same address as Serf's agent
+ * would.
+ */
 async function addressOf(flag: string, name: string, lookup: HostLookup): Promise<string> {
   let why = "no address";
   try {

@@ -2,10 +2,12 @@
  * The sources of options, and the name of an option in each source.
  *
  *     --log-level warn          ┐
- *     HEARSAY_LOG_LEVEL=warn    ├─▶ the first that there is ─▶ one field ──▶ settings
- *     {"logLevel": "warn"}      ┘                                └──▶ one line that names source, key, rule and value
+ *     HEARSAY_LOG_LEVEL=warn    ├─▶ the first that is set ─▶ field parser ─▶ settings
+ *     {"logLevel": "warn"}      ┘                                └─▶ a one-line error with
+ *                                                                    source, key, rule and value
  *
- * All come as text or lists of text, as flags are; an empty variable counts as not set.
+ * Every source provides strings or lists of strings, as flags do. An empty variable counts as not
+ * set.
  * @module
  */
 import { invisibleAdvice } from "../files/invisible.ts";
@@ -16,7 +18,10 @@ import type { Field } from "./rules.ts";
 import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 
-/** What commander makes of flags: absent, text, or texts; `true` for a flag without a value. */
+/**
+ * Flags as commander parses them: `undefined`, a string, a list of strings, or `true` for a flag
+ * without a value.
+ */
 export type Flags = Readonly<Record<string, string | readonly string[] | boolean | undefined>>;
 
 export interface OptionSources {
@@ -25,24 +30,27 @@ export interface OptionSources {
   readonly file?: ConfigFile | undefined;
 }
 
-/** A configuration file, its values in the form of flags. */
+/** A configuration file, with its values converted to the string form of flags. */
 export interface ConfigFile {
   readonly path: string;
   readonly isExposed: boolean;
   /** The files that have a secret in them, and that other users can read. */
   readonly exposedSecrets?: readonly string[];
-  /** Lines of the file that are valid, but look like mistakes. */
+  /** Warnings about lines of the file that are valid but look like mistakes. */
   readonly warnings?: readonly string[];
   readonly values: Readonly<Record<string, string | readonly string[]>>;
-  /** Where an option is, for messages, if not under its own name in this file. */
+  /**
+   * The location of each option, for error messages. An option without an entry is reported under
+   * its own name in this file.
+   */
   readonly places?: Readonly<Record<string, string>>;
 }
 
-/** The parsed values, by the names of the fields. */
+/** The parsed values, keyed by field name. */
 export type Settings<F> = { readonly [K in keyof F]: F[K] extends Field<infer T> ? T : never };
 
 /**
- * Every field has an option of its name.
+ * Parses each field from the option with the same key. Every field must have such an option.
  * @throws UsageError
  */
 export function parseOptions<F extends Readonly<Record<string, Field<unknown>>>>(
@@ -72,7 +80,7 @@ function refuseMisplacedSecret(
   options: readonly OptionSpec[],
   sources: OptionSources,
 ): void {
-  // A script may set variables for the commands that it runs.
+  // An event handler is exempt, because its script may set variables for the commands that it runs.
   if (option.secret === true || option.key === "eventHandler") return;
   for (const text of [givenValue(option, sources) ?? []].flat()) {
     const name = misplacedSecret(String(text), options);
@@ -86,7 +94,7 @@ function refuseMisplacedSecret(
   }
 }
 
-/** An invalid option, with the name by which it was given. */
+/** Creates the error for an invalid option, using the name under which the user gave the option. */
 export function invalidOption(
   option: OptionSpec,
   sources: OptionSources,
@@ -95,7 +103,8 @@ export function invalidOption(
 ): UsageError {
   const name = nameAsGiven(option, sources);
   const got = option.secret === true ? "" : `, got ${JSON.stringify(received)}`;
-  // The command line reports invisible characters in its own arguments.
+  // Flags need no advice here, because the command line already reports invisible characters in its
+  // arguments.
   const isFlag = sources.flags[option.key] !== undefined;
   const advice = isFlag
     ? undefined
@@ -104,7 +113,9 @@ export function invalidOption(
   return new UsageError(`${name}: expected ${rule}${got}${cause}`);
 }
 
-/** One option's value before it is checked, such as the path of the configuration itself. */
+/**
+ * Returns an option's raw value before validation, for example the path of the configuration file.
+ */
 export function givenValue(
   option: OptionSpec,
   { flags, env, file }: OptionSources,
@@ -113,7 +124,7 @@ export function givenValue(
 }
 
 function fromEnvironment(option: OptionSpec, env: Environment): string | string[] | undefined {
-  // Files of variables that were saved on Windows leave a carriage return at the end of each.
+  // An environment file saved on Windows leaves a carriage return at the end of each value.
   const text = option.variable === undefined ? undefined : env[option.variable]?.trim();
   if (text === undefined || text === "") return undefined;
   if (option.list !== true) return text;

@@ -1,29 +1,33 @@
 /**
- * The options of commands: flags, variables and help texts. Those of `hearsay agent` are in agent-options.ts.
+ * The options of commands: flags, variables and help texts. The options of `hearsay agent` are in
+ * agent-options.ts.
  * @module
  */
 
 export const DEFAULT_HTTP = "127.0.0.1:7980";
 
-/** Agents of a demo cluster. 25 take about 1.4 GB. */
+/** The number of agents in a demo cluster. 25 agents use about 1.4 GB of memory. */
 export const DEMO_NODES = { least: 2, most: 25, usual: 5 } as const;
 
-/** Lengths that a key can have: AES-128, AES-192, AES-256. */
+/** The valid key lengths in bytes, for AES-128, AES-192 and AES-256. */
 export const KEY_BYTES = ["16", "24", "32"] as const;
 
-/** One option, as flags, environment, help and messages spell it. */
+/** The definition of an option: its flag, its environment variable and its help text. */
 export interface OptionSpec {
   readonly key: string;
   readonly flags: string;
-  /** Absent for options that only make sense for one call. */
+  /** The environment variable. Options that only make sense for a single call have none. */
   readonly variable?: string;
   readonly description: string;
   readonly list?: true;
-  /** A list of `key=value`, which a file may have as an object. */
+  /**
+   * Whether the option is a list of `key=value` pairs, which a configuration file may give as an
+   * object.
+   */
   readonly isRecord?: true;
-  /** Its possible values. */
+  /** The values that the option accepts. */
   readonly values?: readonly string[];
-  /** Never shown in messages. */
+  /** Whether the value is secret. A secret value is never shown in messages. */
   readonly secret?: true;
 }
 

@@ -4,14 +4,14 @@
  *     "127.0.0.1:7980" ──▶ rule ──▶ { host: "127.0.0.1", port: 7980 }
  *                            └──▶ a BrokenRule, which says what was expected
  *
- * Commands that ask an agent start with these, so this file imports very little.
+ * Client commands load this file at startup, so it imports very little.
  * @module
  */
 import { isIP } from "node:net";
 import { splitHostPort } from "hearsay/kernel";
 import type { HostPort } from "./host-port.ts";
 
-/** Makes a value of a text; `undefined` for a text that breaks the rule. */
+/** A parser for one string. `read` returns `undefined` if the string breaks the rule. */
 export interface Rule<T> {
   readonly expected: string;
   read(text: string): T | undefined;
@@ -35,17 +35,17 @@ export class BrokenRule extends Error {
   }
 }
 
-/** One value, or nothing. */
+/** A field with a single optional value. */
 export function atMostOne<T>(rule: Rule<T>): Field<T | undefined> {
   return (given) => (given === undefined ? undefined : read(rule, given));
 }
 
-/** One value, or the default. */
+/** A field with a single value and a default. */
 export function one<T>(rule: Rule<T>, byDefault: NoInfer<T>): Field<T> {
   return (given) => (given === undefined ? byDefault : read(rule, given));
 }
 
-/** A list of values, empty if nothing is given. */
+/** A field with a list of values. The list is empty if the option is not given. */
 export function several<T>(rule: Rule<T>): Field<T[]> {
   return (given = []) => [given].flat().map((text) => read(rule, text));
 }
@@ -56,7 +56,7 @@ function read<T>(rule: Rule<T>, given: string | readonly string[]): T {
   return value;
 }
 
-/** A text that is taken as it is. */
+/** A rule that accepts a string unchanged if the predicate holds. */
 export function textThat(expected: string, holds: (text: string) => boolean): Rule<string> {
   return { expected, read: (text) => (holds(text) ? text : undefined) };
 }
@@ -90,14 +90,16 @@ export function wholeNumber(bounds: {
   return {
     expected: `a whole number in ${least}..${most}`,
     read: (text) => {
-      // In a file 500 may be written as 500.0 or 5e2.
+      // A configuration file may write 500 as 500.0 or 5e2.
       const number = /^\d+(?:\.\d*)?(?:e\+?\d+)?$/iu.test(text) ? Number(text) : NaN;
       return Number.isInteger(number) && number >= least && number <= most ? number : undefined;
     },
   };
 }
 
-/** `host:port`. Behind an IP address, the port may be missing if there is a default. */
+/**
+ * A rule for `host:port`. The port may be omitted after an IP address if there is a default port.
+ */
 export function hostPort(example: string, defaultPort?: number): Rule<HostPort> {
   return {
     expected: `host:port, such as ${example}`,
@@ -109,7 +111,7 @@ export function hostPort(example: string, defaultPort?: number): Rule<HostPort> 
   };
 }
 
-/** The texts `key=value` as one record. */
+/** Parses `key=value` strings into one record. */
 export function tags(given: Given): Record<string, string> {
   return Object.fromEntries(several(KEY_VALUE)(given));
 }

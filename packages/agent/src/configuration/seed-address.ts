@@ -1,10 +1,14 @@
 /**
- * Seeds as Serf takes them: `web-1/10.0.0.1:7946` has the member's name before its address.
+ * Parses Serf's syntax for seeds, in which the member's name may precede the address:
+ * `web-1/10.0.0.1:7946`.
  * @module
  */
 
-/** The seed without a name. Serf does not compare it with the name of the member that answers, either. */
+/**
+ * Strips the member name from a seed. Like Serf, the agent does not compare that name with the name
+ * of the member that answers.
+ */
 export function seedAddress(seed: string): string {
-  // Digits alone behind the slash are a range of addresses, such as 10.0.0.0/8.
+  // If only digits follow the slash, the text is an address range such as 10.0.0.0/8.
   return /^[^/]+\/(?!\d+$)([^/]+)$/u.exec(seed)?.[1] ?? seed;
 }

@@ -1,12 +1,13 @@
 /**
- * The configuration of Serf's agent, as its files have it: `--serf-config`.
+ * Reads the configuration files of Serf's agent, for `--serf-config`.
  *
  *     {"node_name": "web-1", "start_join": ["10.0.0.1"], "event_handlers": ["deploy.sh"]}
  *        └─▶ options of this agent, as in a file of --config
  *        └─▶ options of the node that have no flag
  *        └─▶ notices: what is not supported, and what to use instead
  *
- * In a folder, all files that end with `.json` count, in the order of their names. Later ones win, and lists are joined.
+ * In a directory, all `.json` files are read in the order of their names. Later files override
+ * earlier files, and lists are concatenated.
  * @see https://github.com/hashicorp/serf, cmd/serf/command/agent/config.go
  * @module
  */
@@ -29,18 +30,21 @@ export interface SerfConfig extends ConfigFile {
   readonly node: SerfLimits["node"];
   /** One line for each option that is not supported as given. */
   readonly notices: readonly string[];
-  /** Whether it consists only of folders without files, as after a failed mount. */
+  /**
+   * Whether the configuration consists only of directories without configuration files, as after a
+   * failed mount.
+   */
   readonly isEmpty: boolean;
-  /** Smaller things of that kind, for `--check`. */
+  /** Minor differences from Serf's behavior, which `--check` reports. */
   readonly differences: readonly string[];
 }
 
 const OPTION = "--serf-config";
 
-/** Where a field is, for messages, that no file has. */
+/** The location that messages cite for a field that comes from flags rather than from a file. */
 const FLAGS = "Serf's flags";
 
-/** Ports that Serf adds to addresses without one. */
+/** The default ports, which Serf adds to addresses that have no port. */
 const GOSSIP_PORT = 7946;
 const RPC_ADDRESS = "127.0.0.1:7373";
 const ANY_HOST = "0.0.0.0";
@@ -60,8 +64,8 @@ const NOTICES: { readonly [K in keyof SerfFields]?: string } = {
 };
 
 /**
- * @param paths files and folders, later ones win
- * @param flags what the flags of `serf agent` say, which win over all files
+ * @param paths the files and directories to read; later paths override earlier paths
+ * @param flags the fields set by the flags of `serf agent`, which override all files
  * @throws UsageError
  */
 export function readSerfConfig(
@@ -175,23 +179,26 @@ function translate(fields: SerfFields, place: (field: string) => string): readon
   return translations.filter(([, , value]) => value !== undefined && value.length > 0);
 }
 
-/** Serf needs the port there, too. */
+/** No default port is added, because Serf also requires a port in `rpc_addr`. */
 function rpcAddressOf({ rpc_addr }: SerfFields): string {
   return rpc_addr ? withHost(rpc_addr) : RPC_ADDRESS;
 }
 
-/** Serf answers clients from anywhere, with and without a key. */
+/** Whether the RPC port is reachable from other hosts without a key, which Serf allows. */
 function isOpen(fields: SerfFields): boolean {
   const { host } = splitHostPort(rpcAddressOf(fields)) ?? {};
   return host !== undefined && !isLoopback(host) && !fields.rpc_auth;
 }
 
-/** `:7946` is the port on all addresses. */
+/** Adds a missing host: `:7946` means that port on all addresses. */
 function withHost(address: string): string {
   return address.startsWith(":") && !address.startsWith("::") ? `${ANY_HOST}${address}` : address;
 }
 
-/** `host`, `host:port`, `:port`, `[v6]:port` or a bare IPv6 address, with a port. */
+/**
+ * Adds the port to an address that lacks one. Accepts `host`, `host:port`, `:port`, `[v6]:port` or
+ * a bare IPv6 address.
+ */
 function withPort(given: string, port: number): string {
   const address = withHost(given);
   if (/^\[.*\]$|^[^:]*$/su.test(address)) return `${address}:${port}`;
@@ -199,7 +206,11 @@ function withPort(given: string, port: number): string {
   return isBareV6 ? `[${address}]:${port}` : address;
 }
 
-/** An address of the interface, if there is one, unless `bind` has another than 0.0.0.0. @throws UsageError */
+/**
+ * Returns the bind address. If `interface` is set and `bind` has no host other than 0.0.0.0, the
+ * host is the interface's first usable address. Any other host must belong to the interface.
+ * @throws UsageError
+ */
 function bindOf({ bind, interface: device }: SerfFields, place: string): string | undefined {
   const given = bind && withPort(bind, GOSSIP_PORT);
   if (!device) return given;
@@ -216,7 +227,7 @@ function isUsable(address: string): boolean {
   return !/^(?:169\.254\.|fe[89ab])/iu.test(address);
 }
 
-/** Serf has `err` where pino has `error`. */
+/** Serf's log level `err` is called `error` in pino. */
 function logLevelOf(level: string): string {
   const name = level.toLowerCase();
   return name === "err" ? "error" : name;

@@ -17,7 +17,7 @@ const UNITS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
-/** As Go writes it, such as `1h30m`, in milliseconds. */
+/** Parses a duration in Go's syntax, such as `1h30m`, into milliseconds. */
 const duration = z.string().transform((text, context) => {
   const parts = [...text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/gu)];
   if (text !== "" && text !== "0" && parts.map(([part]) => part).join("") !== text) {
@@ -32,7 +32,9 @@ const duration = z.string().transform((text, context) => {
 
 const texts = z.array(z.string());
 
-/** `5.0` too, which comes as it was typed. */
+/**
+ * An integer. A literal such as `5.0` is also accepted; the JSON reader passes it on as a string.
+ */
 const count = z.preprocess((value) => (typeof value === "string" ? Number(value) : value), z.int());
 
 const schema = z
@@ -97,7 +99,7 @@ export function parseSerfFields(file: string, json: unknown): SerfFields {
   if (typeof json !== "object" || json === null || Array.isArray(json)) {
     throw new UsageError(`${file}: expected a JSON object, as Serf's agent reads it`);
   }
-  // Serf does not mind the case of names, and null counts as missing.
+  // Serf ignores the case of field names, and treats null as a missing value.
   const entries = Object.entries(json)
     .filter(([, value]) => value !== null)
     .map(([key, value]) => [key.toLowerCase(), value]);

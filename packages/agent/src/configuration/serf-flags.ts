@@ -1,10 +1,13 @@
 /**
- * The flags of `serf agent`, which `hearsay agent` takes as well, so that a service needs another program name only.
+ * The flags of `serf agent`. `hearsay agent` accepts them too, so that migrating a service only
+ * requires changing the program name.
  *
  *     hearsay agent -node=web-1 --config-dir /etc/serf --http 127.0.0.1:0
- *                   └─ one dash: Serf's                └─ two: ours, or Serf's if we have none of that name
+ *                   └─ one dash: Serf's flag           └─ two dashes: hearsay's flag,
+ *                                                         or Serf's if hearsay has no such flag
  *
- * Each of them is a field of Serf's configuration files, so serf-config.ts does the rest.
+ * Each flag corresponds to a field of Serf's configuration files, which serf-config.ts then
+ * translates.
  * @see https://github.com/hashicorp/serf, cmd/serf/command/agent/command.go
  * @module
  */
@@ -13,7 +16,9 @@ import { AGENT_OPTIONS } from "./agent-options.ts";
 
 type Kind = "text" | "number" | "switch" | "list" | "tags";
 
-/** By flag: the field, with a dot before the name of a field inside, and what its value is. */
+/**
+ * Maps each flag to its configuration field and the type of its value. A dot marks a nested field.
+ */
 const FLAGS: Readonly<Record<string, readonly [field: string, kind: Kind]>> = {
   advertise: ["advertise", "text"],
   bind: ["bind", "text"],
@@ -47,25 +52,30 @@ const FLAGS: Readonly<Record<string, readonly [field: string, kind: Kind]>> = {
   "tags-file": ["tags_file", "text"],
 };
 
-/** Names that both agents have: with two dashes, ours are meant. */
+/**
+ * The names of hearsay's own flags. If both agents have a flag, two dashes select hearsay's flag.
+ */
 const OURS: ReadonlySet<string> = new Set(
   AGENT_OPTIONS.map(({ flags }) => (flags.split(" ")[0] as string).slice(2)),
 );
 
-/** As Go reads a switch. */
+/** The spellings that Go accepts for a boolean flag. */
 const SWITCHES: ReadonlyMap<string, boolean> = new Map([
   ...["1", "t", "T", "true", "TRUE", "True"].map((text) => [text, true] as const),
   ...["0", "f", "F", "false", "FALSE", "False"].map((text) => [text, false] as const),
 ]);
 
 export interface SerfFlags {
-  /** Files and folders of `-config-file` and `-config-dir`, in their order. */
+  /** The paths given with `-config-file` and `-config-dir`, in command-line order. */
   readonly files: readonly string[];
-  /** The others, as a configuration file has them. */
+  /** The remaining flags, as the fields of a configuration file. */
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** Takes Serf's flags out of a command line. `serf` has each with its value, as `name=value`. */
+/**
+ * Separates Serf's flags from the rest of a command line. `serf` lists each of Serf's flags as
+ * `name=value`.
+ */
 export function takeSerfFlags(line: readonly string[]): {
   readonly ours: readonly string[];
   readonly serf: readonly string[];

@@ -1,6 +1,7 @@
 /**
- * The sizes and times of Serf's configuration, as options of the node. Serf takes almost any number, and the node has ranges: a number
- * outside becomes the nearest inside, with a notice.
+ * Converts the sizes and durations in Serf's configuration to node options. Serf accepts almost any
+ * number, but the node's options have ranges, so a value outside its range is clamped and reported
+ * in a notice.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -8,7 +9,9 @@ import type { NodeOptions } from "hearsay";
 import type { SerfFields } from "./serf-fields.ts";
 
 const HOUR_MS = 3_600_000;
-/** The upper end is Serf's UserEventSizeLimit. The other ends here are those of the node's options. */
+/**
+ * The upper bound is Serf's UserEventSizeLimit. All other bounds here come from the node's options.
+ */
 const BYTES = [64, 9216, "bytes"] as const;
 const A_YEAR = [0, 365 * 24 * HOUR_MS, "ms"] as const;
 
@@ -22,10 +25,10 @@ const RANGES = {
   broadcast_timeout: [0, HOUR_MS, "ms"],
 } as const;
 
-/** Serf's limit for queries, and that for their answers. */
+/** Serf's default size limit for queries and for their responses. */
 const DEFAULT_QUERY_BYTES = 1024;
 
-/** Serf's time for which it lists failed members, and that for members that have left. */
+/** How long Serf lists failed members, and members that have left, by default. */
 const DEFAULT_REAP_MS = 24 * HOUR_MS;
 
 export interface SerfLimits {
@@ -68,7 +71,7 @@ export function limitsOf(given: SerfFields, place: (field: string) => string): S
 function nodeOf(fields: SerfFields, queryBytes: number): SerfLimits["node"] {
   const { user_event_size_limit: maxEventBytes } = fields;
   const { reconnect_interval, reconnect_timeout, tombstone_timeout, broadcast_timeout } = fields;
-  // The node must keep gone members for the longer of Serf's two times.
+  // The node must keep dead and left members for the longer of Serf's two timeouts.
   const goneMs = Math.max(
     reconnect_timeout || DEFAULT_REAP_MS,
     tombstone_timeout || DEFAULT_REAP_MS,

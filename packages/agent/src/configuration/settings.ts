@@ -1,5 +1,5 @@
 /**
- * The options of commands that need no agent, by flag or environment.
+ * Parses the options of commands that need no agent, from flags and environment variables.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";

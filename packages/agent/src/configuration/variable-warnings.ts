@@ -1,5 +1,6 @@
 /**
- * Environment variables that were meant for the agent and have no effect. With a key, that would leave a port open without a warning.
+ * Warns about environment variables that are meant for the agent but have no effect. If such a
+ * variable holds a key, a port would otherwise be left unprotected without any warning.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";
@@ -9,22 +10,26 @@ import type { AgentSettings } from "./agent-settings.ts";
 
 const PREFIX = "HEARSAY";
 
-/** Without the prefix. */
+/** The names of the agent's variables, without the `HEARSAY_` prefix. */
 const KNOWN: readonly string[] = AGENT_OPTIONS.map(({ variable }) =>
   variable.slice(PREFIX.length + 1),
 );
 
-/** Those that have a key, or name a file with one. */
+/** Matches variables that hold a key or name a key file. */
 const OF_KEYS = /KEY|SECRET|TOKEN|ENCRYPT|AUTH|PASSW|DATABASE/u;
 
-/** Kubernetes makes these for each service, also for one that is called hearsay. */
+/** Kubernetes sets such variables for every service, including a service named hearsay. */
 const SERVICE_NAME = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/u;
 const SERVICE_VALUE = /^(?:tcp|udp):\/\//u;
 
-/** Commands of hearsay set these for the programs that they run, and such a program may be an agent. */
+/**
+ * Commands of hearsay set these for the programs that they run, and such a program may be an agent.
+ */
 const OF_COMMANDS = /^HEARSAY_(?:FENCING_TOKEN|REQUEST_\w+)$/u;
 
-/** One line for each variable; none has a value in it. */
+/**
+ * Returns one warning for each ineffective variable. Warnings never include the variable's value.
+ */
 export function variableWarnings(env: Environment, settings: AgentSettings): string[] {
   return Object.keys(env)
     .filter((name) => !OF_COMMANDS.test(name))
@@ -54,7 +59,10 @@ function isSameOnWindows(name: string, rest: string): boolean {
   return process.platform === "win32" && name.toUpperCase() === `${PREFIX}_${rest}`;
 }
 
-/** Serf's word for the key of the cluster is `encrypt_key`, and people also leave out its first half. */
+/**
+ * Guesses the intended variable. Serf calls the cluster key `encrypt_key`, which users also shorten
+ * to `key`.
+ */
 function meantBy(rest: string): string | undefined {
   if (/^(?:ENCRYPT(?:ION)?_|GOSSIP_)?KEYS?$/u.test(rest)) return "ENCRYPT";
   if (/^(?:ENCRYPT(?:ION)?_)?KEYS?_FILE$/u.test(rest)) return "ENCRYPT_FILE";
@@ -62,7 +70,10 @@ function meantBy(rest: string): string | undefined {
   return nearestName(rest, KNOWN);
 }
 
-/** Serf's command line reads the first, and scripts that start Serf's agent often read the others. */
+/**
+ * Warns about Serf's variables. Serf's command line reads `SERF_RPC_AUTH`, and scripts that start
+ * Serf's agent often read `SERF_ENCRYPT` or `SERF_ENCRYPT_KEY`.
+ */
 function warningOfSerfs(
   name: string,
   value: string | undefined,

@@ -16,7 +16,10 @@ export const CLUSTER = textThat(`a string of 1 to ${MAX_CLUSTER_BYTES} bytes`, (
   return text !== "" && Buffer.byteLength(text) <= MAX_CLUSTER_BYTES;
 });
 
-/** Flags may be repeated, and each may hold several, as the variable does. */
+/**
+ * The flag may be repeated, and each value may hold several comma-separated keys, like the
+ * environment variable.
+ */
 export function keyTexts(given: Given = []): string[] {
   const texts = [given].flat().flatMap((text) => text.split(","));
   return several(KEY)(texts.map((text) => text.trim()));

@@ -3,15 +3,19 @@
  * @module
  */
 
-/** Bytes of the largest UDP datagram. */
+/** The maximum size of a packet to decode, in bytes, which is that of the largest UDP datagram. */
 export const MAX_PACKET_BYTES = 0xffff;
 
 /**
- * Bytes of a stream: a label, a header and the largest user state, twice memberlist's own limit.
+ * The maximum size of a stream to decode, in bytes. It covers a label, a header and the largest
+ * user state, and is twice memberlist's own limit.
  */
 export const MAX_STREAM_BYTES: number = 48 * 1024 * 1024;
 
-/** Spaces, a prefix and a comment may take as much again. */
+/**
+ * The maximum length of a line: two hex digits per byte, and as much again for spaces, a prefix and
+ * a comment.
+ */
 export function maxLineChars(maxBytes: number): number {
   return 4 * maxBytes + 1024;
 }
@@ -22,8 +26,8 @@ export class HexError extends Error {
 }
 
 /**
- * The bytes, `undefined` for a line that is blank or a comment. Case, white space, colons between bytes and
- * a leading 0x do not matter; `#` begins a comment.
+ * Returns the bytes of a line, or `undefined` if the line is blank or a comment. Case, white space,
+ * colons between bytes and a leading 0x are ignored; `#` begins a comment.
  * @throws HexError
  */
 export function parseHexLine(line: string, maxBytes: number): Uint8Array | undefined {

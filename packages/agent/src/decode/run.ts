@@ -21,7 +21,8 @@ import {
 } from "./hex-line.ts";
 
 /**
- * Decodes the packets given as arguments, then those of the file; without either, those on standard input.
+ * Decodes the packets given as arguments, then those of the file; without either, those on standard
+ * input.
  * @returns the exit status: 1 if there was a line that did not decode
  * @throws CommandError if the file cannot be read
  */
@@ -46,7 +47,7 @@ type Describe = (bytes: Uint8Array) => Description;
 
 async function describer({ key, label, stream }: DecodeSettings): Promise<Describe> {
   const options: DescribeOptions = {
-    // The cipher shares a file with the sockets, which a packet without a key need not load.
+    // The cipher is in the same module as the sockets, so it is loaded only if a key is given.
     keys: key.length === 0 ? [] : (await import("./keys.ts")).importKeys(key),
     tagsOf: decodeTags,
     ...(label !== undefined && { label }),
@@ -56,7 +57,7 @@ async function describer({ key, label, stream }: DecodeSettings): Promise<Descri
     : (bytes) => describePacket(bytes, options);
 }
 
-/** What to print for a line; nothing for one that is blank or a comment. */
+/** Returns the JSON to print for a line, or `undefined` if the line is blank or a comment. */
 function decodeLine(
   line: string | undefined,
   maxBytes: number,

@@ -1,5 +1,6 @@
 /**
- * One real agent: a process of its own with its own sockets, started, paused and ended by us.
+ * A real agent in a child process with its own sockets. The demo starts, pauses and kills the
+ * process.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -14,32 +15,35 @@ import type { Environment } from "@hearsay/terminal";
 
 export interface AgentOptions {
   readonly name: string;
-  /** Port 0 for a free one; a node that comes back takes its old address. */
+  /** The address to bind. Port 0 picks a free port; a restarted node reuses its old address. */
   readonly bind: string;
   readonly join: readonly string[];
   readonly env: Environment;
 }
 
-/** How a process ended: by itself with a status, or by a signal. */
+/** How a process exited: with an exit status, or because of a signal. */
 export interface Ending {
   readonly status: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The end of its stderr. */
+  /** The last part of the process's stderr. */
   readonly stderrTail: string;
 }
 
-/** From the start of a process to the line that says it is up. Generous, for busy machines. */
+/**
+ * The maximum time from spawning a process to its ready line. It is generous because the machine
+ * may be busy.
+ */
 const READY_TIMEOUT_MS = 20_000;
-/** Enough for a stack trace. */
+/** The number of stderr characters to keep, which is enough for a stack trace. */
 const STDERR_CHARS = 2000;
 
 const PROGRAM = fileURLToPath(new URL("bin/hearsay.js", PACKAGE_FOLDER));
 
 export class AgentProcess {
   readonly pid: number | undefined;
-  /** Resolves when the agent is up; rejects if it ends or takes too long. */
+  /** Resolves when the agent is up. Rejects if the agent exits or takes too long to start. */
   readonly ready: Promise<ReadyLine>;
-  /** Resolves when the process is gone. */
+  /** Resolves when the process has exited. */
   readonly ended: Promise<Ending>;
   readonly #child: ChildProcess;
   #stderrTail = "";
@@ -50,9 +54,10 @@ export class AgentProcess {
     const own = ["--name", name, "--bind", bind, "--http", "127.0.0.1:0", "--ready-json"];
     const timing = ["--preset", "local", "--log-level", "warn"];
     this.#child = spawn(process.execPath, [PROGRAM, "agent", ...own, ...timing, ...seeds], {
-      // A session of its own: a Ctrl-C at the terminal is the demo's, to end everything in order.
+      // The agent gets its own session, so that Ctrl-C reaches only the demo, which then shuts
+      // everything down in order.
       detached: true,
-      // The last is for orders to cut the network.
+      // The IPC channel carries the commands that partition the network.
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       env: { ...withoutOurs(env), HEARSAY_DEMO: "1" },
     });
@@ -62,18 +67,19 @@ export class AgentProcess {
     });
     this.ended = this.#watchEnd();
     this.ready = this.#watchReady();
-    // The caller may await it; a process that is ended on purpose before it was up is no error.
+    // Avoid an unhandled rejection: killing a process on purpose before it is up is not an error.
+    // The caller can still await `ready`.
     this.ready.catch(() => {});
   }
 
-  /** False if the process is gone already. */
+  /** Sends a signal. Returns false if the process has already exited. */
   signal(signal: NodeJS.Signals): boolean {
     return !this.#isGone && this.#child.kill(signal);
   }
 
-  /** Nothing goes from it to these addresses any more. */
+  /** Makes the agent drop all traffic to these addresses. */
   cut(addresses: readonly string[]): void {
-    // One that has just ended needs no order.
+    // Errors are ignored, because a process that has just exited does not need the command.
     if (this.#child.connected) this.#child.send(addresses, () => {});
   }
 
@@ -109,7 +115,10 @@ export class AgentProcess {
   }
 }
 
-/** The user's HEARSAY_ variables are about the user's own agent. */
+/**
+ * Removes the `HEARSAY_` variables, because they configure the user's own agent and not the demo's
+ * agents.
+ */
 function withoutOurs(env: Environment): Record<string, string | undefined> {
   return Object.fromEntries(Object.entries(env).filter(([key]) => !key.startsWith("HEARSAY_")));
 }

@@ -1,5 +1,5 @@
 /**
- * Opens a page if there is a desktop.
+ * Opens a URL in the browser if a desktop is available.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -10,7 +10,7 @@ export function openBrowser(url: string, env: Environment): void {
   const [program, ...args] = opener(env) ?? [];
   if (program === undefined) return;
   const child = spawn(program, [...args, url], { detached: true, stdio: "ignore" });
-  // The address is on the screen, too.
+  // A failure is harmless, because the URL is also shown in the terminal.
   child.on("error", () => {});
   child.unref();
 }

@@ -1,9 +1,9 @@
 /**
- * A cluster of real agents on this machine. Starts and stops them, injects faults, and keeps the
- * model up to date.
+ * A cluster of real agents on this machine. The class starts and stops the agents, injects faults,
+ * and keeps the model up to date.
  *
- * Every child is ended by its own pid: by `end`, by `endNow` when there is no time for more, and by the
- * reaper when we are gone ourselves.
+ * Every child process is killed by its own pid: by `end`, by `endNow` when there is no time to
+ * wait, or by the reaper if the demo process itself has died.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -26,7 +26,7 @@ import { Watcher } from "./watcher.ts";
 export interface ClusterOptions {
   readonly model: DemoModel;
   readonly env: Environment;
-  /** Something in the model has changed. */
+  /** Called when the model has changed. */
   readonly onUpdate: () => void;
 }
 
@@ -35,11 +35,18 @@ interface Running {
   watcher: Watcher | undefined;
 }
 
-/** Processes that start at one time: enough to be quick, few enough for two cores. */
+/**
+ * The number of processes that start concurrently: enough to be quick, few enough for two cores.
+ */
 const STARTING_TOGETHER = 4;
-/** Members that a new node joins. One or two may just have been killed. */
+/**
+ * The number of seeds for a new node. It gets several because one or two may just have been killed.
+ */
 const SEEDS = 3;
-/** A leave takes at most this long before the process is killed. Above the agent's own 8 s. */
+/**
+ * How long a leave may take before the process is killed. It exceeds the agent's own timeout of 8
+ * s.
+ */
 const LEAVE_TIMEOUT_MS = 12_000;
 
 const GONE: ReadonlySet<DemoNode["process"]> = new Set(["left", "killed", "failed"]);
@@ -56,7 +63,7 @@ export class Cluster {
   #nextNumber = 1;
   #memory: { readonly result: AggregateJson; readonly from: string } | undefined;
   #ending = false;
-  /** Nodes on the one side of the cut; none when the network is whole. */
+  /** The nodes on one side of the partition. The set is empty if there is no partition. */
   #island: ReadonlySet<string> = new Set();
 
   constructor(options: ClusterOptions) {
@@ -70,8 +77,8 @@ export class Cluster {
   }
 
   /**
-   * Starts so many nodes: one, then the others, which join it.
-   * @throws Error if one of them does not come up
+   * Starts `count` nodes: first a single node, and then the others, which join it.
+   * @throws Error if a node fails to start
    */
   async form(count: number): Promise<void> {
     await this.#start(this.#add());
@@ -99,7 +106,7 @@ export class Cluster {
     return { running: new Map(running.map(({ name, pid }) => [name, pid])), gone };
   }
 
-  /** A further node, or `undefined` when there are enough. */
+  /** Starts one more node. Returns `undefined` if the cluster already has the maximum size. */
   startAnother(): DemoNode | undefined {
     if (this.#options.model.nodes.length >= DEMO_NODES.most) return undefined;
     const node = this.#add();
@@ -107,7 +114,7 @@ export class Cluster {
     return node;
   }
 
-  /** The same node again: same name, same address, a new process. */
+  /** Restarts a node in a new process, with the same name and address. */
   restart(node: DemoNode): boolean {
     if (this.#running.has(node.name)) return false;
     node.beliefs.clear();
@@ -143,7 +150,7 @@ export class Cluster {
     return this.#island.size > 0;
   }
 
-  /** Cuts the network in two halves. */
+  /** Partitions the network into two halves. */
   cut(): void {
     const { running } = this.#options.model;
     this.#island = new Set(running.slice(Math.ceil(running.length / 2)).map(({ name }) => name));
@@ -155,17 +162,17 @@ export class Cluster {
     this.#orderCuts();
   }
 
-  /** Says hello to all, by this node. */
+  /** Publishes a greeting from this node to all nodes. */
   greet(node: DemoNode): boolean {
     if (node.process !== "running" || node.http === undefined) return false;
     const { text } = this.greetings.begin(node.name);
     const client = new AgentClient(node.http);
-    // A node that cannot publish any more is shown as gone, and its message counts as not received.
+    // If the publish fails, the node is shown as gone, and its message counts as not received.
     client.publish(DEMO_TOPIC, Buffer.from(text)).catch(() => {});
     return true;
   }
 
-  /** Sets the key of this node in the map that all share, and waits until another one has it. */
+  /** Sets this node's key in the shared map. The write is acknowledged once another node has it. */
   write(node: DemoNode): number | undefined {
     if (node.process !== "running" || node.http === undefined) return undefined;
     const value = this.map.next();
@@ -173,7 +180,7 @@ export class Cluster {
       this.map.acknowledge(node.name, value);
       this.#options.onUpdate();
     };
-    // A write without acknowledgement was never promised.
+    // A failure is ignored, because an unacknowledged write carries no guarantee.
     new AgentClient(node.http)
       .writeKey(DEMO_MAP, node.name, value, { copies: 1, conflict: undefined })
       .then(done, () => {});
@@ -183,7 +190,8 @@ export class Cluster {
   /** Asks a running node to leave. This uses HTTP, because SIGTERM kills a process on Windows. */
   leave(node: DemoNode): boolean {
     if (node.process !== "running" || node.http === undefined) return false;
-    // The exit status shows the result. An agent that misses the request is killed, and shown as failed.
+    // The exit status shows the result. An agent that misses the request is killed, and shown as
+    // failed.
     new AgentClient(node.http).leave().catch(() => {});
     this.#set(node, "leaving");
     const bound = setTimeout(() => this.#signal(node, "SIGKILL"), LEAVE_TIMEOUT_MS);
@@ -191,7 +199,7 @@ export class Cluster {
     return true;
   }
 
-  /** Ends every process and waits until it is gone. */
+  /** Kills every process and waits until all of them have exited. */
   async end(): Promise<void> {
     const processes = [...this.#running.values()].map((running) => running.process);
     this.endNow();
@@ -270,7 +278,7 @@ export class Cluster {
         this.#options.onUpdate();
       },
     });
-    // A node that ended before it set its state has none.
+    // A failure is ignored: a node that exits before this write simply has no state.
     new AgentClient(http).setStateKey(DEMO_KEY, agent.pid).catch(() => {});
     this.#set(node, "running");
   }

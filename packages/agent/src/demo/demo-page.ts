@@ -1,11 +1,12 @@
 /**
- * The demo's cluster as a page: the dashboard of its agents, with buttons that break things.
+ * The web page of the demo cluster: the agents' dashboard, with buttons that inject faults.
  *
  *     browser ── /, /page/… ──▶ the dashboard's files
- *             ── /v1/… ───────▶ an agent that runs: the first one, or NAME in /as/NAME/v1/…
+ *             ── /v1/… ───────▶ the first running agent, or NAME in /as/NAME/v1/…
  *             ── /demo/… ─────▶ kill, pause, resume, leave, start, cut, heal
  *
- * The page outlives every agent. It is for browsers on this machine; pages of other sites are refused as by an agent.
+ * The page stays available when any agent exits. It serves only browsers on this machine and, like
+ * an agent, refuses cross-site requests.
  * @module
  */
 import * as z from "zod";
@@ -25,15 +26,17 @@ import type { DemoModel, DemoNode } from "./model.ts";
 
 export const demoSchema = z.object({
   nodes: z.array(z.object({ name: z.string(), process: z.string() })),
-  /** Whether the network is cut in two. */
+  /** Whether the network is partitioned. */
   isCut: z.boolean(),
-  /** False on Windows. */
+  /** Whether nodes can be paused, which is not possible on Windows. */
   canPause: z.boolean(),
 });
 
 export type DemoJson = z.output<typeof demoSchema>;
 
-/** Bytes of the body of a request to the demo. Values of maps have the same limit. */
+/**
+ * The maximum size of a request body sent to the demo, in bytes. Map values have the same limit.
+ */
 const MAX_BODY_BYTES = 64 * 1024;
 
 export interface DemoPageNeeds {
@@ -47,7 +50,7 @@ export class DemoPage {
   readonly #serve: (request: ApiRequest) => Promise<Answer> | Answer;
   #server: HttpServer | undefined;
   #watchers = 0;
-  /** Called when the last one has gone. */
+  /** Called when the last browser has disconnected from the event stream. */
   onUnwatched: () => void = () => {};
 
   private constructor(needs: DemoPageNeeds) {
@@ -66,7 +69,7 @@ export class DemoPage {
     return `http://${this.#server?.address}/`;
   }
 
-  /** Browsers that follow the events. */
+  /** The number of browsers that are connected to the event stream. */
   get watchers(): number {
     return this.#watchers;
   }
@@ -80,7 +83,7 @@ export class DemoPage {
     return path === undefined ? this.#serve(asked) : this.#pass(asked, name, path);
   }
 
-  /** To an agent, and its answer back. */
+  /** Proxies a request to an agent and returns the agent's response. */
   async #pass(asked: ApiRequest, name: string | undefined, path: string): Promise<Answer> {
     const gone = new AbortController();
     try {
@@ -107,7 +110,7 @@ export class DemoPage {
         const { status, body } = errorAnswer(error);
         return jsonAnswer(body, status);
       }
-      // It was killed a moment ago.
+      // The agent was killed a moment ago.
       const { message } = error as Error;
       return jsonAnswer({ error: { code: "ERR_NOT_READY", message } }, 503);
     }
@@ -122,14 +125,14 @@ export class DemoPage {
     try {
       for await (const piece of body) yield decoder.decode(piece, { stream: true });
     } catch {
-      // The agent has ended in the middle of its answer, and so does ours.
+      // The agent exited in the middle of its response, so the proxied response ends too.
     } finally {
       gone.abort();
       if (isEvents && --this.#watchers === 0) this.onUnwatched();
     }
   }
 
-  /** The agent of this name, or the first that answers. */
+  /** Returns the agent with this name or, without a name, the first running agent. */
   #observer(name?: string): DemoNode | undefined {
     const { nodes, running } = this.#needs.model;
     if (name !== undefined) return nodes.find((node) => node.name === decodeURIComponent(name));

@@ -8,9 +8,9 @@ export const DEMO_TOPIC = "demo";
 export interface Greeting {
   readonly origin: string;
   readonly text: string;
-  /** When it was published, by the monotonic clock, in ms. */
+  /** The time of publication, in ms on the monotonic clock. */
   readonly at: number;
-  /** The nodes that have received it, and after how many ms. */
+  /** The nodes that have received the greeting, each with its latency in ms. */
   readonly heard: Map<string, number>;
 }
 
@@ -22,14 +22,14 @@ export class Greetings {
     return this.#latest;
   }
 
-  /** A new one, to be published by `origin`. */
+  /** Creates a new greeting for `origin` to publish. */
   begin(origin: string): Greeting {
     const text = `hello ${++this.#count} from ${origin}`;
     this.#latest = { origin, text, at: performance.now(), heard: new Map() };
     return this.#latest;
   }
 
-  /** A node has received something: an older greeting is ignored. */
+  /** Records that a node received a greeting. Any greeting but the latest is ignored. */
   receive(observer: string, text: string): void {
     const greeting = this.#latest;
     if (greeting?.text !== text || greeting.heard.has(observer)) return;
@@ -37,7 +37,9 @@ export class Greetings {
   }
 }
 
-/** `n2 said hello: 5 of 5 heard it, the last after 14 ms` */
+/**
+ * Formats a line such as `n2 says hello on the topic demo: 5 of 5 heard it, the last after 14 ms.`
+ */
 export function greetingText({ origin, heard }: Greeting, listeners: number): string {
   const last = Math.max(0, ...heard.values());
   const after = heard.size === 0 ? "" : `, the last after ${last} ms`;

@@ -1,5 +1,5 @@
 /**
- * What keys mean in the live demo.
+ * The key bindings of the live demo.
  * @module
  */
 export type KeyAction =
@@ -42,9 +42,10 @@ const KEYS: Readonly<Record<string, KeyAction>> = {
   "\u0004": { type: "quit" },
 };
 
-/** The actions of a chunk of terminal input: several keys may come at once. */
+/** Parses a chunk of terminal input into actions. A chunk may contain several key presses. */
 export function keyActions(chunk: string): KeyAction[] {
-  // An escape sequence is one key, known or not; anything else is one character.
+  // An escape sequence counts as one key, even if it is unknown. Any other key is a single
+  // character.
   // oxlint-disable-next-line no-control-regex
   const keys = chunk.match(/\u001B(?:\[[\d;]*[@-~]|O[A-Z])|[^]/gu) ?? [];
   return keys.flatMap((key) => {

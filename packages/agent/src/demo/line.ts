@@ -9,7 +9,7 @@ export interface ViewStyle {
   readonly columns: number;
   readonly rows: number;
   readonly colour: boolean;
-  /** Symbols beyond ASCII. */
+  /** Whether the view may use non-ASCII symbols. */
   readonly unicode: boolean;
 }
 
@@ -52,7 +52,10 @@ export function shorten(text: string, width: number, ellipsis: string): string {
   return text.length <= width ? text : `${text.slice(0, width - 1)}${ellipsis}`;
 }
 
-/** Cuts to the terminal's width, then paints: escape sequences have no width. */
+/**
+ * Truncates the line to the terminal's width before colouring it, because escape sequences have no
+ * width.
+ */
 export function paintLine(
   line: Line,
   { columns, colour }: ViewStyle,

@@ -1,5 +1,6 @@
 /**
- * The demo at a terminal: the view on an alternate screen, and keys that break things.
+ * The interactive demo: a live view on the terminal's alternate screen, and keys that inject
+ * faults.
  * @module
  */
 import type { WriteStream, ReadStream } from "node:tty";
@@ -27,11 +28,14 @@ const ENTER_SCREEN = "\u001B[?1049h\u001B[2J\u001B[H";
 const LEAVE_SCREEN = "\u001B[?1049l\u001B[?25h";
 const CLEAR_SCREEN = "\u001B[2J\u001B[H";
 
-/** The clock on the screen moves even when nothing happens. This and the next two times are chosen by eye. */
+/**
+ * The redraw interval, which keeps the clock on the screen moving while nothing happens. This
+ * duration and the next two were chosen by eye.
+ */
 const TICK_MS = 250;
-/** Changes come in bursts, so they are drawn at most once in this time. */
+/** The minimum time between two redraws, because changes come in bursts. */
 const FRAME_MS = 40;
-/** A second digit within this time makes a number of two. */
+/** Two digits typed within this time form a two-digit node number. */
 const DIGITS_MS = 800;
 
 export async function runLive(nodes: number, terminal: LiveTerminal): Promise<number> {
@@ -153,7 +157,7 @@ class LiveDemo {
     this.#soon();
   }
 
-  /** `1` then `2` in quick succession is 12, where there are so many. */
+  /** Typing `1` and `2` in quick succession selects node 12, if the cluster has that many nodes. */
   #selectDigit(digit: number): void {
     const now = performance.now();
     const isSecond = now - this.#lastDigit.at < DIGITS_MS;
@@ -215,7 +219,7 @@ class LiveDemo {
     return told[what];
   }
 
-  /** A message that is a function is called when it is shown. */
+  /** Shows a message. A function is evaluated again at every redraw. */
   #say(message: string | (() => string)): void {
     this.#message = message;
     this.#soon();

@@ -1,5 +1,5 @@
 /**
- * The matrix of the live view: which state each node sees of each other, and the state of each
+ * The matrix of the live view. It shows each node's view of every other node, and the state of each
  * process.
  * @module
  */
@@ -9,7 +9,7 @@ import type { DemoModel, DemoNode, ProcessState } from "./model.ts";
 
 export interface MatrixState {
   readonly model: DemoModel;
-  /** Index into the model's nodes. */
+  /** The index of the selected node in the model's nodes. */
   readonly selected: number;
 }
 
@@ -30,7 +30,10 @@ export class Matrix {
   readonly #nameWidth: number;
   readonly #cellWidth: number;
   readonly #facts: readonly Fact[];
-  /** Too narrow for names side by side: they are written downwards. */
+  /**
+   * Whether the column headings are written vertically, because the cells are too narrow for the
+   * names.
+   */
   readonly #vertical: boolean;
 
   constructor(state: MatrixState, columns: number, symbols: Symbols) {
@@ -113,7 +116,7 @@ export class Matrix {
   }
 
   #cell({ process, beliefs }: DemoNode, subject: string): Piece {
-    // A stopped process sees nothing; a paused one still sees what it did.
+    // A process that has exited has no view. A paused process keeps its last view.
     const isObserver = process === "running" || process === "paused" || process === "leaving";
     if (!isObserver) return { text: " ".repeat(this.#cellWidth) };
     const belief = beliefs.get(subject)?.state ?? "unknown";
@@ -129,7 +132,7 @@ interface Fact {
   readonly tint: (node: DemoNode) => Tint | undefined;
 }
 
-/** Columns beside the matrix, the most useful first. */
+/** The columns to the right of the matrix, with the most useful column first. */
 const FACTS: readonly Fact[] = [
   {
     title: "process",

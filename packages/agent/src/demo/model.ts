@@ -1,18 +1,22 @@
 /**
- * The data of the demo: its processes, what each node sees of each other, and the latest changes.
+ * The data of the demo: its processes, each node's view of every other node, and the latest
+ * changes.
  *
- * Nothing here starts a process or writes to a terminal. Beliefs come from the agents' own API, so
- * an observer's row is what that agent would answer, with the reason that it gives.
+ * Nothing here starts a process or writes to a terminal. A belief is the state that one node (the
+ * observer) reports for a member (the subject). Beliefs come from the agents' own API, so an
+ * observer's row shows exactly the states and reasons that this agent reports.
  * @module
  */
 import type { MemberJson } from "../answers/members.ts";
 
 /**
+ * The states of an agent's process.
+ *
  *     starting ──▶ running ──▶ leaving ──▶ left        POST /v1/leave
  *        │          │    ▲ └─────────────▶ killed      SIGKILL
  *        │          ▼    │
  *        │         paused (SIGSTOP, SIGCONT)
- *        └──▶ failed                                   ended by itself
+ *        └──▶ failed                                   exited unexpectedly
  */
 export type ProcessState =
   | "starting"
@@ -29,35 +33,37 @@ export interface DemoNode {
   readonly name: string;
   process: ProcessState;
   pid: number | undefined;
-  /** Where the others reach it, once it is up. */
+  /** The node's gossip address, known once the node is up. */
   address: string | undefined;
   http: string | undefined;
-  /** The end of the stderr of a process that failed. */
+  /** The last part of the process's stderr, if the process failed. */
   stderrTail: string;
-  /** By subject; missing ones are unknown. */
+  /**
+   * This node's view of each member, keyed by member name. A member without an entry is unknown.
+   */
   readonly beliefs: Map<string, { readonly state: Belief; readonly since: number }>;
 }
 
-/** One change of one subject, with all nodes that have seen it. */
+/** A change in the state of one member, with all nodes that have observed it. */
 export interface Change {
-  /** Ms since the demo began, when the first observer saw it. */
+  /** The time at which the first observer saw the change, in ms since the start of the demo. */
   readonly at: number;
   readonly subject: string;
   readonly state: Belief;
-  /** In the order in which they saw it. */
+  /** The observers, in the order in which they saw the change. */
   readonly observers: string[];
-  /** As described by the first observer. */
+  /** The reason that the first observer gave. */
   readonly reason: string;
 }
 
 /** Whether the running nodes agree, and whether they are right. */
 export type Verdict =
-  /** Some processes still start, or none runs. */
+  /** Some processes are still starting, or no process is running. */
   | { readonly type: "forming" }
   | { readonly type: "differ"; readonly about: readonly string[] }
   /** All nodes agree, and one of the members is suspect. */
   | { readonly type: "suspicion"; readonly about: readonly string[] }
-  /** They agree on something that is no longer so. */
+  /** All nodes agree, but their view is out of date. */
   | { readonly type: "unnoticed"; readonly about: readonly string[] }
   | { readonly type: "agree"; readonly counts: Readonly<Record<Belief, number>> };
 
@@ -66,18 +72,21 @@ export interface Observation {
   readonly subject: string;
   readonly state: Belief;
   readonly reason: string;
-  /** Ms since the demo began. */
+  /** The time of the observation, in ms since the start of the demo. */
   readonly at: number;
 }
 
-/** Changes that the demo remembers, which is more than a screen shows. */
+/** The number of changes that the demo remembers, which is more than a screen shows. */
 const MAX_CHANGES = 100;
 /**
- * Observers see one change within this time; later, it is another change. Well above a suspicion of
- * the preset `local`.
+ * Observations within this time count as the same change, and later observations as a new change.
+ * The value is well above the suspicion timeout of the preset `local`.
  */
 const SAME_CHANGE_MS = 20_000;
-/** `since` is computed for each answer, and differs by rounding. */
+/**
+ * The tolerance for comparing `since`, which is recomputed for each response and varies by
+ * rounding.
+ */
 const SINCE_SLACK_MS = 5;
 
 export class DemoModel {
@@ -86,7 +95,7 @@ export class DemoModel {
   readonly #startedAt: number;
   readonly #onObservation: (observation: Observation) => void;
 
-  /** `startedAt` in ms since 1970, as the agents' own times are. */
+  /** `startedAt` is in ms since the Unix epoch, like the timestamps that the agents report. */
   constructor(startedAt: number, onObservation: (observation: Observation) => void = () => {}) {
     this.#startedAt = startedAt;
     this.#onObservation = onObservation;
@@ -115,7 +124,10 @@ export class DemoModel {
     return now - this.#startedAt;
   }
 
-  /** Nodes in any member list: those of the demo first, then guests that have joined. */
+  /**
+   * The names in any node's member list: first the demo's nodes, then outside agents that have
+   * joined.
+   */
   get subjects(): readonly string[] {
     const names = this.nodes.map(({ name }) => name);
     const known = new Set(names);
@@ -130,13 +142,14 @@ export class DemoModel {
     return this.nodes.filter((node) => node.process === "running");
   }
 
-  /** One member as one observer sees it now. */
+  /** Records an observer's current view of one member. */
   observe(observer: string, member: MemberJson): void {
     const beliefs = this.node(observer)?.beliefs;
     const since = Date.parse(member.since);
     const before = beliefs?.get(member.name);
     if (beliefs === undefined) return;
-    // Updates arrive on two connections; an answer may be older than an event that came before it.
+    // Updates arrive on two connections, so a response may be older than an event that arrived
+    // before it.
     if (before !== undefined && since < before.since - SINCE_SLACK_MS) return;
     beliefs.set(member.name, { state: member.state, since });
     if (before?.state === member.state || observer === member.name) return;
@@ -149,13 +162,17 @@ export class DemoModel {
     });
   }
 
-  /** All members that an observer lists, without those that it has forgotten. */
+  /**
+   * Records an observer's complete member list, and removes the members that the observer has
+   * forgotten.
+   */
   observeAll(observer: string, members: readonly MemberJson[]): void {
     for (const member of members) this.observe(observer, member);
     const names = new Set(members.map(({ name }) => name));
     const beliefs = this.node(observer)?.beliefs ?? new Map<string, { state: Belief }>();
     for (const [name, { state }] of beliefs) {
-      // Only departed members are forgotten. A missing live member comes from an update that is newer than this list.
+      // Only dead and left members are removed. A live member that the list lacks was added by an
+      // update that is newer than the list.
       if (!names.has(name) && (state === "dead" || state === "left")) beliefs.delete(name);
     }
   }
@@ -191,7 +208,7 @@ export class DemoModel {
     this.#onObservation(observation);
   }
 
-  /** The change that this observer is one more witness of. */
+  /** Finds the recorded change that this observation belongs to. */
   #openChange({ observer, subject, state, at }: Observation): Change | undefined {
     for (const change of this.changes.toReversed()) {
       if (change.subject !== subject) continue;
@@ -203,8 +220,8 @@ export class DemoModel {
 }
 
 /**
- * The different views of one subject. A node that does not list a dead member has no different
- * view: newcomers do not learn of it, and all nodes forget it in time.
+ * Returns the distinct views of one subject. Not listing a dead member does not count as a distinct
+ * view, because new nodes never learn of that member and all nodes eventually forget it.
  */
 function viewsOf(subject: string, observers: readonly DemoNode[]): Set<Belief | undefined> {
   const views = new Set(observers.map(({ beliefs }) => beliefs.get(subject)?.state));
@@ -213,7 +230,7 @@ function viewsOf(subject: string, observers: readonly DemoNode[]): Set<Belief | 
   return views;
 }
 
-/** Whether a belief is what an all-knowing observer would hold. */
+/** Whether a belief matches the actual state of the process. */
 function fits(process: ProcessState, belief: Belief | undefined): boolean {
   switch (process) {
     case "running":
@@ -226,7 +243,7 @@ function fits(process: ProcessState, belief: Belief | undefined): boolean {
     case "failed":
       return belief === "dead" || belief === "left" || belief === undefined;
     default:
-      // Of a process that stands still, both are true.
+      // For a paused process, both "alive" and "dead" are correct.
       return belief === "alive" || belief === "dead" || belief === undefined;
   }
 }

@@ -1,8 +1,9 @@
 /**
- * The demo without a terminal: the same real cluster, described in lines.
+ * The non-interactive demo: it runs the same real cluster and prints a transcript.
  *
- *     forming ──▶ all agree ──▶ all hear a hello ──▶ all share a map ──▶ kill -9 ──▶ nothing is lost
- *             ──▶ suspect, dead ──▶ all agree ──▶ leave ──▶ left ──▶ all agree
+ *     form ──▶ all agree ──▶ all receive a greeting ──▶ all share a map
+ *          ──▶ kill -9 ──▶ nothing is lost ──▶ suspect, dead ──▶ all agree
+ *          ──▶ leave ──▶ left ──▶ all agree
  *
  * Each step has a timeout. A step that times out ends the demo with an error.
  * @module
@@ -27,12 +28,12 @@ export interface PlainTerminal {
 }
 
 /**
- * Timeouts of the steps; detection takes some seconds by design, and busy machines are slow. They
- * only end a demo that hangs.
+ * The timeouts of the steps, which only serve to end a demo that hangs. They are long because
+ * failure detection takes several seconds by design, and busy machines are slow.
  */
 const FORM_TIMEOUT_MS = 45_000;
 const STEP_TIMEOUT_MS = 45_000;
-/** A page that is loaded again, or whose agent has ended, is back within this time. */
+/** A page reconnects within this time after a reload, or after its agent has exited. */
 const RELOAD_MS = 8000;
 
 /** @throws CommandError that says what did not happen */
@@ -46,9 +47,9 @@ class Transcript {
   readonly #model: DemoModel;
   readonly #cluster: Cluster;
   readonly #startedAt = performance.now();
-  /** The node whose changes are printed at present. */
+  /** The node whose changes are currently being printed. */
   #about: DemoNode | undefined;
-  /** States of it that each observer has seen. */
+  /** The states of the node `#about` that each observer has seen. */
   #seen = new Map<string, Set<Belief>>();
   #check: () => void = () => {};
   #onSignal: (signal: NodeJS.Signals) => void = () => {};
@@ -141,7 +142,9 @@ class Transcript {
     await this.#sharedByAll();
   }
 
-  /** What another node has, too, is acknowledged. */
+  /**
+   * Writes a key and waits for the acknowledgement, which means that a second node has the value.
+   */
   async #acknowledged(node: DemoNode): Promise<void> {
     const value = this.#cluster.write(node);
     if (value === undefined) throw new CommandError(`${node.name} had already exited`);
@@ -162,7 +165,7 @@ class Transcript {
     this.#line(summary());
   }
 
-  /** Of all running nodes, without dead ones. */
+  /** Waits until every agent has the state of all running nodes, and no state of dead nodes. */
   async #readByAll(): Promise<void> {
     const summary = (): string => stateText(this.#cluster.state, this.#cluster.processes);
     const isSame = (): boolean => this.#cluster.state.behind(this.#cluster.processes).length === 0;
@@ -274,7 +277,7 @@ class Transcript {
   }
 }
 
-/** @throws CommandError if it is not done in time, or with what went wrong */
+/** @throws CommandError if the work times out or fails */
 async function withTimeout(work: Promise<void>, timeoutMs: number, what: string): Promise<void> {
   const deadline = deadlineIn(timeoutMs, () => {
     throw new CommandError(`${what} within ${timeoutMs / 1000} s`);

@@ -1,9 +1,10 @@
 /**
- * Ends the demo's agents when the demo itself has no chance to: after a kill -9, or a crash.
+ * Kills the demo's agents when the demo itself cannot, after a kill -9 or a crash.
  *
  *     demo ── "+4711", "-4711" ──▶ reaper        end of input: SIGKILL for all agents still listed
  *
- * A process of its own, in a session of its own, because a paused agent can do nothing for itself.
+ * The reaper is a separate process in its own session, because a paused agent cannot exit by
+ * itself.
  * @module
  */
 import { createInterface } from "node:readline";
@@ -25,7 +26,7 @@ lines.on("close", () => {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      // It was gone already.
+      // The process has already exited.
     }
   }
 });

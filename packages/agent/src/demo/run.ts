@@ -1,5 +1,5 @@
 /**
- * `hearsay demo`: a live view at a terminal, and a plain transcript elsewhere.
+ * `hearsay demo`: shows a live view on a terminal, and prints a plain transcript otherwise.
  * @module
  */
 import type { DemoSettings } from "../configuration/settings.ts";
@@ -12,7 +12,10 @@ export function runDemo({ nodes }: DemoSettings, terminal: Terminal): Promise<nu
   return isLive(terminal) ? runLive(nodes, terminal) : runPlain(nodes, terminal);
 }
 
-/** Keys come from a terminal, the picture goes to one that can move its cursor. */
+/**
+ * The live view needs a terminal on stdin for the keys, and a terminal with cursor movement on
+ * stdout.
+ */
 function isLive(terminal: Terminal): terminal is Terminal & LiveTerminal {
   const { stdin, stdout, env } = terminal;
   return stdin.isTTY === true && stdout.isTTY === true && env["TERM"] !== "dumb";

@@ -25,7 +25,7 @@ function agreement(observers: number): string {
   return observers === 2 ? "both agree" : `all ${observers} agree`;
 }
 
-/** `4 alive, 1 dead` */
+/** Formats counts such as `4 alive, 1 dead`. */
 export function countText(counts: Readonly<Record<Belief, number>>): string {
   const states = ["alive", "suspect", "dead", "left"] as const;
   const parts = states
@@ -34,7 +34,10 @@ export function countText(counts: Readonly<Record<Belief, number>>): string {
   return parts.join(", ");
 }
 
-/** `memory of all, as n2 knows it: 305 MB in 5 processes, 61 MB each (60 to 64)` */
+/**
+ * Formats a line such as `total memory, as n2 estimates it: 305 MB in 5 processes, 61 MB each (60
+ * to 64)`.
+ */
 export function memoryText({ sum, count, mean, min, max }: AggregateJson, from: string): string {
   const mega = (bytes: number): string => (bytes / 1e6).toFixed(0);
   const whole =
@@ -44,7 +47,9 @@ export function memoryText({ sum, count, mean, min, max }: AggregateJson, from: 
   return `total memory, as ${from} estimates it: ${whole}${mega(mean)} MB each (${mega(min)} to ${mega(max)})`;
 }
 
-/** How to go on by hand, in a terminal of one's own, when the demo's cluster is gone. */
+/**
+ * The instructions for starting a cluster by hand, printed after the demo's cluster has stopped.
+ */
 export const NEXT_STEPS = `Run a cluster by hand, an agent in each of two terminals, and ask it in a third:
 
   npx hearsay agent --name a --bind 127.0.0.1:7950 --http 127.0.0.1:7990
@@ -52,9 +57,10 @@ export const NEXT_STEPS = `Run a cluster by hand, an agent in each of two termin
   npx hearsay members --http 127.0.0.1:7990
 `;
 
-/** How to join the cluster that runs now. */
+/** The instructions for joining the running demo cluster. */
 export function invitation(address: string, http: string): readonly string[] {
-  // The command needs two lines to fit on the screen, and shells continue a line differently.
+  // The command needs two lines to fit on the screen, and the line continuation character depends
+  // on the shell.
   const [terminal, continuation] =
     process.platform === "win32" ? ["PowerShell", "`"] : ["terminal", "\\"];
   return [

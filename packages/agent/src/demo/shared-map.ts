@@ -1,5 +1,5 @@
 /**
- * The map of the demo: acknowledged writes, and the copy of each agent.
+ * Tracks the demo's map: the acknowledged writes, and each agent's replica.
  * @module
  */
 import type { MapChangeJson } from "../answers/maps.ts";
@@ -49,7 +49,7 @@ export class SharedMap {
     }
   }
 
-  /** Those of them that lack something that was acknowledged, or have it older. */
+  /** Returns the observers whose replica lacks an acknowledged write or has an older value. */
   behind(observers: readonly string[]): string[] {
     return observers.filter((observer) => {
       const copy = this.#copies.get(observer);
@@ -57,13 +57,13 @@ export class SharedMap {
     });
   }
 
-  /** `n1=1 n4=2` */
+  /** The acknowledged writes, formatted as `n1=1 n4=2`. */
   get description(): string {
     return [...this.#acknowledged].map(([key, value]) => `${key}=${value}`).join(" ");
   }
 }
 
-/** `map demo: n1=1 n4=2, the same at all 4` */
+/** Formats a line such as `map demo: n1=1 n4=2, the same at all 4`. */
 export function mapText(map: SharedMap, observers: readonly string[]): string {
   const behind = map.behind(observers);
   const where =

@@ -1,24 +1,27 @@
 /**
- * The state that each agent of the demo sets, and that all others read: a key that ends with its
- * process.
+ * Tracks the state key that each agent of the demo sets and all other agents read. The key
+ * disappears when its process exits.
  * @module
  */
 import type { StateChangeJson } from "../answers/state.ts";
 
-/** The key of each agent's state: the id of its process. */
+/** The state key under which each agent publishes its process id. */
 export const DEMO_KEY = "pid";
 
 /** Members that the demo lists by name on one line. Further members are only counted. */
 const MAX_NAMED = 5;
 
-/** Running processes by name, and ended ones; paused ones are neither. */
+/**
+ * The pids of the running processes by node name, and the names of nodes that have exited. Paused
+ * nodes are in neither.
+ */
 export interface Processes {
   readonly running: ReadonlyMap<string, number | undefined>;
   readonly gone: readonly string[];
 }
 
 export class SharedState {
-  /** What each observer reads: of each member, its process. */
+  /** For each observer, the pid that it reads from each member's state. */
   readonly #copies = new Map<string, Map<string, unknown>>();
 
   receive(observer: string, change: StateChangeJson): void {
@@ -43,7 +46,8 @@ export class SharedState {
   }
 
   /**
-   * Agents that do not have the state of every running process, or still have that of a dead one.
+   * Returns the agents that lack the state of a running process, or still have the state of a dead
+   * process.
    */
   behind({ running, gone }: Processes): string[] {
     return [...running.keys()].filter((observer) => {
@@ -56,7 +60,7 @@ export class SharedState {
   }
 }
 
-/** `state pid: n1=1234 n2=1240, the same at all 2` */
+/** Formats a line such as `state pid: n1=1234 n2=1240, the same at all 2`. */
 export function stateText(state: SharedState, processes: Processes): string {
   const { running } = processes;
   const behind = state.behind(processes);

@@ -11,8 +11,8 @@
  *     Latest changes
  *       12.1s  n3 dead     n1: suspected by n2, not refuted within 3.0 s  + n2 n4 n5
  *
- * If the terminal is too small, parts are left out: changes first, then columns on the right, then rows
- * far from the selected one. No line is longer than the terminal is wide.
+ * If the terminal is too small, parts are left out: changes first, then columns on the right, then
+ * rows far from the selected one. No line is longer than the terminal is wide.
  * @module
  */
 import { ASCII, BELIEF_TINT, paintLine, shorten, UNICODE } from "./line.ts";
@@ -23,10 +23,10 @@ import type { Change, Verdict } from "./model.ts";
 import { invitation, verdictText } from "./sentences.ts";
 
 export interface ViewState extends MatrixState {
-  /** What the last key did. */
+  /** The status message that describes the effect of the last key press. */
   readonly message: string;
   readonly elapsedMs: number;
-  /** Shows how to join instead of the changes. */
+  /** Whether to show the instructions for joining instead of the latest changes. */
   readonly help: boolean;
   /** One line each for the shared aggregate, state and map. */
   readonly shared: readonly string[];
@@ -40,16 +40,18 @@ const VERDICT_TINT: Readonly<Record<Verdict["type"], Tint>> = {
   agree: "green",
 };
 
-/** Lines that are neither rows of the matrix nor changes: title, headings, legend, keys and space. */
+/**
+ * Lines that are neither rows of the matrix nor changes: title, headings, legend, keys and space.
+ */
 const FRAME_LINES = 8;
 /** These sizes are chosen by eye, for a terminal of 80 by 24. */
 const MIN_CHANGES = 3;
-/** Changes that the demo shows. */
+/** The maximum number of changes that the demo shows. */
 const MAX_CHANGES = 12;
 const MIN_NODES = 3;
-/** Narrower terminals get the keys without their meanings. */
+/** In a narrower terminal, the keys are listed without their descriptions. */
 const KEY_LINE_COLUMNS = 80;
-/** Wider ones get more space between the keys. */
+/** From this width on, the keys are listed with more space between them. */
 const WIDE_KEY_LINE_COLUMNS = 90;
 
 export function renderView(state: ViewState, style: ViewStyle): string {
@@ -121,7 +123,7 @@ function changeLines(
   return [heading, ...lines, ...blank];
 }
 
-/** The observers stay readable; the reason is shortened. */
+/** If the line is too long, the reason is truncated so that the observers stay visible. */
 function changeLine(change: Change, names: number, columns: number, symbols: Symbols): Line {
   const { at, subject, state, observers, reason } = change;
   const time = ` ${(at / 1000).toFixed(1).padStart(6)}s  `;

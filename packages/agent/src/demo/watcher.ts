@@ -1,9 +1,9 @@
 /**
- * The view of one agent, read from its API: its events and the demo's topic as they come, and
- * everything from time to time.
+ * Reads one agent's view from its API. The watcher streams the agent's events and the demo's topic,
+ * and polls the full member list.
  *
- * Events bring every change at once; the list brings what has no event, which is that a member long
- * gone has been forgotten.
+ * Events deliver every change immediately. Polling is needed because no event reports that a
+ * long-departed member has been forgotten.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -27,24 +27,24 @@ import { DEMO_KEY } from "./shared-state.ts";
 export interface WatcherListener {
   member(member: MemberJson): void;
   members(members: readonly MemberJson[]): void;
-  /** The aggregate of the memory of all processes. */
+  /** Receives the aggregated memory usage of all processes. */
   memory(result: AggregateJson): void;
-  /** A node has published this text on the demo's topic. */
+  /** Receives a message that a node published on the demo's topic. */
   greeting(text: string): void;
-  /** The demo's map has changed there, or this is all of it. */
+  /** Receives a change of the demo's map at this agent, or the map's initial contents. */
   change(change: MapChangeJson): void;
-  /** A node has set its state there, or is gone; or this is the complete state. */
+  /** Receives a change of a member's state at this agent, or the initial state of all members. */
   told(change: StateChangeJson): void;
 }
 
-/** These times look immediate, and cause little load for 25 agents. */
+/** These intervals are short enough to look immediate, and cause little load with 25 agents. */
 const LIST_INTERVAL_MS = 1000;
 const LIST_TIMEOUT_MS = 3000;
-/** A stream that breaks is opened again after this time. */
+/** The delay before a broken stream is reopened. */
 const RETRY_MS = 500;
 
 export class Watcher {
-  /** `host:port`. */
+  /** The address of the agent's API, as `host:port`. */
   readonly #http: string;
   readonly #listener: WatcherListener;
   readonly #stop = new AbortController();
@@ -75,7 +75,8 @@ export class Watcher {
         });
         for await (const { data } of readEvents(answer)) take(data);
       } catch {
-        // The agent is gone or ends; the code that started it knows and stops the watcher.
+        // The agent has exited or is shutting down. The code that started the agent notices this
+        // and stops the watcher.
       }
       await sleep(RETRY_MS);
     }
@@ -91,7 +92,10 @@ export class Watcher {
     if (change !== undefined) this.#listener.told(change);
   }
 
-  /** Not before the topic is open: the demo publishes as soon as all agree on the members. */
+  /**
+   * Starts following the members. This waits until the topic is open, because the demo publishes as
+   * soon as all agents agree on the members.
+   */
   #followMembers(): void {
     if (this.#timer !== undefined || this.#stop.signal.aborted) return;
     void this.#follow("events", (data) => this.#takeEvent(data));
@@ -131,7 +135,7 @@ export class Watcher {
       if (matches(list, membersSchema) && !this.#stop.signal.aborted)
         this.#listener.members(list.members);
     } catch {
-      // Paused, or gone: the next list will show it.
+      // The agent is paused or has exited. The next poll tries again.
     }
     if (this.#stop.signal.aborted) return;
     this.#timer = setTimeout(() => void this.#list(), LIST_INTERVAL_MS);

@@ -18,7 +18,8 @@ import { doctorSettings } from "../configuration/client-settings.ts";
 import { readToken } from "../secrets/token.ts";
 
 /**
- * @returns the exit status: 3 if there is a finding that is more than a note, or if one of several agents cannot be asked
+ * @returns the exit status: 3 if there is a finding that is more than a note, or if one of several
+ * agents cannot be reached
  * @throws UsageError, CommandError
  */
 export async function runDoctor(
@@ -37,7 +38,7 @@ export async function runDoctor(
   return failures.length === 0 && findings.every(({ isNote }) => isNote) ? EXIT.ok : EXIT.found;
 }
 
-/** @throws CommandError when no agent is there at all */
+/** @throws CommandError if none of the agents can be reached */
 async function observe(
   clients: readonly AgentClient[],
 ): Promise<Observations & { failures: Error[] }> {
@@ -75,7 +76,10 @@ function reportText({ reports, silent }: Observations, findings: readonly Findin
   return `${shown.join("\n\n")}\n\n${sum}${notes === 0 ? "" : `, ${count(notes, "note")}`}: ${asked}.\n`;
 }
 
-/** An agent sees only its own connections and its own process, so "no problem" holds only for those that were asked. */
+/**
+ * Describes the members that were not examined. An agent sees only its own connections and its own
+ * process, so "no problem" applies only to the agents that were asked.
+ */
 function unseen(reports: readonly NodeReport[]): string {
   const others = new Set(
     reports.flatMap(({ members }) => {

@@ -1,15 +1,19 @@
 /**
- * The backup of a map, in JSON Lines.
+ * The backup format of a map, in JSON Lines.
  *
  *     {"format":"hearsay-map","version":2,"map":"flags","durable":true}
  *     {"key":"a","value":true,"expiresAt":"2027-01-01T00:00:00.000Z"}
  *     {"key":"b","base64":"/wA="}
  *     {"end":true,"keys":2}
  *
- * The header promises the end line, so a truncated export is detected. A handwritten file needs neither.
- * An export is ASCII, because shells re-encode other characters. Version 1 was UTF-8, and had neither `durable` nor `keys`.
- * The header of an incomplete export has `missingReplicas`, which 0.6 ignores.
- * The header of an empty export has the agent's `cluster`, or `null` if the agent has no cluster name.
+ * A backup with a header must also have an end line, so that a truncated export is detected. A
+ * handwritten file needs neither line.
+ *
+ * An export is ASCII, because shells re-encode other characters. Version 1 was UTF-8, and had
+ * neither `durable` nor `keys`.
+ *
+ * The header of an incomplete export has `missingReplicas`, which hearsay 0.6 ignores. The header
+ * of an empty export has the agent's `cluster`, which is `null` if the agent has no cluster name.
  * @module
  */
 import { isUtf8 } from "node:buffer";
@@ -21,26 +25,35 @@ import { hasOversizedNumber, inexactNumber } from "./exact-numbers.ts";
 
 export const BACKUP_TYPE = "application/x-ndjson";
 
-/** Bytes of one line of a backup, and of one request of an import. A value of 1 MiB fits in base64. */
+/**
+ * The maximum size of one line of a backup, and of one import request, in bytes. A value of 1 MiB
+ * fits in base64.
+ */
 export const MAX_BACKUP_LINE_BYTES = 2 * 1024 * 1024;
 
 export interface BackupEntry {
   readonly key: string;
   readonly bytes: Uint8Array;
-  /** Milliseconds since 1970. */
+  /** The expiry time, in milliseconds since the Unix epoch. */
   readonly expiresAt: number | undefined;
 }
 
-/** Whether the map was durable. `"unknown"` if the exporting agent could not tell, and `undefined` in version 1. */
+/**
+ * Whether the map was durable. `"unknown"` if the exporting agent could not tell, and `undefined`
+ * in version 1.
+ */
 export type Durability = boolean | "unknown" | undefined;
 
 export interface BackupLine {
   readonly number: number;
   readonly text: string;
   readonly content: BackupEntry | "header" | "end";
-  /** Of a header. */
+  /** The durability that the line states, if it is a header. */
   readonly durability?: Durability;
-  /** About missing replicas, an empty export, the first rounded number, or a wrong count in an end line. */
+  /**
+   * A warning about missing replicas, an empty export, the first rounded number, or a wrong count
+   * in an end line.
+   */
   readonly warning?: string | undefined;
 }
 
@@ -72,17 +85,23 @@ export function backupEnd(keys: number): string {
   return `${JSON.stringify({ end: true, keys })}\n`;
 }
 
-/** A backup without keys, in version 1, which agents of 0.5 also read. */
+/**
+ * Returns a backup without keys. It uses format version 1, so that agents of hearsay 0.5 can read
+ * it too.
+ */
 export function emptyBackup(durable: Durability): string {
   return `${JSON.stringify({ format: FORMAT, version: 1, durable })}\n{"end":true}\n`;
 }
 
-/** Combines the headers of concatenated backups. */
+/** Returns the stricter of two durabilities, to combine the headers of concatenated backups. */
 export function strictest(one: Durability, other: Durability): Durability {
   return ([true, "unknown", false] as const).find((value) => value === one || value === other);
 }
 
-/** Uses `value` only if an import restores exactly the same bytes from it. */
+/**
+ * Formats an entry. The line uses `value` only if an import would restore exactly the same bytes
+ * from it, and `base64` otherwise.
+ */
 export function backupLine({ key, bytes, expiresAt }: BackupEntry): string {
   const stored = Buffer.from(bytes);
   const expiry =
@@ -90,12 +109,15 @@ export function backupLine({ key, bytes, expiresAt }: BackupEntry): string {
   const lineWith = (value: string): string =>
     ascii(`{"key":${JSON.stringify(key)},${value}${expiry}}\n`);
   const line = isPlainJson(stored) ? lineWith(`"value":${stored.toString()}`) : undefined;
-  // Escapes can take three times the bytes, and base64 takes only a third more.
+  // Escapes can triple the size, whereas base64 adds only a third.
   if (line !== undefined && line.length <= MAX_BACKUP_LINE_BYTES) return line;
   return lineWith(`"base64":"${stored.toString("base64")}"`);
 }
 
-/** JSON has other characters only in strings, where an escape means the same. */
+/**
+ * Escapes all non-ASCII characters. This is safe because JSON allows them only inside strings,
+ * where an escape is equivalent.
+ */
 function ascii(json: string): string {
   return json.replaceAll(/[\u007F-\u{10FFFF}]+/gu, (text) =>
     Buffer.from(text, "utf16le")
@@ -137,7 +159,8 @@ export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
     if (typeof content === "string")
       [needsEnd, mayRound] = [content === "header", parsed.version === 1];
     else if (parsed.isRounded === true) {
-      // An import sends its batches without the header.
+      // Rewrite the line with the rounded number, because an import sends its batches without the
+      // version 1 header that permits rounding.
       text = backupLine(content).trim();
       if (!hasRounded)
         warning = `line ${number}: numbers with more digits than JavaScript keeps are rounded, here and in later lines`;
@@ -170,7 +193,10 @@ function countWarning(line: number, keys: number, entries: number): string {
   return `line ${line}: the end line has "keys":${keys}, but the backup has ${entries}; unless you have filtered or edited the backup, it is damaged`;
 }
 
-/** Windows PowerShell 5.1 saves the output of a command as UTF-16. */
+/**
+ * Converts UTF-16 input to UTF-8, because Windows PowerShell 5.1 saves the output of a command as
+ * UTF-16.
+ */
 async function* asUtf8(pieces: Pieces): AsyncGenerator<Uint8Array> {
   let head: Uint8Array | undefined = new Uint8Array();
   let decoder: TextDecoder | undefined;
@@ -197,7 +223,10 @@ function transcoded(decoder: TextDecoder, piece: Uint8Array | undefined): Buffer
   }
 }
 
-/** Splits before decoding, so that invalid UTF-8 has a line number. An overlong line is not read to its end. */
+/**
+ * Splits the input into lines before decoding, so that invalid UTF-8 can be reported with a line
+ * number. An overlong line is rejected without reading it to its end.
+ */
 async function* splitLines(pieces: Pieces): AsyncGenerator<[number, Buffer]> {
   let parts: Uint8Array[] = [];
   let [number, length] = [1, 0];
@@ -276,7 +305,7 @@ function encodeValue(value: unknown): Buffer {
 }
 
 function decodeBase64(text: unknown): Buffer {
-  // Node.js skips invalid characters.
+  // Node.js silently skips invalid characters, so the result is verified by encoding it again.
   const bytes = Buffer.from(typeof text === "string" ? text : "", "base64");
   if (bytes.toString("base64") === text) return bytes;
   throw new Error("base64: expected a string in standard base64, with padding");
@@ -284,7 +313,8 @@ function decodeBase64(text: unknown): Buffer {
 
 function parseTime(text: unknown): number | undefined {
   if (text === undefined || text === null) return undefined;
-  // Databases and strftime write a space for the T, and an offset without a colon or minutes.
+  // Databases and strftime write a space instead of the T, and an offset without a colon or without
+  // minutes.
   const time = typeof text === "string" ? text.replace(" ", "T") : "";
   const iso = time.replace(/[+-]\d\d$/u, "$&00").replace(/([+-]\d\d)(\d\d)$/u, "$1:$2");
   if (timeSchema.safeParse(iso).success) return Date.parse(iso);

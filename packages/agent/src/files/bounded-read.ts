@@ -1,5 +1,6 @@
 /**
- * Reads a file up to a limit. A pipe or a device has no size and may have no end, so the bytes are counted as they come.
+ * Reads a file up to a size limit. A pipe or a device has no size and may never end, so the bytes
+ * are counted as they are read.
  * @module
  */
 import { closeSync, openSync, readSync } from "node:fs";
@@ -8,9 +9,9 @@ import { UsageError } from "@hearsay/terminal";
 const PIECE_BYTES = 64 * 1024;
 
 /**
- * @param option which names the file, for messages
- * @param open the file's descriptor, if the caller has opened it
- * @throws UsageError for a larger file; the errors of the file system
+ * @param option the option that names the file, for error messages
+ * @param open the file's descriptor, if the caller has already opened the file
+ * @throws UsageError if the file is too large; file system errors are passed on
  */
 export function readUpTo(option: string, file: string, maxBytes: number, open?: number): Buffer {
   const descriptor = open ?? openSync(file, "r");

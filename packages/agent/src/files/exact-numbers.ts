@@ -1,5 +1,6 @@
 /**
- * JavaScript's numbers keep about 16 digits, and JSON has longer numbers: ids, amounts, telephone numbers.
+ * Detects JSON numbers that JavaScript would round. JavaScript keeps about 16 digits, but ids,
+ * amounts and telephone numbers can be longer.
  * @module
  */
 const TEXT_OR_NUMBER = /"(?:[^"\\]+|\\.)*"?|-?\d[-+.\deE]*/gu;
@@ -7,8 +8,10 @@ const TEXT_OR_NUMBER = /"(?:[^"\\]+|\\.)*"?|-?\d[-+.\deE]*/gu;
 const MAY_CHANGE = /[\d.]{16}|\de[-+]?\d{3}/iu;
 
 /**
- * The first number in a valid JSON text that would have another value after `JSON.parse` and `JSON.stringify`.
- * @param which by default only integers count, because many programs print a float with more digits than it has
+ * Returns the first number in a valid JSON text whose value would change in a round trip through
+ * `JSON.parse` and `JSON.stringify`.
+ * @param which the numbers to check; by default only integers, because many programs print floats
+ * with more digits than their precision
  */
 export function inexactNumber(
   json: string,
@@ -22,7 +25,10 @@ export function inexactNumber(
   });
 }
 
-/** Whether 0.5 refused a number of this JSON text. It rounded fractions, and integers that a float holds exactly. */
+/**
+ * Whether hearsay 0.5 would have rejected a number in this JSON text. That version accepted and
+ * rounded fractions, and integers that a float represents exactly.
+ */
 export function hasOversizedNumber(json: string): boolean {
   return (json.match(TEXT_OR_NUMBER) ?? []).some((token) => {
     if (token.startsWith('"')) return false;
@@ -31,7 +37,7 @@ export function hasOversizedNumber(json: string): boolean {
   });
 }
 
-/** The same for all spellings of a magnitude: 1.50, 15e-1 and 0.15E1 give `15e1`. */
+/** Returns a canonical form of a number's magnitude: 1.50, 15e-1 and 0.15E1 all give `15e1`. */
 function normalized(number: string): string {
   const [mantissa = "", exponent = "0"] = number.replace(/^-/u, "").split(/e/iu);
   const [whole = "", fraction = ""] = mantissa.split(".");

@@ -1,9 +1,12 @@
 /**
- * Characters that look like a space or like nothing. They come with text that is copied from a web page or a word processor.
+ * Detects characters that are invisible or look like a plain space. They are common in text that is
+ * copied from a web page or a word processor.
  * @module
  */
 
-/** Spaces other than U+0020, line separators, and format characters such as the zero-width space. */
+/**
+ * Spaces other than U+0020, line separators, and format characters such as the zero-width space.
+ */
 export const INVISIBLE: RegExp = /(?! )[\p{Z}\p{Cf}]/gu;
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -15,12 +18,18 @@ const NAMES: Readonly<Record<string, string>> = {
   "\uFEFF": "a byte-order mark",
 };
 
-/** The text as it looks. */
+/**
+ * Returns the text as it appears on screen: special spaces become plain spaces, and other invisible
+ * characters are removed.
+ */
 export function withoutInvisible(text: string): string {
   return text.replaceAll(INVISIBLE, (character) => (isSpace(character) ? " " : ""));
 }
 
-/** Names the first invisible character of a text and says what to do; `undefined` if the text has none. */
+/**
+ * Names the first invisible character of a text and says what to do; `undefined` if the text has
+ * none.
+ */
 export function invisibleAdvice(text: string): string | undefined {
   const [character] = text.match(INVISIBLE) ?? [];
   if (character === undefined) return undefined;

@@ -1,7 +1,7 @@
 /**
- * JSON as people write it: with comments, and with a comma after the last value. Ambiguous or
- * invalid text is refused with its place and cause; no message quotes the text, because it may
- * contain a key.
+ * Parses handwritten JSON, which may have comments and trailing commas. Ambiguous or invalid text
+ * is rejected with its position and the cause. No error message quotes the text, because the text
+ * may contain a key.
  * @module
  */
 import { parseTree, printParseErrorCode } from "jsonc-parser";
@@ -27,14 +27,14 @@ const CAUSES: Readonly<Record<string, string>> = {
 };
 
 /**
- * @param file its name, for messages
+ * @param file the file name, for error messages
  * @throws UsageError
  */
 export function parseJsonText(file: string, text: string): unknown {
   try {
     return parse(file, text);
   } catch (error) {
-    // The stack is full.
+    // A RangeError means that the parser overflowed the stack.
     if (!(error instanceof RangeError)) throw error;
     throw new UsageError(`${file}: the JSON is nested too deeply`);
   }
@@ -56,7 +56,10 @@ function parse(file: string, text: string): unknown {
   return valueOf(tree, text);
 }
 
-/** A number that JavaScript would change, such as 1.10 or one of twenty digits, stays text as it was typed. */
+/**
+ * A number that JavaScript would change, such as 1.10 or a 20-digit integer, is kept as the string
+ * that was typed.
+ */
 function valueOf({ type, value, children = [], offset, length }: Node, text: string): unknown {
   if (type === "array") return children.map((child) => valueOf(child, text));
   if (type === "object") {
@@ -78,7 +81,7 @@ function causeOf(text: string, { error, offset }: ParseError): string {
   return CAUSES[printParseErrorCode(error)] ?? "expected JSON";
 }
 
-/** The second property with a name that its object has already. */
+/** Finds the first property that repeats a name within the same object. */
 function repeatedName({ type, children = [] }: Node): Node | undefined {
   const names = new Set<unknown>();
   for (const child of children) {

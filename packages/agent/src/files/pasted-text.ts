@@ -1,7 +1,9 @@
 /**
- * Names the causes of errors that come from copying a web page or a chat: invisible characters and Markdown code fences.
+ * Explains parse errors that are caused by pasting from a web page or a chat: invisible characters
+ * and Markdown code fences.
  *
- * A file that parses is never refused for an invisible character, because a value or a comment may contain one on purpose.
+ * A file that parses is never refused for an invisible character, because a value or a comment may
+ * contain such a character on purpose.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -11,8 +13,9 @@ import { placeOf } from "./structured-text.ts";
 const FENCE = /^[^\S\n]*(?:```+|~~~+)[\w-]*[^\S\n]*$/mu;
 
 /**
- * Calls `parse`, and adds the cause to its error if removing a fence or an invisible character changes that error.
- * @param parse has no side effects, because it is called again after an error
+ * Calls `parse`. If it fails, and removing a code fence or an invisible character changes the
+ * error, the error names that cause.
+ * @param parse must have no side effects, because it is called again after an error
  * @throws UsageError
  */
 export function parsePasted<T>(file: string, text: string, parse: (text: string) => T): T {
@@ -32,7 +35,11 @@ export function parsePasted<T>(file: string, text: string, parse: (text: string)
   }
 }
 
-/** No format begins with a fence, but any text would pass as a secret. @throws UsageError */
+/**
+ * Rejects a file that begins with a code fence. No supported format begins that way, and a secret
+ * file would otherwise be accepted, because any text is a valid secret.
+ * @throws UsageError
+ */
 export function refuseOpeningFence(file: string, text: string): void {
   const fence = FENCE.exec(text);
   if (fence === null || text.slice(0, fence.index).trim() !== "") return;
@@ -44,7 +51,10 @@ function fenceError(file: string, text: string, offset: number): UsageError {
   return new UsageError(`${file}:${placeOf(text, offset)}: found a Markdown code fence; ${advice}`);
 }
 
-/** The offset of a character that causes the error. A binary search passes over harmless ones, such as those in comments. */
+/**
+ * Returns the offset of an invisible character that causes the error. A binary search skips the
+ * harmless characters, such as those in comments.
+ */
 function invisibleCause(text: string, isFixed: (changed: string) => boolean): number | undefined {
   const offsets = Array.from(text.matchAll(INVISIBLE), ({ index }) => index);
   const cures = (count: number): boolean => {
@@ -71,7 +81,10 @@ function errorOf(parse: (text: string) => unknown, text: string): string | undef
   }
 }
 
-/** The message without its column, which moves when a character is removed. */
+/**
+ * Returns the message without its column number, because the column changes when a character is
+ * removed.
+ */
 function gistOf({ message }: UsageError): string {
   return message.replace(/(:\d+):\d+/u, "$1");
 }

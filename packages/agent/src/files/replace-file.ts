@@ -1,7 +1,8 @@
 /**
- * Replaces a file atomically: it has either the old or the new content, even after a crash.
+ * Replaces a file atomically: the file has either the old or the new content, even after a crash.
  *
- * A file that is mounted by itself, or lies in a folder that cannot be changed, has to be written in place, as Serf does with all.
+ * A file that is its own mount point, or that is in a read-only directory, must be overwritten in
+ * place instead, as Serf does with all its files.
  * @module
  */
 import {
@@ -23,10 +24,17 @@ import { basename, dirname, join } from "node:path";
 /** The mode of files with secrets. */
 export const OWNER_ONLY = 0o600;
 
-/** The errors of a file that cannot be replaced by a rename. A full disk is not among these: it would cost the old text, too. */
+/**
+ * The error codes that mean a file cannot be replaced by a rename. A full disk is not among them,
+ * because writing in place could then destroy the old content too.
+ */
 const FIXED_PLACE: ReadonlySet<unknown> = new Set(["EBUSY", "EXDEV", "EROFS", "EACCES", "EPERM"]);
 
-/** Only its owner may read a new file; one that is written in place keeps its mode. @throws the errors of the file system */
+/**
+ * Replaces a file's content. A new file is readable only by its owner; a file that is overwritten
+ * in place keeps its mode.
+ * @throws the errors of the file system
+ */
 export function replaceFile(path: string, text: string): void {
   const file = resolveLinks(path);
   try {
@@ -38,7 +46,8 @@ export function replaceFile(path: string, text: string): void {
 }
 
 /**
- * Removes the drafts of a file that a crash has left. They may have keys in them.
+ * Removes the temporary copies of a file that a crash has left behind, because they may contain
+ * keys.
  * @throws the errors of the file system
  */
 export function removeDrafts(path: string): void {
@@ -51,14 +60,17 @@ export function removeDrafts(path: string): void {
   }
 }
 
-/** Follows symbolic links and keeps them: one may lead to the only persistent disk of a container. */
+/**
+ * Resolves symbolic links so that the rename does not replace a link, which may point to a
+ * container's only persistent disk.
+ */
 function resolveLinks(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
 }
 
 function swap(file: string, text: string): void {
   const draft = `${file}.${process.pid}.tmp`;
-  // One that a crash has left behind would keep its mode.
+  // A temporary file left behind by a crash would keep its old mode, so it is removed first.
   rmSync(draft, { force: true });
   try {
     const descriptor = openSync(draft, "wx", OWNER_ONLY);
@@ -75,7 +87,10 @@ function swap(file: string, text: string): void {
   }
 }
 
-/** The file is never emptied first, so the old text still has its room if the disk is full. */
+/**
+ * Overwrites a file in place. The file is never truncated first, so that the old content keeps its
+ * disk space and can be restored if the disk is full.
+ */
 function overwrite(file: string, bytes: Uint8Array): void {
   const descriptor = openSync(file, "r+");
   try {

@@ -1,7 +1,8 @@
 /**
- * Reads the small files of an operator, refuses empty ones, and checks which other users can read them.
+ * Reads an operator's configuration, key and token files, rejects empty files, and checks whether
+ * other users can read them.
  *
- * Errors never contain text of the file.
+ * Error messages never contain the file's content.
  * @module
  */
 import { closeSync, fstatSync, openSync } from "node:fs";
@@ -14,22 +15,22 @@ const GROUP = 0o070;
 const OTHERS = 0o007;
 
 /**
- * Bytes of a configuration, key or token file. A command that is given a larger file exits with
- * status 2. The limit catches a wrong path, such as that of a log.
+ * The maximum size of a configuration, key or token file, in bytes. A command that is given a
+ * larger file exits with status 2. The limit catches a wrong path, such as the path of a log.
  */
 const MAX_FILE_BYTES = 64 * 1024;
 
 export interface SmallFile {
   readonly text: string;
   /**
-   * Whether other users than its owner and this process can read it; never on Windows, whose modes
-   * do not show that.
+   * Whether users other than the file's owner and this process's user can read the file. It is
+   * always false on Windows, where file modes do not show this.
    */
   readonly isExposed: boolean;
 }
 
 /**
- * @param option which names the file, for messages
+ * @param option the option that names the file, for error messages
  * @returns `undefined` if there is no such file
  * @throws UsageError
  */
@@ -57,7 +58,10 @@ export function readSmallFile(
   }
 }
 
-/** A file of another user that this process may read was given to it, by its group or by systemd's credentials. */
+/**
+ * Group permissions are ignored if another user owns the file, because this process was then
+ * granted access on purpose, through its group or through systemd's credentials.
+ */
 function isOpenToOthers(mode: number, owner: number): boolean {
   if (process.platform === "win32") return false;
   return (mode & (owner === userId() ? GROUP | OTHERS : OTHERS)) !== 0;
@@ -67,7 +71,10 @@ function userId(): number | undefined {
   return process.geteuid?.();
 }
 
-/** A failed deployment leaves such files. A secret may begin with `#`, so only a sign with a space after it begins a comment here. */
+/**
+ * Rejects a file that is empty or has only comments, as a failed deployment can leave behind. A
+ * secret may begin with `#`, so a comment marker counts only if white space follows it.
+ */
 function refuseEmpty(option: string, file: string, text: string): void {
   const isBlank = (rest: string): boolean => /^[\s\p{Cc}\p{Cf}]*$/u.test(rest);
   if (!isBlank(text.replaceAll(/^[ \t]*(?:#+|\/\/)(?:[ \t].*)?$/gmu, ""))) return;

@@ -4,16 +4,22 @@
  */
 import { UsageError } from "@hearsay/terminal";
 
-/** The content of a file that people write. */
+/** The parsed content of a handwritten file. */
 export interface StructuredText {
   readonly value: unknown;
-  /** `line:column` of the outermost names, where the reader has them. */
+  /** The `line:column` position of each top-level key, if the parser provides positions. */
   readonly places?: ReadonlyMap<string, string>;
-  /** Names of the tables that begin with a header, as `[tag]` does in TOML. Such a table takes all lines up to the next header. */
+  /**
+   * The names of the tables that begin with a header, as `[tag]` does in TOML. Such a table
+   * includes all lines up to the next header.
+   */
   readonly headers?: ReadonlySet<string>;
 }
 
-/** No message quotes the text, because it may contain a key. @throws UsageError */
+/**
+ * Parses the text of a file. Error messages never quote the text, because it may contain a key.
+ * @throws UsageError
+ */
 export type TextReader = (file: string, text: string) => StructuredText;
 
 /** The error for a file in which the parser has found no value. */
@@ -21,7 +27,7 @@ export function withoutContent(file: string, format: string): UsageError {
   return new UsageError(`${file}: expected ${format}, got an empty file or only comments`);
 }
 
-/** `line:column`. */
+/** Converts an offset to `line:column`. */
 export function placeOf(text: string, offset: number): string {
   const before = text.slice(0, offset).split("\n");
   return `${before.length}:${(before.at(-1) ?? "").length + 1}`;

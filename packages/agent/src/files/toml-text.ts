@@ -1,5 +1,5 @@
 /**
- * TOML as people write it. Whole numbers, true and false become text.
+ * Parses handwritten TOML. Integers and booleans are converted to strings.
  *
  * Import this module only for a file that needs it.
  * @module
@@ -9,7 +9,7 @@ import { parse, TomlError } from "smol-toml";
 import { placeOf, withoutContent } from "./structured-text.ts";
 import type { StructuredText } from "./structured-text.ts";
 
-/** A name at the start of a line: of a value, or of a table. */
+/** Matches a key or a table name at the start of a line. */
 const NAME = /^(?<before>[ \t]*(?:\[+[ \t]*)?)["']?(?<name>[\w-]+)["']?[ \t]*[=.\]]/gmu;
 
 const HEADER = /^[ \t]*\[[ \t]*["']?([\w-]+)["']?[ \t]*\]/gmu;
@@ -35,13 +35,16 @@ function parsed(file: string, text: string): object {
     return parse(text, { integersAsBigInt: true });
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
-    // The lines after the first one quote the text.
+    // Keep only the first line of the message, because the other lines quote the file's text.
     const cause = /^(?:Invalid TOML document: )?(.*)/u.exec(error.message)?.[1];
     throw new UsageError(`${file}:${error.line}:${error.column}: expected TOML: ${cause}`);
   }
 }
 
-/** The parser has lost how a fraction or a date was typed: 1.10 would become 1.1. No option is deeper than one level. */
+/**
+ * Converts values to strings. Fractions and dates are rejected, because the parser loses their
+ * spelling: 1.10 would become 1.1. No option is nested deeper than one level.
+ */
 function textsOf(value: unknown, refuse: () => never, levels: number): unknown {
   if (typeof value === "number" || value instanceof Date) return refuse();
   if (typeof value !== "object" || value === null) return String(value);
@@ -51,7 +54,10 @@ function textsOf(value: unknown, refuse: () => never, levels: number): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]));
 }
 
-/** The parser keeps no places. Outermost values stand before all tables, so the first line with a name is the right one. */
+/**
+ * Finds the position of each key, because the parser keeps no positions. Top-level values precede
+ * all tables, so the first line with a given name is the right line.
+ */
 function placesOf(text: string): Map<string, string> {
   const places = new Map<string, string>();
   for (const { groups: { before = "", name = "" } = {}, index } of text.matchAll(NAME)) {

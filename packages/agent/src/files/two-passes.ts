@@ -23,7 +23,7 @@ export class TwoPasses {
     yield* (await file.stat()).isFile() ? read(file, 0) : this.#copying(read(file, null));
   }
 
-  /** Call it after the first pass has ended. */
+  /** Reads the input again. Call this method only after the first pass has finished. */
   second(): AsyncGenerator<Uint8Array> {
     return read((this.#copy ?? this.#file) as FileHandle, 0);
   }
@@ -35,7 +35,7 @@ export class TwoPasses {
   async *#copying(input: Input): AsyncGenerator<Uint8Array> {
     const path = join(tmpdir(), `hearsay-${randomUUID()}`);
     this.#copy = await open(path, "wx+", OWNER_ONLY).catch(cannotCopy);
-    // Without a name, the copy disappears even if the process is killed.
+    // Unlink the copy at once, so that it disappears even if the process is killed.
     await unlink(path);
     for await (const piece of input) {
       await this.#copy.appendFile(piece).catch(cannotCopy);

@@ -1,7 +1,8 @@
 /**
- * YAML as people write it. Every value but null becomes text, and numbers stay as they were typed.
+ * Parses handwritten YAML. Every scalar except null becomes a string, and numbers keep the spelling
+ * in which they were typed.
  *
- * The parser is large: import this module only for a file that needs it.
+ * The parser is large, so import this module only for a file that needs it.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -12,7 +13,7 @@ import type { StructuredText } from "./structured-text.ts";
 
 const QUOTE = "put strings with special characters in quotes";
 
-/** The parser's own messages may quote the text. */
+/** Replacements for the parser's own error messages, which may quote the file's text. */
 const CAUSES: { readonly [Code in ErrorCode]?: string } = {
   BAD_DQ_ESCAPE: String.raw`expected \\ for a backslash in double quotes`,
   BAD_INDENT: "expected the indentation of the previous lines, or a closing bracket",
@@ -34,7 +35,7 @@ export function readYaml(file: string, text: string): StructuredText {
   try {
     return read(file, text);
   } catch (error) {
-    // The stack is full, or aliases multiply each other.
+    // The parser overflowed the stack, or nested aliases expand to too many nodes.
     if (!(error instanceof RangeError || error instanceof ReferenceError)) throw error;
     throw new UsageError(`${file}: the YAML has too many aliases or is nested too deeply`);
   }

@@ -1,5 +1,5 @@
 /**
- * Refuses wrong arguments of the handler's functions.
+ * Validates the arguments of the handler's functions.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -25,7 +25,7 @@ export function checkNode(node: HearsayNode | ObservedGossip): void {
   checkArgument(typeof node?.stats === "function", "node", "a node, such as sharedNode()", node);
 }
 
-/** Not `instanceof`, because a bundle can have its own copy of the library. */
+/** This check avoids `instanceof`, because a bundle can have its own copy of the library. */
 export function isGossip(node: HearsayNode | ObservedGossip): node is ObservedGossip {
   return !("members" in node);
 }

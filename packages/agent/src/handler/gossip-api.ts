@@ -45,7 +45,7 @@ function health(gossip: ObservedGossip): Answer {
   return jsonAnswer({ status: "ok", name: gossip.name, state });
 }
 
-/** Neither a partition nor a map that opens later takes a ready node out of service. */
+/** Once a node is ready, neither a partition nor a map that is opened later makes it unready. */
 function readiness(gossip: ObservedGossip): () => Answer {
   let hasLoaded = false;
   return () => {

@@ -1,5 +1,6 @@
 /**
- * `@hearsay/agent/handler`: readiness, metrics and the dashboard of a program's own node, to mount in its HTTP server.
+ * `@hearsay/agent/handler` serves readiness, metrics and the dashboard for an application's own
+ * node. The application mounts the handler in its HTTP server.
  * @see docs/production.md#readiness
  * @module
  */
@@ -31,7 +32,11 @@ export interface HandlerOptions {
 
 /** A listener for `node:http`, Express and Fastify. */
 export interface Handler {
-  /** @param request an `IncomingMessage` @param response its `ServerResponse` */
+  /**
+   * Handles a request of `node:http`.
+   * @param request an `IncomingMessage`
+   * @param response the `ServerResponse` for that request
+   */
   (request: object, response: object): void;
   /** The handler in the style of the Fetch API, for Hono, Next.js, Bun and Deno. */
   fetch(request: Request): Promise<Response>;
@@ -64,7 +69,7 @@ export function createHandler(
     const isBelow = url.startsWith(prefix) && /^(?:[/?]|$)/u.test(url.slice(prefix.length));
     const inner = isBelow ? url.slice(prefix.length) : url;
     const [, folder] = /\/([^/]+)$/u.exec(wholeUrl.replace(/^https?:\/\/[^/]*|\?.*$/gu, "")) ?? [];
-    // The page's addresses are relative, so its own must end with a slash.
+    // The page uses relative URLs, so its own URL must end with a slash.
     if (/^\/?(?:\?|$)/u.test(inner) && folder !== undefined) {
       return { status: 308, headers: { location: `./${folder}/` }, body: "" };
     }

@@ -1,5 +1,6 @@
 /**
- * Gives a node's metrics to the program's own `prom-client` or OpenTelemetry. They are read when those collect.
+ * Exposes a node's metrics through the application's own `prom-client` or OpenTelemetry. The
+ * metrics are read whenever those libraries collect.
  * @module
  */
 import type { HearsayNode } from "hearsay";
@@ -12,8 +13,8 @@ import { checkArgument, checkNode, isGossip } from "./arguments.ts";
 type Labels = Record<string, string>;
 
 /**
- * prom-client's `AggregatorRegistry` adds up the workers' values by default. These gauges describe the
- * whole cluster or a worst case, so their sum would mean nothing.
+ * prom-client's `AggregatorRegistry` adds up the workers' values by default. These gauges describe
+ * the whole cluster or a worst case, so their sum would mean nothing.
  */
 const AGGREGATED_BY_MAX: ReadonlySet<string> = new Set([
   "hearsay_members",
@@ -34,7 +35,7 @@ interface PromMetric {
   inc(labels: Labels, value: number): void;
 }
 
-/** What is used of the module `prom-client`. */
+/** The part of the `prom-client` module that `registerMetrics` uses. */
 export interface PromClient {
   readonly Counter: new (options: never) => object;
   readonly Gauge: new (options: never) => object;
@@ -44,7 +45,7 @@ interface Observable {
   addCallback(callback: (result: { observe(value: number, labels: Labels): void }) => void): void;
 }
 
-/** What is used of a `Meter` of OpenTelemetry. */
+/** The part of OpenTelemetry's `Meter` that `observeMetrics` uses. */
 export interface Meter {
   createObservableCounter(name: string, options: { description: string }): Observable;
   createObservableGauge(name: string, options: { description: string }): Observable;
@@ -53,7 +54,8 @@ export interface Meter {
 /**
  * Registers the node's metrics with `prom-client`.
  * @example registerMetrics(node, promClient);
- * @param registry @default its global one
+ * @param registry the registry to add the metrics to
+ * @default the global registry of `prom-client`
  */
 export function registerMetrics(
   node: HearsayNode | ObservedGossip,
@@ -76,8 +78,8 @@ export function registerMetrics(
 
 /**
  * Creates an OpenTelemetry instrument for each of the node's metrics. The names of counters omit
- * `_total`, because Prometheus exporters add that suffix. @example observeMetrics(node,
- * metrics.getMeter("hearsay"));
+ * `_total`, because Prometheus exporters add that suffix.
+ * @example observeMetrics(node, metrics.getMeter("hearsay"));
  */
 export function observeMetrics(node: HearsayNode | ObservedGossip, meter: Meter): void {
   const isMeter = typeof meter?.createObservableGauge === "function";
@@ -91,7 +93,8 @@ export function observeMetrics(node: HearsayNode | ObservedGossip, meter: Meter)
     let previous: Family["samples"] = [];
     instrument.addCallback((result) => {
       const samples = read().get(name)?.samples ?? [];
-      // The SDK keeps exporting a gauge's last value, so a halt that has ended would keep its alert firing.
+      // Report 0 for label sets that have disappeared. The SDK keeps exporting a gauge's last
+      // value, so the alert for a lost quorum would otherwise keep firing after recovery.
       const current = new Set(samples.map(({ labels }) => JSON.stringify(labels)));
       for (const { labels } of previous) {
         if (!current.has(JSON.stringify(labels))) result.observe(0, labels ?? {});
@@ -102,7 +105,10 @@ export function observeMetrics(node: HearsayNode | ObservedGossip, meter: Meter)
   }
 }
 
-/** One collection reads the node once. */
+/**
+ * Returns a reader that caches the metrics until the next tick, so that each collection reads the
+ * node only once.
+ */
 function readerOf(node: HearsayNode | ObservedGossip): () => ReadonlyMap<string, Family> {
   checkNode(node);
   const read = isGossip(node) ? () => gossipFamilies(node) : memberReaderOf(node);

@@ -1,8 +1,8 @@
 /**
- * What the handler and the metric bridges use of a gossip node.
+ * The part of a gossip node that the handler and the metric bridges use.
  * @module
  */
 import type { GossipNode } from "hearsay/gossip";
 
-/** A node of `createGossip`, with any protocols of your own. */
+/** A node created by `createGossip`, with or without custom protocols. */
 export type ObservedGossip = Pick<GossipNode, "addressError" | "name" | "state" | "stats">;

@@ -1,5 +1,5 @@
 /**
- * The part of the agent's API that changes nothing, for a node that belongs to a program.
+ * The read-only part of the agent's API, served for a node that is embedded in an application.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -18,12 +18,18 @@ import type { Route } from "../http/server/route.ts";
 import { scanEntries } from "../http/routes/maps/scanned-entries.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 
-/** The agent's other routes write, or open the map or topic that they name. An examination only pings, and a view only reads. */
+/**
+ * The routes that have no side effects. The agent's other routes write, or open the map or topic
+ * that they name. The two POST routes are safe: an examination only pings, and a view request only
+ * reads.
+ */
 const READING =
   /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|(?:dashboard\/)?maps|topics|jobs|rings|work|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
-/** Schemas quote the values that they refuse. */
+/**
+ * Replaces the message of a validation error, because schemas quote the values that they reject.
+ */
 const UNQUOTED = "a value does not match its schema; the program's trouble event has the details";
-/** Entries of a map that `createHandler` shows. */
+/** The maximum number of entries of a map that `createHandler` shows. */
 const MAX_SHOWN_ENTRIES = 1000;
 
 export function readOnlyApi(
@@ -57,7 +63,10 @@ export function readOnlyApi(
   };
 }
 
-/** The node, whose events the API reads without taking the place of the program's listeners. */
+/**
+ * Wraps the node so that the API reads its events passively, and does not count as one of the
+ * application's listeners.
+ */
 function observed(node: HearsayNode, showValues: boolean): ApiNode {
   async function* shown(
     events: ReturnType<HearsayNode["events"]>,
@@ -78,7 +87,7 @@ function observed(node: HearsayNode, showValues: boolean): ApiNode {
   });
 }
 
-/** Any kind of map, without opening one. */
+/** The route that reads an open map, set or counter. It never opens a new map. */
 function valuesRoute(node: HearsayNode): Route {
   return readingRoute({
     method: "GET",

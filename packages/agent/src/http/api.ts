@@ -1,10 +1,11 @@
 /**
- * The agent's HTTP API: a function from request to answer, without a socket.
+ * The agent's HTTP API, as a function from request to response that needs no socket.
  *
- *     request ──▶ guard ──▶ router ──▶ route ──▶ answer
+ *     request ──▶ guard ──▶ router ──▶ route ──▶ response
  *                   └─────────┴──────────┴─────▶ {"error": {"code", "message"}}
  *
- * `/openapi.json`, which is made from the schemas, and docs/agent-reference.md list the routes.
+ * The routes are listed in docs/agent-reference.md and in `/openapi.json`, which is generated from
+ * the schemas.
  * @module
  */
 import type { HearsayNode, Logger } from "hearsay";
@@ -49,7 +50,7 @@ import { StreamSlots } from "./server/stream-slots.ts";
 import { topicRoutes } from "./routes/topic-routes.ts";
 import type { TopicNode } from "./routes/topic-routes.ts";
 
-/** What the API needs of a node: `HearsayNode` has it all. */
+/** The part of a node that the API uses. `HearsayNode` satisfies this type. */
 export type ApiNode = MemberNode &
   ViewNode &
   ExaminedNode &
@@ -63,41 +64,63 @@ export type ApiNode = MemberNode &
   Pick<HearsayNode, "events" | "name"> & { readonly keys: NodeKeyring };
 
 export interface ApiOptions {
-  /** Called when the node has left because of a request; the answer is sent afterwards. */
+  /** Called when a request has made the node leave, before the response is sent. */
   readonly onLeft?: () => void;
-  /** Changes the tags, if they are kept in a file. @default the node */
+  /**
+   * The object that changes the tags, for an agent that keeps its tags in a file.
+   * @default the node
+   */
   readonly tagged?: Tagged;
   /**
-   * @default the node's own keys, whose texts are unknown, so that none of them can be used or
-   * removed
+   * The keys that the API manages.
+   * @default the node's own keys; the API then knows only their fingerprints, so it can neither
+   * make them primary nor remove them
    */
   readonly keys?: AgentKeys;
   readonly logger?: Pick<Logger, "error"> & Partial<Pick<Logger, "info">>;
-  /** @default programs of this machine */
+  /**
+   * Who may use the API.
+   * @default programs on this machine
+   */
   readonly access?: Access;
-  /** Members that must have been alive at one time before `/ready` says so. @default 1, the node itself */
+  /**
+   * The number of members that must have been alive at the same time before `/ready` succeeds.
+   * @default 1, the node itself
+   */
   readonly readyMembers?: number;
-  /** A further condition of `/ready`. @default none */
+  /**
+   * An additional readiness check. While it returns a reason, `/ready` fails.
+   * @default none
+   */
   readonly whyNotReady?: (() => string | undefined) | undefined;
-  /** While it returns a reason, the routes that write data or send messages fail. @default none */
+  /**
+   * While this function returns a reason, the routes that write data or send messages fail.
+   * @default none
+   */
   readonly whyNoWrites?: () => string | undefined;
-  /** Prepares the filters of Serf's queries in steps. @default the node compares all members at once */
+  /**
+   * Starts a Serf query, evaluating its filters incrementally.
+   * @default the node matches all members at once
+   */
   readonly startQuery?: QueryStarter;
-  /** Further routes, which are no part of the API and its document: the dashboard's. */
+  /**
+   * Additional routes, such as the dashboard's, that are not part of the API or its OpenAPI
+   * document.
+   */
   readonly routes?: readonly Route[];
 }
 
 export interface Api {
   readonly routes: readonly Route[];
-  /** Never rejects. */
+  /** Handles a request. The returned promise never rejects. */
   handle(request: ApiRequest): Promise<Answer> | Answer;
-  /** The same for callers with a `Request`. */
+  /** Handles a request in the style of the Fetch API. */
   fetch(request: Request): Promise<Response>;
 }
 
 /**
- * Open event streams. More are refused with `ERR_TOO_MANY_STREAMS`. Each stream has a buffer, and
- * each event wakes all streams.
+ * The maximum number of open event streams. Further streams are refused with
+ * `ERR_TOO_MANY_STREAMS`. Each stream has a buffer, and each event wakes all streams.
  */
 export const MAX_EVENT_STREAMS = 64;
 
@@ -153,7 +176,7 @@ function refusing(route: Route, { whyNoWrites }: ApiOptions): Route {
   };
 }
 
-/** Turns each request into an answer, and never throws. */
+/** Returns a function that turns each request into a response and never throws. */
 export function dispatcherOf(
   routes: readonly Route[],
   { access, logger }: Pick<ApiOptions, "access" | "logger">,
@@ -191,7 +214,10 @@ export function dispatcherOf(
   };
 }
 
-/** An answer that fails after its head is cut off, and only the log can say why. */
+/**
+ * Logs errors of a streamed body. Once the headers are sent, a failure can only abort the response,
+ * so only the log can give the cause.
+ */
 function logged(answer: Answer, logger: ApiOptions["logger"]): Answer {
   const { body } = answer;
   if (typeof body === "string") return answer;
@@ -213,7 +239,7 @@ function headersOf(status: number): Answer["headers"] {
   return status === 429 ? { ...type, "retry-after": "1" } : type;
 }
 
-/** The document and the code that makes it are loaded on the first request. */
+/** The OpenAPI generator is loaded, and the document is built, on the first request. */
 function openApiRoute(routes: readonly Route[]): Route {
   let document: Promise<Record<string, unknown>> | undefined;
   return readingRoute({

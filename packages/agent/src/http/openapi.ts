@@ -1,5 +1,5 @@
 /**
- * The API as an OpenAPI 3.1 document, made of the schemas that its routes check and answer with.
+ * Generates the API's OpenAPI 3.1 document from the request and response schemas of its routes.
  * @module
  */
 import * as z from "zod";
@@ -15,12 +15,15 @@ import type { TokenRole } from "./server/roles.ts";
 import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./server/route.ts";
 import { nextTurn } from "../turns.ts";
 
-/** The version in the paths. It changes when something is removed, or changes its meaning. */
+/**
+ * The API version, as in the paths. It changes when a part of the API is removed or changes its
+ * meaning.
+ */
 const API_VERSION = "1";
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Schemas that have a name in the document; all others stand where they are used. */
+/** The schemas that are named components of the document. All other schemas are inlined. */
 const NAMED: Readonly<Record<string, z.ZodType>> = {
   Error: errorSchema,
   Event: eventSchema,
@@ -31,13 +34,13 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   TopicMessage: topicMessageSchema,
 };
 
-/** Stands for a schema without a name while it is written out. */
+/** The temporary registry id of the schema that is being converted. */
 const HERE = "here";
 
-/** What any request can be refused with. */
+/** The errors that any request can fail with. */
 const COMMON_ERRORS: readonly RouteErrorCode[] = ["ERR_CONDITION", "ERR_HOST", "ERR_INTERNAL"];
 
-/** Routes that need a token have these responses, too. */
+/** The additional errors of routes that need a token. */
 const GUARD_ERRORS: readonly RouteErrorCode[] = [
   "ERR_FORBIDDEN",
   "ERR_ORIGIN",
@@ -45,7 +48,7 @@ const GUARD_ERRORS: readonly RouteErrorCode[] = [
   "ERR_TOO_MANY_REQUESTS",
 ];
 
-/** Generated clients of 0.3 know the admin token as `token`. */
+/** The admin scheme is named `token`, because clients generated for hearsay 0.3 use that name. */
 const SCHEMES: Readonly<Record<TokenRole, string>> = {
   read: "readToken",
   app: "appToken",
@@ -55,7 +58,7 @@ const SCHEMES: Readonly<Record<TokenRole, string>> = {
 const DESCRIPTION =
   "The HTTP API of a hearsay agent: members, tags, keys, events, topics, maps, jobs and locks. Error codes are stable, but messages may change. Responses may gain new fields.";
 
-/** Takes many turns of the event loop. */
+/** Builds the document, yielding to the event loop before each schema and each route. */
 export async function openApiDocument(routes: readonly Route[]): Promise<Json> {
   const paths: Record<string, Record<string, Json>> = {};
   const schemas: Record<string, Json> = {};
@@ -150,14 +153,15 @@ function answerContent(answer: AnswerKind): Json {
     case "json":
       return { "application/json": { schema: schemaOf(answer.schema, "output") } };
     case "events":
-      // OpenAPI 3.1 has no word for a stream of events: this is the data of each.
+      // OpenAPI 3.1 cannot describe an event stream, so the schema describes the data of a single
+      // event.
       return { "text/event-stream": { schema: schemaOf(answer.schema, "output") } };
     case "text":
       return { [answer.type]: { schema: { type: "string" } } };
   }
 }
 
-/** One response a status, with the codes that go with it. */
+/** Returns one response per HTTP status, listing the error codes that have this status. */
 function errorResponses(codes: readonly RouteErrorCode[]): Json {
   const byStatus = new Map<number, Set<RouteErrorCode>>();
   for (const code of codes) {
@@ -177,7 +181,7 @@ function ref(name: string): string {
   return `#/components/schemas/${name}`;
 }
 
-/** A schema where it is used. */
+/** Returns a reference for a named schema, and an inline definition for any other schema. */
 function schemaOf(schema: z.ZodType, io: "input" | "output"): Json {
   const name = nameOf(schema);
   return name === undefined ? writtenOut(schema, io) : { $ref: ref(name) };
@@ -187,7 +191,10 @@ function nameOf(schema: unknown): string | undefined {
   return Object.keys(NAMED).find((name) => NAMED[name] === schema);
 }
 
-/** With references to the schemas in it that have a name. Only those are converted with it: each takes its time. */
+/**
+ * Converts a schema to JSON Schema, with references to the named schemas that it contains. Only
+ * those named schemas are registered, because converting each one is slow.
+ */
 function writtenOut(schema: z.ZodType, io: "input" | "output"): Json {
   const registry = z.registry<{ id: string }>();
   for (const part of partsOf(schema, new Set())) {
@@ -199,7 +206,7 @@ function writtenOut(schema: z.ZodType, io: "input" | "output"): Json {
   return bare(schemas[HERE] as Json);
 }
 
-/** The schema, and all that it is made of. */
+/** Collects the schema and all schemas nested in it. */
 function partsOf(schema: z.ZodType, found: Set<z.ZodType>): Set<z.ZodType> {
   if (found.has(schema)) return found;
   found.add(schema);
@@ -215,17 +222,17 @@ function bare(schema: object): Json {
   return rest;
 }
 
-/** The other fields that `override` gets of a schema are not needed. */
+/** The part of the argument of zod's `override` callback that is used here. */
 interface Written {
   readonly jsonSchema: { format?: string; pattern?: string; additionalProperties?: unknown };
 }
 
-/** Removes the pattern of 300 characters, which only repeats `format`. */
+/** Removes the 300-character pattern of a date-time, which only repeats `format`. */
 function plain({ jsonSchema }: Written): void {
   if (jsonSchema.format === "date-time") delete jsonSchema.pattern;
 }
 
-/** Answers may get new fields. */
+/** Allows additional properties, because responses may gain new fields. */
 function open(written: Written): void {
   plain(written);
   if (written.jsonSchema.additionalProperties === false)

@@ -7,7 +7,7 @@ import { aggregateEventSchema } from "../answers/aggregates.ts";
 import type { AggregateJson } from "../answers/aggregates.ts";
 import { parsed } from "../answers/validation.ts";
 
-/** In the order of `aggregateRow`. */
+/** The column headings, in the order of the cells that `aggregateRow` returns. */
 export const AGGREGATE_HEAD = ["AGGREGATE", "MEAN", "SUM", "COUNT", "MIN", "MAX", "AGE"] as const;
 
 export function aggregateRow({
@@ -22,7 +22,7 @@ export function aggregateRow({
   return [printable(name), ...[mean, sum, count, min, max].map(short), seconds(ageMs)];
 }
 
-/** A name and its value, line by line. */
+/** Returns one row per statistic, with its name and its value. */
 export function aggregateLines(result: AggregateJson): string[][] {
   const { mean, meanError, sum, count, countError, min, max, variance } = result;
   const { p50, p90, p99, quantileError, ageMs, epoch } = result;
@@ -44,7 +44,7 @@ export function aggregateLines(result: AggregateJson): string[][] {
   ];
 }
 
-/** One of the results that come one after the other, as one line. */
+/** Formats one event of a result stream as a line. */
 export function aggregateLine(data: string): { line: string; counts: boolean } | undefined {
   const event = parsed(data, aggregateEventSchema);
   if (event === undefined || event.type === "open") return undefined;
@@ -57,14 +57,14 @@ export function aggregateLine(data: string): { line: string; counts: boolean } |
   return { line: `${event.at}  ${aggregateText(event)}`, counts: true };
 }
 
-/** `mean 0.42  count 5  min 0.1  p50 0.4  max 0.9` */
+/** Formats a result as `mean 0.42  count 5  min 0.1  p50 0.4  max 0.9`. */
 function aggregateText({ mean, sum, count, min, max, p50 }: AggregateJson): string {
   const all = { mean, sum, count, min, p50, max };
   const shown = Object.entries(all).filter(([, value]) => value !== undefined);
   return shown.map(([name, value]) => `${name} ${short(value)}`).join("  ");
 }
 
-/** Four significant digits, since the values are estimates. */
+/** Rounds to four significant digits, because the values are estimates. */
 function short(value: number | undefined): string {
   return value === undefined ? "" : String(Number(value.toPrecision(4)));
 }

@@ -1,11 +1,11 @@
 /**
- * One event as one line for people: time, event, member, reason.
+ * Formats an event as one human-readable line: time, event, member, reason.
  * @module
  */
 import type { EventJson } from "../answers/events.ts";
 import { printable } from "@hearsay/terminal/printable";
 
-/** Events that follow another one, which says the same. */
+/** The events that only repeat the information of a preceding event. */
 type Repeated = Extract<EventJson, { type: "suspected" | "failed" | "restored" }>;
 
 const READY_TEXTS: Readonly<Record<Extract<EventJson, { type: "ready" }>["by"], string>> = {
@@ -14,7 +14,7 @@ const READY_TEXTS: Readonly<Record<Extract<EventJson, { type: "ready" }>["by"], 
   alone: "no seed has answered: this agent continues alone",
 };
 
-/** Whether the event has a line. */
+/** Whether a line is printed for the event. */
 export function hasLine(event: EventJson): event is Exclude<EventJson, Repeated> {
   return !["suspected", "failed", "restored"].includes(event.type);
 }

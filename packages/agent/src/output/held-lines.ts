@@ -1,5 +1,5 @@
 /**
- * Serf's events and queries, values and presence, as lines for people.
+ * Formats Serf's events and queries, and presence entries, as human-readable lines.
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
@@ -8,7 +8,10 @@ import type { RoomJson } from "../answers/presence.ts";
 import { serfNoticeSchema } from "../answers/serf.ts";
 import { parsed } from "../answers/validation.ts";
 
-/** In the columns of the other events; nothing for the first event of a stream, and for unknown ones. */
+/**
+ * Formats a Serf event or query in the same columns as other events. Returns `undefined` for a
+ * stream's opening event and for unknown events.
+ */
 export function serfNoticeLine(data: string): string | undefined {
   const notice = parsed(data, serfNoticeSchema);
   if (notice === undefined || notice.type === "open") return undefined;

@@ -13,16 +13,19 @@ const STATES = [
 ] as const satisfies readonly MemberJson["state"][];
 
 export interface MemberQuery {
-  /** Any of these; all, if there is none. */
+  /** A member must have one of these states. An empty list matches all members. */
   readonly states: readonly string[];
-  /** All of these: `role=web`, or `role` for any value. */
+  /**
+   * A member must have all of these tags. Each is written as `role=web`, or as `role` to match any
+   * value.
+   */
   readonly tags: readonly string[];
-  /** Any of these. */
+  /** A member must match one of these names. An empty list matches all members. */
   readonly names: readonly string[];
 }
 
 /**
- * A test for members. In names and values of tags, `*` stands for any text.
+ * Returns a predicate for members. In names and tag values, `*` matches any text.
  * @throws UsageError
  */
 export function memberFilter(query: MemberQuery): (member: MemberJson) => boolean {

@@ -1,5 +1,5 @@
 /**
- * Members as text for people.
+ * Formats members as a human-readable table.
  * @module
  */
 import picocolors from "picocolors";
@@ -24,7 +24,7 @@ export function membersTable(members: readonly MemberJson[], paint: boolean, now
   return columns(["NAME", "ADDRESS", "STATE", "FOR", "TAGS", "REASON"], rows);
 }
 
-/** How long ago, in the largest unit that fits. */
+/** Formats an age in the largest unit that fits. */
 export function age(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));
   if (seconds < 120) return `${seconds}s`;

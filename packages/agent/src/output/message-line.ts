@@ -1,5 +1,5 @@
 /**
- * One message of a topic as one line for people.
+ * Formats a message of a topic as one human-readable line.
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";

@@ -1,5 +1,6 @@
 /**
- * The links of one node as a graph for Graphviz: solid lines carry payloads, dashed ones announcements.
+ * Formats the links of one node as a Graphviz graph. Solid lines carry payloads, and dashed lines
+ * carry announcements.
  * @module
  */
 import type { OverlayJson } from "../answers/topics.ts";

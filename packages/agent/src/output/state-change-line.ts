@@ -1,5 +1,5 @@
 /**
- * One change of a member's state as one line for people.
+ * Formats a change of a member's state as one human-readable line.
  * @module
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";

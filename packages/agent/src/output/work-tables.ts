@@ -1,5 +1,6 @@
 /**
- * The cluster's jobs, locks and rings as tables. New columns go last, because scripts read the first ones.
+ * Formats the cluster's jobs, locks and rings as tables. Add new columns at the end, because
+ * scripts read the existing columns by position.
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
@@ -9,7 +10,7 @@ import { age } from "./members-table.ts";
 
 export type WorkKind = "jobs" | "locks" | "rings";
 
-/** `--json` has all names. */
+/** The number of names shown in a table cell. `--json` lists all names. */
 const SHOWN_NAMES = 5;
 
 export function workTable(kind: WorkKind, work: WorkJson): string {

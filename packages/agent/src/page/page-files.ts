@@ -1,8 +1,8 @@
 /**
  * The dashboard's files, which the build of packages/pages writes into one JSON file.
  *
- * The published handler has the contents of that file in place of this module, so that a program's own bundler includes the
- * dashboard (scripts/bundle/packages.mjs).
+ * In the published handler, this module is replaced by the contents of that file, so that an
+ * application's own bundler includes the dashboard (scripts/bundle/packages.mjs).
  * @module
  */
 import { readFileSync } from "node:fs";

@@ -1,6 +1,7 @@
 /**
- * What serves the dashboard. Only the demo has buttons that kill processes. A program's handler has no Serf activity, and shows
- * the values of maps only with `showValues`.
+ * The kinds of process that serve the dashboard. Only the demo has buttons that kill processes. An
+ * application's handler shows no Serf activity, and shows the values of maps only with
+ * `showValues`.
  * @module
  */
 

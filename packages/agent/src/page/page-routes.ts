@@ -1,12 +1,13 @@
 /**
  * The dashboard's files: a page at `/`, and its script and styles in `/page/`.
  *
- *     GET /                 needs no token: it contains no data
- *     GET /page/{file}      the same
- *     GET /v1/…             all data, behind the guard of the API
+ *     GET /                 needs no token, because the page contains no data
+ *     GET /page/{file}      needs no token either
+ *     GET /v1/…             all data, protected by the API's access control
  *
- * The files are loaded at the first request, so an agent without readers keeps none of them in memory. All addresses in them are
- * relative, so that a reverse proxy may put them below a path.
+ * The files are read only when they are requested, so an agent whose dashboard is not used keeps
+ * none of them in memory. All URLs in the files are relative, so that a reverse proxy may serve
+ * them below a path.
  * @module
  */
 import { ApiError } from "../http/server/errors.ts";
@@ -20,7 +21,7 @@ const FILES: Readonly<Record<string, string>> = {
   "dashboard.css": "text/css; charset=utf-8",
 };
 
-/** Nothing from elsewhere, no inline script, in no frame. */
+/** The headers forbid resources from other origins, inline scripts, and embedding in a frame. */
 export const PAGE_HEADERS: Readonly<Record<string, string>> = {
   "content-security-policy":
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; " +

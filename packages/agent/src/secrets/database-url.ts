@@ -13,14 +13,17 @@ export interface DatabaseUrlSettings {
 
 export interface DatabaseUrlSource {
   readonly url: string | undefined;
-  /** For the operator; never with the URL in them. */
+  /** Warnings for the operator. They never contain the URL. */
   readonly warnings: readonly string[];
 }
 
 export const DATABASE_URL_RULE =
   "a URL such as postgres://user:password@host:5432/name, with special characters of the password percent-encoded";
 
-/** An `@` behind the host shows a password with an unencoded `/`, `?` or `#`. Errors of the driver would name its parts. */
+/**
+ * Rejects a URL with an `@` after the host, which indicates a password with an unencoded `/`, `?`
+ * or `#`. The driver's error messages would reveal parts of such a password.
+ */
 export function isDatabaseUrl(text: string): boolean {
   return /^postgres(?:ql)?:\/\/[^/?#]*(?:\/[^@?#]*)?(?:\?\w+=[^#]*)?$/u.test(text);
 }

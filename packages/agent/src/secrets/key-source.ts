@@ -1,12 +1,13 @@
 /**
  * Where an agent's keys come from when it starts.
  *
- *     --keyring FILE, if it is there ─┐
- *     --encrypt KEY                   ├─▶ the first that there is
+ *     --keyring FILE, if it exists ───┐
+ *     --encrypt KEY                   ├─▶ the first that is available
  *     --encrypt-file FILE            ─┘
  *
- * The keyring has the rotations, which options do not, so it wins, as with Consul and Nomad. If it is missing, the agent writes it
- * from the options. Until one of its keys has opened a packet, they may be wrong, and the options win.
+ * The keyring file takes precedence, as in Consul and Nomad, because it records key rotations and
+ * the options do not. If the file is missing, the agent creates it from the options. Until one of
+ * the file's keys has decrypted a packet, those keys may be wrong, so the options take precedence.
  * @module
  */
 import { removeDrafts } from "../files/replace-file.ts";
@@ -16,20 +17,23 @@ import { isUntried, readKeyList, readKeyring, setUntried, writeKeyring } from ".
 import type { KeyFile } from "./keyring-file.ts";
 
 export interface KeySource {
-  /** The primary first; none for an agent that does not encrypt. */
+  /** The keys, with the primary key first. The list is empty for an agent that does not encrypt. */
   readonly keys: readonly string[];
-  /** A warning for the operator; never contains a key. */
+  /** Warnings for the operator. They never contain a key. */
   readonly warnings: readonly string[];
 }
 
 export interface KeySettings {
-  /** In base64, the primary first. */
+  /** The keys in base64, with the primary key first. */
   readonly encrypt: readonly string[];
   readonly encryptFile?: string | undefined;
   readonly keyring?: string | undefined;
 }
 
-/** Reads the keys, and writes the keyring if it is due. @throws UsageError, CommandError */
+/**
+ * Reads the keys, and writes the keyring file if the keys came from the options.
+ * @throws UsageError, CommandError
+ */
 export function readKeys(settings: KeySettings): KeySource {
   const { keyring } = settings;
   if (keyring === undefined) return previewKeys(settings);
@@ -43,7 +47,10 @@ export function readKeys(settings: KeySettings): KeySource {
   });
 }
 
-/** What `readKeys` would return; no file is changed. @throws UsageError */
+/**
+ * Returns what `readKeys` would return, without changing any file.
+ * @throws UsageError
+ */
 export function previewKeys(settings: KeySettings): KeySource {
   return chooseKeys(settings).source;
 }
@@ -72,7 +79,10 @@ function givenKeys({ encrypt, encryptFile }: KeySettings): KeySource {
   return { keys: list.keys, warnings: exposure(encryptFile, "keys", list) };
 }
 
-/** An option that names a key which is not in the keyring is out of date, or right and ignored: only the operator knows. */
+/**
+ * Warns if an option names a key that is not in the keyring. Only the operator knows whether the
+ * option is outdated, or is correct and wrongly ignored.
+ */
 function ignoredKeyWarnings(settings: KeySettings, keyring: string, kept: KeyFile): string[] {
   const [primary] = readable(() => givenKeys(settings).keys) ?? [];
   if (primary === undefined || kept.keys.includes(primary)) return [];
@@ -81,7 +91,7 @@ function ignoredKeyWarnings(settings: KeySettings, keyring: string, kept: KeyFil
   ];
 }
 
-/** A file of keys that is not used may be gone. */
+/** Ignores a read error, because a key file that is not used may have been deleted. */
 function readable<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -1,8 +1,9 @@
 /**
- * The maps, sets and counters that this node holds, for the dashboard. It is no part of the API.
+ * The dashboard's routes for the maps, sets and counters that this node holds. These routes are not
+ * part of the API.
  *
- *     GET /v1/dashboard/maps          their sizes; `/v1/maps` would name up to 1,000 holders of each
- *     GET /v1/dashboard/maps/{map}    one page of keys with the beginning of each value; it opens nothing
+ *     GET /v1/dashboard/maps          their sizes; `/v1/maps` lists up to 1,000 replicas of each
+ *     GET /v1/dashboard/maps/{map}    one page of keys with truncated values; never opens a map
  *
  * @module
  */
@@ -16,9 +17,9 @@ import { readingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 import { scanEntries } from "../routes/maps/scanned-entries.ts";
 
-/** Keys on one page of the dashboard's map browser. */
+/** The maximum number of keys on one page of the dashboard's map browser. */
 const MAX_BROWSED_KEYS = 12;
-/** Characters of a value that the dashboard shows. */
+/** The maximum number of characters of a value that the dashboard shows. */
 const MAX_BROWSED_VALUE = 4000;
 
 const heldSchema = z.object({
@@ -26,7 +27,7 @@ const heldSchema = z.object({
   kind: z.enum(["map", "set", "counter"]),
   keys: z.number(),
   bytes: z.number(),
-  /** With this node's. */
+  /** The number of replicas, including this node's replica. */
   copies: z.number(),
   isDurable: z.boolean().optional(),
 });
@@ -34,7 +35,10 @@ const heldSchema = z.object({
 export type HeldMapJson = z.output<typeof heldSchema>;
 
 const browsedSchema = z.object({
-  /** `texts` has the values in JSON: none in a set, several in a conflict. A counter has one entry. */
+  /**
+   * `texts` holds a key's values as JSON. It is empty for an element of a set, and has several
+   * values after a conflict. A counter has a single entry.
+   */
   entries: z.array(z.object({ key: z.string(), texts: z.array(z.string()) })),
   next: nextSchema,
 });
@@ -109,7 +113,8 @@ function* sizesOf(node: BrowsedNode): Generator<HeldMapJson | undefined> {
     const { name, kind, keys, bytes, holders, isDurable }: MapView = held.view();
     const shown = kind === "set" || kind === "counter" ? kind : "map";
     yield { name, kind: shown, keys, bytes, copies: holders.length + 1, isDurable };
-    // A view costs much more than its text shows, so the listing may pause after each.
+    // Computing a view costs much more than its short JSON suggests, so the listing may yield to
+    // the event loop after each map.
     yield undefined;
   }
 }
@@ -119,7 +124,7 @@ function shortJson(value: unknown): string {
   try {
     text = value instanceof Uint8Array ? `(${value.length} bytes)` : JSON.stringify(value);
   } catch {
-    // A program's own encoding may give values that JSON does not have.
+    // An application's own encoding may produce values that JSON cannot represent.
   }
   text ??= "(not JSON)";
   return text.length > MAX_BROWSED_VALUE ? `${text.slice(0, MAX_BROWSED_VALUE)} …` : text;

@@ -1,9 +1,10 @@
 /**
- * Serf's latest events and the results of event handlers, for the dashboard. It is no part of the API.
+ * The dashboard's route for Serf's latest events and the results of event handlers. This route is
+ * not part of the API.
  *
  *     GET /v1/dashboard/serf
  *
- * A stream would show nothing of what came before the page was opened.
+ * It returns a list, because a stream would not show what happened before the page was opened.
  * @module
  */
 import { isUtf8 } from "node:buffer";
@@ -13,27 +14,27 @@ import { readingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 
 /**
- * The latest Serf events and queries that the dashboard shows. With `MAX_SHOWN_PAYLOAD`, they take
- * about 30 kB.
+ * The maximum number of recent Serf events and queries that the dashboard shows. With payloads
+ * limited by `MAX_SHOWN_PAYLOAD`, they take about 30 kB.
  */
 const MAX_SHOWN_EVENTS = 100;
-/** Characters of a payload that the dashboard shows. */
+/** The maximum number of characters of a payload that the dashboard shows. */
 const MAX_SHOWN_PAYLOAD = 200;
 
 /** The command line of a handler is configuration, and may contain a token or a password. */
 const HIDDEN_SCRIPT = "(needs the admin token)";
 
-/** Both lists begin with the newest. */
+/** Both lists are sorted with the newest entry first. */
 const activitySchema = z.object({
   events: z.array(
     z.object({
       at: z.iso.datetime(),
       kind: z.enum(["event", "query"]),
       name: z.string(),
-      /** Only a query has its sender. */
+      /** The sender of a query. It is `null` for an event, whose sender is unknown. */
       from: z.string().nullable(),
       bytes: z.number(),
-      /** The beginning of the payload, if that is text. */
+      /** The beginning of the payload, or `null` if the payload is not UTF-8 text. */
       text: z.string().nullable(),
     }),
   ),
@@ -51,7 +52,9 @@ const activitySchema = z.object({
 export type SerfActivityJson = z.output<typeof activitySchema>;
 
 export interface RecentHandlers {
-  /** The oldest first; `time` is in ms since 1970. */
+  /**
+   * Returns the recent executions of handlers, oldest first. `time` is in ms since the Unix epoch.
+   */
   recent(): readonly {
     readonly script: string;
     readonly event: string;
@@ -61,7 +64,7 @@ export interface RecentHandlers {
   }[];
 }
 
-/** @param serf `undefined` in a cluster of another application */
+/** @param serf `undefined` if the cluster does not use Serf's application protocol */
 export function serfActivityRoute(
   serf: Pick<HearsayNode["serf"], "on"> | undefined,
   handlers: RecentHandlers,

@@ -1,32 +1,33 @@
 /**
- * The last 24 hours of the cluster as this node has seen them: the number of members, and those
- * that came and went.
+ * The last 24 hours of the cluster as this node has seen them: the number of members, and how many
+ * joined, died or left.
  *
- *     events ──▶ changes   [ 13:58  12 members, 1 died ] [ 14:03  13 members, 1 joined ]    those of some seconds together
- *           └──▶ latest    the last events about members
+ *     events ──▶ changes   [ 13:58  12 members, 1 died ] [ 14:03  13 members, 1 joined ]
+ *           └──▶ latest    the most recent membership events
  *
- * Both are bounded, however much happens. Times are those of the node's clock, in ms: a wall clock may be set.
+ * Changes within a few seconds share one entry. Both lists are bounded, however many events occur.
+ * Times are in ms on the node's monotonic clock, because the wall clock can be adjusted.
  * @module
  */
 import type { HearsayEvent } from "hearsay";
 
 /**
- * Changes within this time are counted together. With the next two, a day has about 2,000 entries
- * at most.
+ * Changes within this time share one entry. Together with the next two constants, this limits a day
+ * to about 2,000 entries.
  */
 const FINE_MS = 5000;
-/** From this many entries on, changes within `COARSE_MS` are counted together. */
+/** Once the history has this many entries, changes within `COARSE_MS` share one entry. */
 const FINE_CHANGES = 500;
 const COARSE_MS = 60_000;
-/** Older data is removed. */
+/** The retention time. Older entries are removed. */
 export const DAY_MS: number = 24 * 60 * COARSE_MS;
-/** The newest events about members. About a screen. */
+/** The number of recent membership events to keep, which is about one screen. */
 export const LATEST_EVENTS = 50;
 
 export interface HistoryChange {
-  /** When it begins, with the first change. */
+  /** The time of the first change in this entry. */
   readonly at: number;
-  /** Members alive or suspect after it, this node included. */
+  /** The number of alive or suspect members after these changes, including this node. */
   members: number;
   joined: number;
   died: number;
@@ -38,7 +39,7 @@ export interface LatestEvent {
   readonly seenAt: number;
 }
 
-/** The events that the history keeps. Changes of tags and messages of programs are left out. */
+/** The event types that the history keeps. Tag changes and application messages are left out. */
 const KEPT_TYPES: ReadonlySet<HearsayEvent["type"]> = new Set([
   "join",
   "suspect",
@@ -54,12 +55,15 @@ const KEPT_TYPES: ReadonlySet<HearsayEvent["type"]> = new Set([
 export class DayHistory {
   readonly #name: string;
   readonly #startedAt: number;
-  /** The others that are alive or suspect: one that is declared gone after its death does not go twice. */
+  /**
+   * The other members that are alive or suspect. The set prevents counting a member twice if it
+   * dies and is later marked as left.
+   */
   readonly #present = new Set<string>();
   readonly #changes: HistoryChange[] = [];
   readonly #latest: LatestEvent[] = [];
 
-  /** @param name of this node, which is always there */
+  /** @param name the name of this node, which always counts as a member */
   constructor(name: string, now: number) {
     this.#name = name;
     this.#startedAt = now;
@@ -70,13 +74,13 @@ export class DayHistory {
     return Math.max(this.#startedAt, now - DAY_MS);
   }
 
-  /** Oldest first. */
+  /** Returns the changes of the last 24 hours, oldest first. */
   changes(now: number): readonly HistoryChange[] {
     this.#forget(now);
     return this.#changes;
   }
 
-  /** Oldest first. */
+  /** The most recent membership events, oldest first. */
   get latest(): readonly LatestEvent[] {
     return this.#latest;
   }
@@ -119,7 +123,8 @@ export class DayHistory {
   }
 
   #forget(now: number): void {
-    // The newest expired change stays: it has the number of members at the start of the day.
+    // The newest expired entry is kept, because it has the number of members at the start of the 24
+    // hours.
     while ((this.#changes[1]?.at ?? now) < now - DAY_MS) this.#changes.shift();
   }
 }

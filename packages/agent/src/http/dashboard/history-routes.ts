@@ -16,11 +16,14 @@ import type { Route } from "../server/route.ts";
 export const historySchema = z.object({
   /** The start of the history: 24 hours ago, or the start of the agent. */
   since: z.iso.datetime(),
-  /** Times at which members came or went, oldest first. The first may be older than `since`. */
+  /**
+   * The times at which members joined, died or left, oldest first. The first entry may be older
+   * than `since`.
+   */
   changes: z.array(
     z.object({
       at: z.iso.datetime(),
-      /** Members alive or suspect after it. */
+      /** The number of alive or suspect members after the change. */
       members: z.number(),
       joined: z.number(),
       died: z.number(),

@@ -1,9 +1,10 @@
 /**
- * The keys of a running agent: the node's, and the keyring file that outlives it.
+ * Manages the keys of a running agent, both in the node and in the keyring file that survives a
+ * restart.
  *
- * The node returns fingerprints and never a key, so the texts are kept here, to write them to the
- * file. All other code sees only fingerprints, and uses them to request changes, except for a new
- * key.
+ * The node returns only fingerprints, so this class keeps the keys themselves in order to write
+ * them to the file. All other code identifies a key by its fingerprint, except when it installs a
+ * new key.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -12,7 +13,7 @@ import { ApiError } from "../server/errors.ts";
 import { fingerprintOf } from "../../secrets/key-text.ts";
 import { setUntried, writeKeyring } from "../../secrets/keyring-file.ts";
 
-/** What the agent needs of a node's keys. */
+/** The part of a node's key management that the agent uses. */
 export type NodeKeyring = Pick<NodeKeys, "install" | "list" | "remove" | "use">;
 
 const KEYS_OF_SECRET =
@@ -22,12 +23,12 @@ export class AgentKeys {
   readonly #node: NodeKeyring;
   readonly #file: string | undefined;
   readonly #hasSecret: boolean;
-  /** By fingerprint. */
+  /** The keys in base64, indexed by fingerprint. */
   readonly #texts: Map<string, string>;
 
   /**
-   * @param keys those that the node has
-   * @param file where to write changes; they are lost at the next start without one
+   * @param keys the keys that the node already has
+   * @param file the keyring file; without a file, changes are lost at the next start
    * @param hasSecret whether the node derives its keys from a secret
    */
   constructor(node: NodeKeyring, keys: readonly string[] = [], file?: string, hasSecret = false) {
@@ -37,18 +38,21 @@ export class AgentKeys {
     this.#texts = new Map(keys.map((key) => [fingerprintOf(key), key]));
   }
 
-  /** A key has opened a packet of another member: keys given by options no longer replace those in the file. */
+  /**
+   * Records that a key has decrypted another member's packet. After that, keys from options no
+   * longer replace the keys in the file.
+   */
   confirm(): void {
     if (this.#file !== undefined) setUntried(this.#file, false);
   }
 
-  /** The primary first. */
+  /** Lists the keys, with the primary key first. */
   list(): KeyView[] {
     return this.#node.list();
   }
 
   /**
-   * @param key base64
+   * @param key the key in base64
    * @throws HearsayError `ERR_KEY`, ApiError `ERR_KEYRING_FILE`
    */
   install(key: string): void {
@@ -94,7 +98,10 @@ export class AgentKeys {
     throw new ApiError("ERR_NOT_FOUND", `no key with the fingerprint ${fingerprint} is installed`);
   }
 
-  /** Writes the file, or takes the change back: a key that is lost at the next start locks the node out. */
+  /**
+   * Writes the keyring file, and undoes the change if that fails, because losing a key at the next
+   * start would lock the node out of its cluster.
+   */
   #keep(undo: () => void): void {
     if (this.#file === undefined) return;
     try {

@@ -1,8 +1,10 @@
 /**
  * The agent's health, metrics and events over HTTP.
  *
- *     GET /health    the process answers        GET /metrics      counters, for Prometheus
- *     GET /ready     it may be counted on       GET /v1/events    what happens, as server-sent events
+ *     GET /health       liveness check
+ *     GET /ready        readiness check
+ *     GET /metrics      counters, for Prometheus
+ *     GET /v1/events    the node's events, as server-sent events
  *
  * @module
  */
@@ -20,16 +22,19 @@ import { eventsRoute, readingRoute, textRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 import type { StreamSlots } from "../server/stream-slots.ts";
 
-/** What the agent's own routes need of a node. */
+/** The part of a node that these routes use. */
 export type AgentNode = Pick<HearsayNode, "explain" | "local" | "members" | "name" | "stats"> &
   Partial<Pick<HearsayNode, "addressError" | "halts">>;
 
 export interface AgentRouteOptions {
   readonly ring: EventRing;
   readonly slots: StreamSlots;
-  /** Requests so far, by the status of their answers. */
+  /** The number of requests so far, by response status. */
   readonly requests: ReadonlyMap<number, number>;
-  /** Members, this one included, that must have been alive at one time before the agent is ready. */
+  /**
+   * The number of members, including this agent, that must have been alive at the same time before
+   * the agent is ready.
+   */
   readonly readyMembers: number;
   readonly whyNotReady?: (() => string | undefined) | undefined;
 }
@@ -43,7 +48,7 @@ export const healthSchema = z.object({
 export const readySchema = z.object({
   ready: z.literal(true),
   name: z.string(),
-  /** Those alive, this one included. */
+  /** The number of alive members, including this agent. */
   members: z.number(),
 });
 
@@ -98,7 +103,8 @@ function healthRoutes(
   node: AgentNode,
   { readyMembers, whyNotReady }: AgentRouteOptions,
 ): readonly Route[] {
-  // Once it was ready it stays so: a partition is no reason to be taken out of service, too.
+  // Once enough members have been seen, this check keeps passing, so that a partition does not take
+  // the agent out of service.
   let wasReady = false;
   return [
     readingRoute({

@@ -1,13 +1,13 @@
 /**
- * Aggregates over HTTP: means, sums and quantiles of a number of each node.
+ * Aggregates over HTTP: means, sums and quantiles of a value that each node provides.
  *
- *     GET  /v1/aggregates                    those that are defined here, with their latest results
- *     GET  /v1/aggregates/:aggregate         the latest result
- *     POST /v1/aggregates/:aggregate         asks all nodes, and answers with the next result: some seconds
- *     GET  /v1/aggregates/:aggregate/results results as they come, as server-sent events
+ *     GET  /v1/aggregates                     this node's aggregates, with their latest results
+ *     GET  /v1/aggregates/:aggregate          the latest result
+ *     POST /v1/aggregates/:aggregate          a new result from all nodes; takes a few seconds
+ *     GET  /v1/aggregates/:aggregate/results  each new result, as server-sent events
  *
- * An aggregate on demand sleeps until a node needs it. Reading the latest result wakes no node; a
- * stream keeps the aggregate awake while it is open.
+ * An on-demand aggregate is idle until a node needs it. Reading the latest result does not activate
+ * it on any node; a stream keeps the aggregate active while the stream is open.
  * @module
  */
 import { HearsayError, quantileOf } from "hearsay";
@@ -28,12 +28,18 @@ import type { Route } from "../server/route.ts";
 import type { StreamSlots } from "../server/stream-slots.ts";
 import { deadlineIn } from "../../timeouts.ts";
 
-/** What aggregates need of a node. */
+/** The part of a node that the aggregate routes use. */
 export type AggregateNode = Pick<HearsayNode, "aggregates">;
 
-/** Time to wait for a result, and the age at which one is stale. An aggregate that wakes up needs two epochs of 4 s; the rest is margin. */
+/**
+ * How long to wait for a result, and also the age at which a result is stale. An idle aggregate
+ * needs two epochs of 4 s to produce a result; the rest is margin.
+ */
 const RESULT_TIMEOUT_MS = 13_000;
-/** Results that wait for a slow reader of one stream. About a minute of epochs. */
+/**
+ * The number of results buffered for a slow reader of one stream, which covers about a minute of
+ * epochs.
+ */
 const RESULT_BUFFER = 16;
 
 type AggregateEventJson = z.output<typeof aggregateEventSchema>;
@@ -104,7 +110,7 @@ function viewOf(aggregate: Aggregate): z.output<typeof aggregatesSchema>["aggreg
   return { name: aggregate.name, ...(result && { result: jsonOf(result) }) };
 }
 
-/** @throws HearsayError `ERR_TIMEOUT` if there is none, or only an old one */
+/** @throws HearsayError `ERR_TIMEOUT` if there is no result, or the result is stale */
 function latestOf(aggregate: Aggregate): AggregateResult {
   const result = aggregate.result();
   if (result !== undefined && result.ageMs <= RESULT_TIMEOUT_MS) return result;
@@ -131,7 +137,7 @@ function jsonOf(result: AggregateResult): AggregateJson {
     p90: quantileOf(sketch, 0.9, result),
     p99: quantileOf(sketch, 0.99, result),
   };
-  // JSON leaves out `undefined`, and has no infinite numbers.
+  // `meanError` is omitted unless it is finite, because JSON cannot represent infinite numbers.
   const error = Number.isFinite(meanError) ? { meanError } : {};
   return { ...numbers, ...error, ...quantiles };
 }

@@ -1,7 +1,8 @@
 /**
- * The clients that answer requests. The node has a handler for a name while at least one client is connected for it.
+ * The API clients that handle requests. The node has a handler for a request name while at least
+ * one client is connected for that name.
  *
- *     node.handle ──▶ the client with the fewest open requests ──▶ its answer, by the id of the request
+ *     node.handle ──▶ the client with the fewest open requests ──▶ its response, by request id
  *
  * @module
  */
@@ -15,13 +16,14 @@ import { valueJson } from "./request-values.ts";
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
 /**
- * Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`.
+ * The maximum number of unanswered requests per API client. Further requests fail with
+ * `ERR_HANDLER`.
  */
 const MAX_OPEN_REQUESTS = 1024;
 
 interface Client {
   readonly feed: Feed<HandlerEventJson>;
-  /** The ids of its requests. */
+  /** The ids of the requests that the client has not answered yet. */
   readonly open: Set<string>;
 }
 
@@ -56,7 +58,10 @@ export class ClientHandlers {
     });
   }
 
-  /** Takes a request to settle it. @throws ApiError `ERR_NOT_FOUND` */
+  /**
+   * Removes a pending request and returns it, so that the caller can settle it.
+   * @throws ApiError `ERR_NOT_FOUND`
+   */
   take(id: string): OpenRequest {
     const request = this.#open.get(id);
     this.#open.delete(id);
@@ -81,7 +86,7 @@ export class ClientHandlers {
       .toSorted((a, b) => a.open.size - b.open.size);
     if (client === undefined)
       throw new Error("the clients of the receiving agent have too many pending requests");
-    // Among clients that are equally busy, another one is next.
+    // Move the client to the end of the set, so that equally busy clients are chosen in rotation.
     clients.delete(client);
     clients.add(client);
     const { from, key = null, isRetry, signal } = request;

@@ -1,5 +1,5 @@
 /**
- * Events in JSON: the `data` of `/v1/events`, one object a line.
+ * Converts node events to JSON for the `data` field of `/v1/events`, one object per line.
  * @module
  */
 import type { HearsayEvent } from "hearsay";
@@ -10,7 +10,7 @@ import { memberJson, reasonJson, wallClock } from "./member-json.ts";
 
 type MemberPart = Omit<z.output<typeof memberEventSchema>, "type">;
 
-/** `seenAt` is the time for events that have none of their own. */
+/** `seenAt` is used as the timestamp of events that carry no timestamp. */
 export function eventJson(
   event: HearsayEvent | { type: "missed"; count: number },
   seenAt: string,

@@ -1,13 +1,14 @@
 /**
  * A ring buffer of numbered recent events, which each reader follows at its own pace.
  *
- *     node ──▶ [ 17 18 19 20 21 22 ] ──▶ a reader that has 19
- *              oldest       newest   ──▶ one that comes back with 18 (Last-Event-ID): 19, 20, …
- *                                    ──▶ one that comes back with 3: missed, the members as they are, 23, …
+ *     node ──▶ [ 17 18 19 20 21 22 ] ──▶ a reader that is at 19:         20, 21, …
+ *              oldest       newest   ──▶ reconnect with Last-Event-ID 18: 19, 20, …
+ *                                    ──▶ reconnect with Last-Event-ID 3:  missed, members, 23, …
  *
- * The ring has a limit, and no reader has a buffer of its own: a reader that is too slow gets
- * `missed`, and continues with the present members. An id is `run-number`; the run distinguishes
- * ids of this agent from those before its restart.
+ * The ring is bounded, and readers have no buffers of their own. A reader that is too slow gets a
+ * `missed` event, and continues with the current member list. An event id has the form
+ * `process-number`, where the first part distinguishes this process's ids from ids issued before a
+ * restart.
  * @module
  */
 import type { HearsayEvent } from "hearsay";
@@ -17,14 +18,18 @@ import { frame, longFrame } from "../server/event-stream.ts";
 import type { Listed, LongText } from "../server/json-pieces.ts";
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
-/** Events kept for readers that are slow or return. One for each member of a large cluster. */
+/**
+ * The number of events kept for readers that are slow or reconnect. It allows one event per member
+ * of a large cluster.
+ */
 export const EVENT_RING = 1024;
 /**
- * Approximate bytes of these: payloads, and 512 for each event. Small beside the 57 MB of an agent.
+ * The approximate limit in bytes for the kept events, counting payloads plus 512 bytes per event.
+ * It is small compared with the 57 MB that an agent uses.
  */
 export const EVENT_RING_BYTES = 4 << 20;
 
-/** Memory of an event beside its payload. Our estimate. */
+/** The estimated memory of an event without its payload, in bytes. */
 const EVENT_BYTES = 512;
 
 type Raw = HearsayEvent | { readonly type: "missed"; readonly count: number };
@@ -35,7 +40,7 @@ interface Entry {
   readonly event: Raw;
   readonly at: string;
   readonly bytes: number;
-  /** Made for the first reader, and the same for all. */
+  /** The serialized frame. It is created for the first reader and shared by all readers. */
   text?: string;
 }
 
@@ -49,10 +54,10 @@ export class EventRing {
   readonly #maxEvents: number;
   readonly #maxBytes: number;
   readonly #entries: Entry[] = [];
-  /** How many events of each type there were. */
+  /** The total number of events of each type so far. */
   readonly counts: Map<string, number> = new Map();
   #bytes = 0;
-  /** Number of the newest event; the first is 1. */
+  /** The number of the newest event. Numbering starts at 1. */
   #newest = 0;
   #isClosed = false;
   #waiting: (() => void)[] = [];
@@ -70,8 +75,9 @@ export class EventRing {
   }
 
   /**
-   * The frames of a stream: the events after `lastId`, or the present members, and then new events.
-   * @param members made anew whenever a reader begins with it
+   * Returns the frames of a stream: first the events after `lastId`, or else the current members,
+   * and then new events.
+   * @param members called for a fresh member list whenever a reader needs to start from that list
    */
   read(lastId: string | undefined, members: () => MembersEvent): AsyncIterator<LongText, void> {
     return new RingReader(this, lastId, members);
@@ -81,7 +87,7 @@ export class EventRing {
     return this.#newest;
   }
 
-  /** One more than `newest` when there is none. */
+  /** The number of the oldest event, or `newest + 1` if the ring is empty. */
   get oldest(): number {
     return this.#newest - this.#entries.length + 1;
   }
@@ -90,12 +96,12 @@ export class EventRing {
     return this.#isClosed;
   }
 
-  /** Calls back once, at the next event. */
+  /** Calls `wake` once, when the next event arrives. */
   onNextEvent(wake: () => void): void {
     this.#waiting.push(wake);
   }
 
-  /** The frame of an event that is here. */
+  /** Returns the frame of an event that is still in the ring. */
   textOf(number: number): string {
     const entry = this.#entries[number - this.oldest] as Entry;
     return (entry.text ??= frame(eventJson(entry.event, entry.at), this.idOf(number)));
@@ -105,7 +111,7 @@ export class EventRing {
     return `${this.#run}-${number}`;
   }
 
-  /** `undefined` for an id that is not of this run. */
+  /** Returns the event number in an id, or `undefined` if this process did not issue the id. */
   numberOf(id: string): number | undefined {
     const [, run, digits] = /^([0-9a-z]{1,12})-(\d{1,15})$/u.exec(id) ?? [];
     const number = Number(digits);
@@ -135,9 +141,15 @@ export class EventRing {
 class RingReader implements AsyncIterator<LongText, void> {
   readonly #ring: EventRing;
   readonly #members: () => MembersEvent;
-  /** The newest event that the reader has; none before it has the members. */
+  /**
+   * The number of the last event that the reader received. It is `undefined` until the reader has
+   * received the member list.
+   */
   #last: number | undefined;
-  /** The frame before the members: the number of lost events, or `null` if it is unknown. */
+  /**
+   * If set, a `missed` frame precedes the member list. The value is the number of lost events, or
+   * `null` if that number is unknown.
+   */
   #lost: number | null | undefined;
   #hasEnded = false;
   #wake = (): void => {};
@@ -167,7 +179,7 @@ class RingReader implements AsyncIterator<LongText, void> {
         this.#wake = resolve;
         ring.onNextEvent(resolve);
       });
-      // One event wakes all readers.
+      // One event wakes all readers, so they may need more than one event-loop iteration.
       if (isTurnOver()) await nextTurn();
     }
     return { done: true, value: undefined };

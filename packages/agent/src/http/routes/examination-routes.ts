@@ -1,7 +1,8 @@
 /**
- * A node's report on itself and its paths to the others: what `hearsay doctor` asks for.
+ * A node's report on itself and on its connectivity to other members, which `hearsay doctor`
+ * requests.
  *
- *     POST /v1/examination     tries each member, which takes some seconds
+ *     POST /v1/examination     probes each member, which takes a few seconds
  *
  * @module
  */

@@ -11,34 +11,37 @@ import { memberJson, reasonJson, wallClock } from "./member-json.ts";
 const at = z.iso.datetime();
 
 const changeSchema = z.object({
-  /** As the events' types. */
+  /** The type of the change, named like the corresponding event. */
   type: z.string(),
   at,
-  /** The member after the change. */
+  /** The member's state after the change. */
   state: memberSchema.shape.state,
   incarnation: z.number(),
   address: z.string(),
   reason: reasonSchema,
-  /** What led to it, oldest first. */
+  /** The steps that led to the change, oldest first. */
   steps: z.array(stepSchema),
 });
 
 export const explanationSchema = z.object({
   name: z.string(),
-  /** The node that explains: "we" in its sentences. */
+  /** The name of the node that gives the explanation. The sentences refer to it as "we". */
   observer: z.string(),
-  /** What it is now; `null` when it has been forgotten. */
+  /** The member's current record, or `null` if the member has been forgotten. */
   member: memberSchema.nullable(),
-  /** Its latest changes, oldest first. */
+  /** The member's latest changes, oldest first. */
   history: z.array(changeSchema),
-  /** The suspicion that is running. */
+  /** The suspicion in progress, if any. */
   suspicion: z
     .object({
       by: z.string(),
       confirmedBy: z.array(z.string()),
       confirmationsNeeded: z.number(),
       startedAt: at,
-      /** When it will be declared dead, unless it refutes or is confirmed. */
+      /**
+       * When the suspect will be declared dead, unless it refutes the suspicion or a confirmation
+       * shortens the timeout.
+       */
       deadline: at,
       /** Extra time that the suspect gets because the observer was late itself. */
       excusedMs: z.number(),
@@ -48,11 +51,11 @@ export const explanationSchema = z.object({
   lost: z
     .object({ address: z.string(), lostAt: at, tries: z.number(), triedAt: at.nullable() })
     .nullable(),
-  /** Gossip about it up to this incarnation is ignored. */
+  /** Gossip about the member is ignored up to this incarnation. */
   forgottenUpTo: z.number().nullable(),
   /** The observer's local health score (Lifeguard); 0 is healthy. */
   localHealth: z.number(),
-  /** All of it in sentences. */
+  /** The whole explanation as sentences. */
   text: z.array(z.string()),
 });
 

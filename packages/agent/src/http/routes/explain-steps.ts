@@ -1,8 +1,9 @@
 /**
- * What led to a change of a member: probes, relays, and confirmations, one step each.
+ * The steps that led to a change in a member's state: direct probes, indirect probes and
+ * confirmations.
  *
  *     13:58:51   This node pinged it, and got no answer within 0.5 s.
- *     13:58:52   This node asked web-2 and db-1 to ping it: 2 of 2 reported that it does not answer.
+ *     13:58:52   This node asked web-2 and db-1 to ping it: 2 of 2 reported that …
  *     13:58:52   It did not answer over TCP.
  *     13:58:52   suspect
  *
@@ -14,7 +15,7 @@ import { wallClock } from "./member-json.ts";
 
 export const stepSchema = z.object({
   type: z.enum(["probe", "relay", "tcp", "confirmation"]),
-  /** `null` if the node keeps no time of it. */
+  /** The time of the step, or `null` if the node does not record that time. */
   at: z.iso.datetime().nullable(),
   text: z.string(),
 });
@@ -27,7 +28,10 @@ const TCP_TEXTS: Readonly<Record<string, string>> = {
   undecryptable: "Its answer over TCP could not be read: keys or labels differ.",
 };
 
-/** Oldest first; empty if the node only received the update. */
+/**
+ * Returns the steps, oldest first. The list is empty if the node only learned of the change from
+ * another member.
+ */
 export function stepsTo(reason: Reason): StepJson[] {
   switch (reason.type) {
     case "probeFailed":
@@ -71,7 +75,7 @@ function probeSteps(reason: Extract<Reason, { type: "probeFailed" }>): StepJson[
   return steps;
 }
 
-/** `a, b and c` */
+/** Formats names as `a, b and c`. */
 function listed(names: readonly string[]): string {
   return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }

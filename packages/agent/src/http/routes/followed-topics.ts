@@ -1,19 +1,23 @@
 /**
- * Topics that are open for event streams alone. The last stream closes them, so that following a topic leaves nothing behind.
+ * Tracks topics that are open only because of event streams. Such a topic is closed when its last
+ * stream ends, so that following a topic leaks nothing.
  * @module
  */
 import type { HearsayNode, Topic } from "hearsay";
 
 export class FollowedTopics {
   readonly #node: Pick<HearsayNode, "topics">;
-  /** Streams of each. */
+  /** The number of open streams per topic. */
   readonly #streams = new Map<string, number>();
 
   constructor(node: Pick<HearsayNode, "topics">) {
     this.#node = node;
   }
 
-  /** Opens a topic for one more stream. The returned function is called once, when the stream ends. */
+  /**
+   * Opens a topic for one more stream. The caller must call `end` exactly once, when the stream
+   * ends.
+   */
   follow<T>(name: string, open: () => Topic<T>): { readonly topic: Topic<T>; end(): void } {
     const streams = this.#streams.get(name);
     const isOurs = streams !== undefined || !isTopicOpen(this.#node, name);
@@ -29,7 +33,7 @@ export class FollowedTopics {
     };
   }
 
-  /** A publication came on the topic: it stays open. */
+  /** Keeps the topic open after its last stream ends, because a client has published on it. */
   keep(name: string): void {
     this.#streams.delete(name);
   }

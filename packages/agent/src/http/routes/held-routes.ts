@@ -1,7 +1,9 @@
 /**
- * The routes by which programs in other languages use rings, jobs, locks, requests, presence and Serf's events.
+ * The routes by which programs in other languages use rings, jobs, locks, requests, presence and
+ * Serf's events.
  *
- * Their schemas of answers are lazy: only the OpenAPI document reads them, and an idle agent should not pay for them.
+ * Their response schemas are built lazily, because only the OpenAPI document reads them and an idle
+ * agent should not pay for them.
  * @module
  */
 import { MAX_HELD_STREAMS } from "../server/feed.ts";
@@ -23,7 +25,10 @@ import type { WorkNode } from "./coordination/work-routes.ts";
 
 export type HeldNode = WorkNode & RingNode & JobNode & RequestNode & PresenceNode & SerfNode;
 
-/** @param slots for streams that only read. Those that hold something have their own, so that readers cannot block a job. */
+/**
+ * @param slots the slots for streams that only read. Streams that hold a resource have separate
+ * slots, so that readers cannot block a job.
+ */
 export function heldRoutes(node: HeldNode, slots: StreamSlots): readonly Route[] {
   const held = new StreamSlots(MAX_HELD_STREAMS);
   const rings = new HeldRings(node);

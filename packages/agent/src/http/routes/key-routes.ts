@@ -1,5 +1,6 @@
 /**
- * The keys of the node over HTTP: a new key comes in a body, and nothing but fingerprints ever goes out.
+ * The node's keys over HTTP. A new key is sent in a request body, and responses contain only
+ * fingerprints.
  * @module
  */
 import * as z from "zod";
@@ -10,8 +11,8 @@ import { actionRoute, readingRoute, writingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 
 /**
- * Characters of a key in base64, or of a fingerprint. The longest key, of 32 bytes, has 44
- * characters.
+ * The maximum length of a base64 key or a fingerprint, in characters. The longest key, of 32 bytes,
+ * has 44 characters.
  */
 const MAX_KEY_CHARS = 64;
 

@@ -1,7 +1,8 @@
 /**
- * A member in JSON, the same in every answer, every event and `hearsay members --json`.
+ * The JSON form of a member, which is the same in responses, in events and in
+ * `hearsay members --json`.
  *
- * The fields are stable; `reason.text` is for people and may change, `reason.type` is for programs.
+ * The fields are stable. `reason.text` is for people and may change; `reason.type` is for programs.
  * @module
  */
 import type { MemberView, Reason } from "hearsay";
@@ -27,17 +28,18 @@ export function reasonJson(reason: Reason): z.output<typeof reasonSchema> {
 }
 
 /**
- * A wall clock that is set anew by more than this moves the origin; less is jitter. Smaller would
- * let reported times jump.
+ * The origin is recomputed only if the wall clock has shifted by more than this. A smaller shift is
+ * jitter, and following it would make reported times jump.
  */
 const CLOCK_STEP_MS = 1000;
 
-/** The wall clock's time at the zero of the monotonic one. */
+/** The wall-clock time at which the monotonic clock was zero. */
 let origin = Date.now() - performance.now();
 
 /**
- * A node's clock counts ms since its process began; people read dates. The same instant is the same date
- * in every answer, unless the wall clock has been set in between.
+ * Converts a time on the node's monotonic clock (ms since the process started) to an ISO date. The
+ * same instant gives the same date in every response, unless the wall clock was adjusted in
+ * between.
  */
 export function wallClock(instant: number): string {
   const current = Date.now() - performance.now();

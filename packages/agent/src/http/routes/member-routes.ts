@@ -1,11 +1,16 @@
 /**
  * Members over HTTP: their states with reasons, and the actions of an operator.
  *
- *     GET  /v1/self            this node                 GET  /v1/members                      all members that it knows
- *     GET  /v1/stats           counters                  GET  /v1/members/{name}               one of them
- *     POST /v1/join            {"addresses": [...]}      GET  /v1/members/{name}/explain       why it has its state
- *     PUT  /v1/tags            {"tags": {...}}           POST /v1/members/{name}/force-leave   declare it gone
- *     PATCH /v1/tags           {"set", "delete"}         POST /v1/leave                        leave and end
+ *     GET   /v1/self                         this node
+ *     GET   /v1/stats                        this node's counters
+ *     GET   /v1/members                      all members that this node knows
+ *     GET   /v1/members/{name}               one member
+ *     GET   /v1/members/{name}/explain       why the member has its state
+ *     POST  /v1/members/{name}/force-leave   marks a failed member as left
+ *     POST  /v1/join                         joins {"addresses": [...]}
+ *     POST  /v1/leave                        leaves the cluster and exits
+ *     PUT   /v1/tags                         replaces the tags with {"tags": {...}}
+ *     PATCH /v1/tags                         changes the tags with {"set", "delete"}
  *
  * @module
  */
@@ -32,7 +37,7 @@ import { memberJson } from "./member-json.ts";
 import { actionRoute, readingRoute, writingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 
-/** What members need of a node. */
+/** The part of a node that the member routes use. */
 export type MemberNode = Pick<
   HearsayNode,
   | "close"
@@ -50,7 +55,9 @@ export type MemberNode = Pick<
 
 type InfoLogger = Partial<Pick<Logger, "info">>;
 
-/** Addresses in one join over HTTP. More are refused with `ERR_BODY`. */
+/**
+ * The maximum number of addresses in one join request over HTTP. More are refused with `ERR_BODY`.
+ */
 const MAX_ADDRESSES = 64;
 
 const joinBody = z.strictObject({
@@ -67,7 +74,8 @@ const tagChangesBody = z.strictObject({
 });
 
 /**
- * A client must not take a node that does not run for an empty cluster.
+ * Throws if the node is not running, so that a client does not mistake a stopped node for an empty
+ * cluster.
  * @throws HearsayError `ERR_STATE`
  */
 function running<Node extends Pick<MemberNode, "local">>(node: Node): Node {
@@ -75,7 +83,10 @@ function running<Node extends Pick<MemberNode, "local">>(node: Node): Node {
   return node;
 }
 
-/** By name; with `gone`, members that died or left in the last 24 hours are included. */
+/**
+ * Lists the members, sorted by name. With `gone`, the list includes members that died or left in
+ * the last 24 hours.
+ */
 export function membersJson(
   node: Pick<MemberNode, "local" | "members">,
   gone = false,
@@ -87,7 +98,7 @@ export function membersJson(
   );
 }
 
-/** `onLeft` is called when the goodbye has been said. */
+/** `onLeft` is called after the node has left the cluster. */
 export function memberRoutes(
   node: MemberNode,
   onLeft: () => void,
@@ -227,7 +238,8 @@ function commandRoutes(
         }
         const isForgotten = node.member(name) === undefined;
         await node.forceLeave(name);
-        // Of others there is an event, which is logged.
+        // A forgotten member is logged here. Any other member causes an event, which is logged
+        // anyway.
         if (isForgotten) logger?.info?.({ member: name }, `${name} left: an operator removed it`);
         const member = node.member(name);
         return { name, member: member === undefined ? null : memberJson(member) };

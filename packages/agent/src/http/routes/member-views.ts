@@ -1,9 +1,9 @@
 /**
  * The members that another member reports as alive.
  *
- *     POST /v1/members/{name}/view     reads its list, and changes neither side
+ *     POST /v1/members/{name}/view     reads that member's list, without changing either node
  *
- * Members of memberlist and Serf answer as well.
+ * This also works with members that run memberlist or Serf.
  * @module
  */
 import type { HearsayNode } from "hearsay";
@@ -14,13 +14,13 @@ import type { Route } from "../server/route.ts";
 
 export const viewSchema = z.object({
   name: z.string(),
-  /** Names, sorted. */
+  /** The sorted names of the alive members. */
   alive: z.array(z.string()),
 });
 
 export type ViewJson = z.output<typeof viewSchema>;
 
-/** What views need of a node. */
+/** The part of a node that the view route uses. */
 export type ViewNode = Pick<HearsayNode, "member" | "seenBy">;
 
 export function viewRoutes(node: ViewNode): readonly Route[] {

@@ -1,5 +1,6 @@
 /**
- * Counters as Prometheus reads them: its text format 0.0.4, names and units as it recommends.
+ * Metrics in the Prometheus text format 0.0.4, with names and units that follow the Prometheus
+ * conventions.
  * @module
  */
 import type { HearsayStats, ReportedHalt } from "hearsay";
@@ -10,20 +11,23 @@ export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 export interface AgentFigures {
   readonly stats: HearsayStats;
-  /** 0 for a node that takes itself to be in time. */
+  /** Lifeguard's local health score, which is 0 for a node that considers itself healthy. */
   readonly localHealth: number;
   readonly name: string;
-  /** Events of the node so far, by type. */
+  /** The number of node events so far, by type. */
   readonly events: ReadonlyMap<string, number>;
-  /** Requests so far, by the status of their answers. */
+  /** The number of requests so far, by response status. */
   readonly requests: ReadonlyMap<number, number>;
-  /** Event streams that are open. */
+  /** The number of open event streams. */
   readonly eventStreams: number;
-  /** Of the members that were asked last. */
+  /** The halted rings and jobs that members reported when they were last asked. */
   readonly halts?: readonly ReportedHalt[];
 }
 
-/** Counters that alerts watch stand there with 0 from the start: Prometheus sees no increase from nothing to 1. */
+/**
+ * Counters that alerts watch are exported as 0 from the start, because Prometheus sees no increase
+ * when a series first appears with the value 1.
+ */
 const NO_EVENTS = zeros(
   "join",
   "alive",
@@ -73,12 +77,12 @@ interface Sample {
 
 type NodeFigures = Pick<AgentFigures, "stats" | "localHealth" | "name" | "events" | "halts">;
 
-/** What both kinds of node count. */
+/** The statistics that member nodes and gossip nodes have in common. */
 interface CommonFigures {
   readonly stats: HearsayStats | GossipStats;
 }
 
-/** All that `nodeFamilies` and `gossipFamilies` use. */
+/** All label names that `nodeFamilies` and `gossipFamilies` use. */
 export const LABEL_NAMES: readonly string[] = [
   "code",
   "kind",
@@ -100,10 +104,13 @@ export function gossipMetricsText(gossip: GossipFigures): string {
   return [...gossipFamilies(gossip), ...processFamilies()].map(familyText).join("");
 }
 
-/** Without the metrics of members, whose alerts would take a partial view for a partition. */
+/**
+ * The metrics of a gossip node. Membership metrics are left out, because their alerts would mistake
+ * a partial view for a partition.
+ */
 export function gossipFamilies(gossip: GossipFigures): readonly Family[] {
   const stats = gossip.stats();
-  // A node that is named after its address has no name unless it has started.
+  // A node that is named after its address has no name until it has started.
   const isRunning = gossip.state !== "new" && gossip.state !== "closed";
   return [
     gauge("hearsay_gossip_peers", "Peers in the partial view.", stats.peers),
@@ -153,7 +160,7 @@ function zoneAndAggregatesOf({ zone, aggregates = [] }: GossipStats): readonly F
   ];
 }
 
-/** The metrics that need no agent. */
+/** The metrics of a node, without those of the agent's HTTP API and process. */
 export function nodeFamilies(figures: NodeFigures): readonly Family[] {
   return [
     ...trafficOf(figures),
@@ -449,7 +456,7 @@ function gauge(name: string, help: string, value: number | readonly Sample[]): F
   return { name, type: "gauge", help, samples: typeof value === "number" ? [{ value }] : value };
 }
 
-/** A family that has no samples yet says that it is there. */
+/** Formats a metric family. A family without samples still gets its HELP and TYPE lines. */
 function familyText({ name, type, help, samples }: Family): string {
   const lines = samples.map(({ labels = {}, value }) => `${name}${labelsText(labels)} ${value}\n`);
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join("")}`;

@@ -4,7 +4,10 @@
  */
 import type { HearsayNode } from "hearsay";
 
-/** Says why the node is not ready. Once it was, it stays so until it closes: a partition is no reason to be taken out of service, too. */
+/**
+ * Returns a function that says why the node is not ready. Once the node is ready, it stays ready
+ * until it closes, so that a partition does not take it out of service.
+ */
 export function readinessOf(node: HearsayNode): () => string | undefined {
   let [wasReady, isClosing] = [false, false];
   const close = (): void => void (isClosing = true);

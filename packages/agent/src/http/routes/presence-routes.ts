@@ -2,9 +2,9 @@
  * Presence over HTTP. An entry lasts while its client is connected.
  *
  *     GET  /v1/presence/:room              the keys that are present, in pages
- *     GET  /v1/presence/:room/changes      all of them, then the differences
+ *     GET  /v1/presence/:room/changes      streams all present keys, and then the changes
  *     POST /v1/presence/:room/keys/:key    makes a key present
- *     PUT  /v1/tracked/:id                 replaces its meta
+ *     PUT  /v1/tracked/:id                 replaces the metadata of an entry
  *
  * @see docs/http-api.md
  * @module
@@ -28,16 +28,18 @@ import { withBody } from "../server/with-body.ts";
 export type PresenceNode = Pick<HearsayNode, "presence">;
 
 /**
- * Keys of a presence room in one response. Further keys are on the next page. Together with
- * `PAGE_CHARS`, the limit lets one event-loop iteration generate a page.
+ * The maximum number of keys of a presence room in one response. Further keys are on the next page.
+ * Together with `PAGE_CHARS`, the limit lets one event-loop iteration generate a page.
  */
 const MAX_PRESENT_KEYS = 1000;
-/** A page takes no further key beyond so many characters. */
+/** A page ends once it exceeds this many characters. */
 const PAGE_CHARS = 128 * 1024;
-/** How long a listing waits for the entries of other members. As the timeout of a request. */
+/**
+ * How long a listing waits for the entries of other members. It equals the default request timeout.
+ */
 const READY_MS = 10_000;
 
-/** The size is that of the library's `MAX_META_LENGTH`. */
+/** The size limit matches the library's `MAX_META_LENGTH`. */
 const META = {
   bytes: "the metadata of the entry: a JSON value, or an empty body",
   maxBytes: 16 * 1024,
@@ -141,7 +143,10 @@ function trackingRoutes(node: PresenceNode, slots: StreamSlots): readonly Route[
   ];
 }
 
-/** Lists a large room in parts. A key that is not listed yet is left out of differences, since its part will be up to date. */
+/**
+ * Lists a large room in pages, and then streams its changes. Changes to a key that has not been
+ * listed yet are skipped, because the key's page will have its current value.
+ */
 async function* follow(
   room: Presence,
   feed: Feed<RoomChangeJson>,
@@ -184,7 +189,10 @@ async function waitUntilReady(room: Presence): Promise<void> {
   }
 }
 
-/** The smallest keys after `after`. To sort a whole large room at once would hold the event loop. */
+/**
+ * Returns the smallest keys after `after`. It sorts in chunks, because sorting a large room at once
+ * would block the event loop.
+ */
 async function firstKeys(
   all: readonly string[],
   after: string,
@@ -199,7 +207,7 @@ async function firstKeys(
   return first;
 }
 
-/** Takes the keys of one page out of `keys`. */
+/** Builds one page, and removes the page's keys from `keys`. */
 function takePage(room: Presence, keys: Set<string>, maxKeys: number): RoomJson["present"] {
   const page: RoomJson["present"] = [];
   let chars = 0;

@@ -1,10 +1,11 @@
 /**
  * Requests over HTTP.
  *
- *     POST /v1/requests/:name          asks the owner of a key, or a member
- *     POST /v1/requests/:name/parts    the same, for an answer in parts
- *     POST /v1/handlers/:name          the requests of a name, while the client is connected
- *     POST /v1/answers/:id             answers one; /error fails it
+ *     POST /v1/requests/:name          sends a request to the owner of a key, or to a member
+ *     POST /v1/requests/:name/parts    does the same, but streams the response in parts
+ *     POST /v1/handlers/:name          streams the requests with this name to a client
+ *     POST /v1/answers/:id             answers a request
+ *     POST /v1/answers/:id/error       fails a request
  *
  * @see docs/http-api.md
  * @module
@@ -132,7 +133,9 @@ function partsRoute(node: RequestNode, slots: StreamSlots): Route {
   );
 }
 
-/** Parses the body in a step of its own. */
+/**
+ * Parses the body as a separate step, so that the event loop can run before the request is served.
+ */
 function withValue(routeFor: (value: unknown) => Route): Route {
   return withBody(BODY, (body) => ({
     ...routeFor(undefined),
@@ -195,7 +198,10 @@ function answeringRoutes(handlers: ClientHandlers, slots: StreamSlots): readonly
   ];
 }
 
-/** The key or the member, and the options. @throws ApiError `ERR_QUERY` */
+/**
+ * Returns the target of a request (a key or a member name) and the request's options.
+ * @throws ApiError `ERR_QUERY`
+ */
 function questionOf(name: string, query: AskingQuery): [target: string, RequestOptions] {
   checkPublicName(name);
   const { key, member, timeoutMs, retry } = query;

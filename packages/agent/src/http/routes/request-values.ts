@@ -1,17 +1,21 @@
 /**
- * The values of requests and answers: a body on the way in, a field of JSON on the way out.
+ * Converts the values of requests and responses. A client sends a value as an HTTP body, and
+ * receives a value as a JSON field.
  * @module
  */
 import type { ApiRequest } from "../server/exchange.ts";
 import { bodyText, jsonValue } from "../server/json-value.ts";
 
 /**
- * Bytes of a request or an answer that a client sends. More are refused with `ERR_BODY_TOO_LARGE`.
- * A value is parsed in one step, which must be short.
+ * The maximum size of a request or response that a client sends, in bytes. A larger body is refused
+ * with `ERR_BODY_TOO_LARGE`. A value is parsed in one step, which must be short.
  */
 export const MAX_REQUEST_VALUE_BYTES = 64 * 1024;
 
-/** Of all that is parsed from JSON, only a number beyond 1e308 would be lost on its way back. */
+/**
+ * Matches numbers that may exceed 1e308. They parse as Infinity, the only parsed value that cannot
+ * be serialized back to JSON.
+ */
 const MAY_BE_INFINITE = /\d[eE]\+?\d{3}|(?<!\d)\d{200}/u;
 
 export const VALUE_BODY =
@@ -22,12 +26,17 @@ export interface ValueJson {
   bytes?: string | undefined;
 }
 
-/** A value that is only fit to be sent. @throws ApiError `ERR_BODY` */
+/**
+ * Converts a body to a value for sending. The result may be a `toJSON` wrapper, so it must not be
+ * inspected.
+ * @throws ApiError `ERR_BODY`
+ */
 export function valueOfBody(request: ApiRequest, body: Uint8Array): unknown {
   if (/^application\/octet-stream\b/iu.test(request.header("content-type") ?? "")) return body;
   if (body.length === 0) return undefined;
   const value = jsonValue(body);
-  // The node searches a value for what JSON would lose, unless it has a form of its own. That takes longer than parsing it.
+  // The node scans a value for anything that JSON would lose, which takes longer than parsing. The
+  // `toJSON` wrapper skips that scan.
   return MAY_BE_INFINITE.test(bodyText(body)) ? value : { toJSON: () => value };
 }
 

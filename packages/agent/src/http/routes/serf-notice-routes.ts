@@ -1,8 +1,8 @@
 /**
- * Serf's events and queries, as clients of the API receive and answer them.
+ * The routes by which API clients receive Serf's events and queries, and answer the queries.
  *
  *     GET  /v1/serf/events         events and queries, as server-sent events
- *     POST /v1/serf/answers/:id    the body, as it is, to the member that asked
+ *     POST /v1/serf/answers/:id    sends the body unchanged to the member that sent the query
  *
  * @see docs/http-api.md
  * @module
@@ -20,8 +20,8 @@ import type { SerfNode } from "./serf-routes.ts";
 import type { StreamSlots } from "../server/stream-slots.ts";
 
 /**
- * Pending Serf queries that clients of the API can answer. Beyond the limit, the oldest queries are
- * dropped. A client of the RPC port has the same limit.
+ * The maximum number of pending Serf queries that API clients can answer. Beyond the limit, the
+ * oldest queries are dropped. A client of the RPC port has the same limit.
  */
 const MAX_OPEN_QUERIES = 1024;
 
@@ -76,7 +76,7 @@ export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly R
   ];
 }
 
-/** All streams show a query with the same id. */
+/** Assigns ids to queries, so that a query has the same id on all streams. */
 class OpenQueries {
   readonly #ids = new WeakMap<SerfQuestion, string>();
   readonly #byId = new Map<string, SerfQuestion>();

@@ -1,9 +1,9 @@
 /**
  * Serf's events, queries and round-trip times over HTTP.
  *
- *     POST /v1/serf/events/:name     the body, as it is, to all members
- *     POST /v1/serf/queries/:name    answers once all members have answered, or the time is up
- *     GET  /v1/serf/rtt              the nearest members, or the time between two
+ *     POST /v1/serf/events/:name     sends the body unchanged to all members
+ *     POST /v1/serf/queries/:name    responds when all members have answered, or at the timeout
+ *     GET  /v1/serf/rtt              the nearest members, or the round-trip time between two
  *
  * @see docs/serf.md
  * @module
@@ -15,18 +15,18 @@ import { ApiError } from "../server/errors.ts";
 import { bytesRoute, readingRoute, writingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 
-/** What Serf's layer needs of a node. */
+/** The part of a node that the Serf routes use. */
 export type SerfNode = Pick<HearsayNode, "serf" | "name">;
 
 /**
- * Bytes of the body of an event: the next power of two above Serf's limit of 9,216. The node itself
- * refuses events beyond `maxEventBytes`.
+ * The maximum size of the HTTP body of an event, in bytes: the next power of two above Serf's limit
+ * of 9,216. The node itself refuses events beyond `maxEventBytes`.
  */
 const MAX_EVENT_BODY_BYTES = 16 * 1024;
 
 /**
- * Longest timeout of a query in ms. Proxies and the command line do not wait longer:
- * nginx's `proxy_read_timeout` is 60 s.
+ * The maximum timeout of a query, in ms. Proxies and the command line do not wait longer: nginx's
+ * `proxy_read_timeout` is 60 s.
  */
 export const MAX_QUERY_MS = 60_000;
 
@@ -44,7 +44,10 @@ export type SerfQueryBody = z.input<typeof queryBody>;
 
 const memberName = z.string().min(1, "the name of a member").optional();
 
-/** Calls `ask` once the members' tags can be compared with these regular expressions without holding the event loop. */
+/**
+ * Calls `ask` once the members' tags can be matched against these regular expressions without
+ * blocking the event loop.
+ */
 export type QueryStarter = (
   tags: Readonly<Record<string, string>>,
   ask: () => SerfQuery,

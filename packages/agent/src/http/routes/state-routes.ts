@@ -1,12 +1,12 @@
 /**
  * The state of members over HTTP: values in JSON, changes as server-sent events.
  *
- *     GET    /v1/state                          members that have state
- *     GET    /v1/state/members/:member          all keys of a member
- *     GET    /v1/state/members/:member/:key     one of them
- *     GET    /v1/state/changes                  what changes; ?member= and ?key= for less
- *     PUT    /v1/state/keys/:key                a key of the agent's own is the body; ?ttlMs= for a while
- *     DELETE /v1/state/keys/:key                and is no more
+ *     GET    /v1/state                        the members that have state
+ *     GET    /v1/state/members/:member        all keys of a member
+ *     GET    /v1/state/members/:member/:key   one key of a member
+ *     GET    /v1/state/changes                streams changes; ?member= and ?key= filter them
+ *     PUT    /v1/state/keys/:key              sets a key of this agent; ?ttlMs= makes it expire
+ *     DELETE /v1/state/keys/:key              deletes a key of this agent
  *
  * @module
  */
@@ -31,12 +31,17 @@ import type { Route } from "../server/route.ts";
 import type { StreamSlots } from "../server/stream-slots.ts";
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
-/** What the state needs of a node. */
+/** The part of a node that the state routes use. */
 export type StateNode = Pick<HearsayNode, "state" | "name">;
 
-/** Bytes of one value of `node.state`, in JSON. The limit is the same as for a value of a map. */
+/**
+ * The maximum size of one value of `node.state`, in bytes of JSON. The limit is the same as for a
+ * value of a map.
+ */
 const MAX_STATE_VALUE_BYTES = 65_536;
-/** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
+/**
+ * The number of changes buffered for a slow reader of one stream. The value matches `EVENT_RING`.
+ */
 const CHANGE_BUFFER = 1024;
 
 type MemberStateJson = z.output<typeof memberStateSchema>;
@@ -143,7 +148,7 @@ function writingRoutes(node: StateNode): readonly Route[] {
   ];
 }
 
-/** The keys of all members, or of one; or one key of theirs. */
+/** Lists the members with their keys, optionally filtered by member and by key. */
 function* membersOf(
   node: StateNode,
   member?: string,
@@ -167,7 +172,10 @@ function keysOf(node: StateNode, member: string): Listing<MemberStateJson["keys"
   });
 }
 
-/** Counting a member's keys is a step of its own. */
+/**
+ * Yields `undefined` after each member, so that the listing can pause after counting that member's
+ * keys.
+ */
 function* viewsOf(node: StateNode): Generator<StateView | undefined> {
   for (const view of node.state.eachMember()) yield* [view, undefined];
 }

@@ -1,10 +1,11 @@
 /**
- * Topics over HTTP: bytes in, server-sent messages out, and the links that carry them.
+ * Topics over HTTP: clients publish bytes, receive messages as server-sent events, and can inspect
+ * the overlay.
  *
  *     GET  /v1/topics                    open and known topics
  *     POST /v1/topics/:topic             publishes the body unchanged
- *     GET  /v1/topics/:topic/messages    what is published, as server-sent events
- *     GET  /v1/overlay                   links, eager and lazy, and passive peers
+ *     GET  /v1/topics/:topic/messages    the published messages, as server-sent events
+ *     GET  /v1/overlay                   eager and lazy links, and passive peers
  *
  * @module
  */
@@ -25,15 +26,17 @@ import { bytesRoute, eventsRoute, readingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 import type { StreamSlots } from "../server/stream-slots.ts";
 
-/** What topics need of a node. */
+/** The part of a node that the topic routes use. */
 export type TopicNode = Pick<HearsayNode, "topic" | "topics" | "overlay">;
 
 /**
- * Bytes of one publication over HTTP: what a frame of a link holds, with room for names. More are
- * refused with `ERR_BODY_TOO_LARGE`.
+ * The maximum size of one publication over HTTP, in bytes: the capacity of a link frame, less space
+ * for names. A larger body is refused with `ERR_BODY_TOO_LARGE`.
  */
 export const MAX_PUBLICATION_BYTES = 1_048_064;
-/** Messages that wait for a slow reader of one stream. As `EVENT_RING`. */
+/**
+ * The number of messages buffered for a slow reader of one stream. The value matches `EVENT_RING`.
+ */
 const MESSAGE_BUFFER = 1024;
 
 export function topicRoutes(
@@ -112,7 +115,10 @@ export function topicRoutes(
   ];
 }
 
-/** A topic that is open has its options already. A stream has new messages only. */
+/**
+ * A topic that is already open keeps its options. A new topic has no history, because a stream
+ * delivers only new messages.
+ */
 function optionsFor(node: TopicNode, name: string): TopicOptions<Uint8Array> {
   return isTopicOpen(node, name) ? {} : { encoding: bytesEncoding, history: false };
 }

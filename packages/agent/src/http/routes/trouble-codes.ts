@@ -5,7 +5,10 @@
  */
 import type { ErrorCode } from "hearsay";
 
-/** The type makes the compiler demand each new code. Only the simulator throws the two omitted codes. */
+/**
+ * The type makes the compiler require an entry for each new code. Only the simulator throws the two
+ * omitted codes.
+ */
 export const NO_TROUBLES: Readonly<Record<Exclude<ErrorCode, "ERR_STALLED" | "ERR_TRIAL">, 0>> = {
   ERR_ADDRESS: 0,
   ERR_ADDRESS_IN_USE: 0,

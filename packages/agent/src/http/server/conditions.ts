@@ -1,5 +1,6 @@
 /**
- * Conditional headers (RFC 9110, section 13). Those of entity tags work on the keys of maps; all others are refused.
+ * Conditional headers (RFC 9110, section 13). If-Match and If-None-Match work on the keys of maps;
+ * all other conditional headers are refused.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -11,7 +12,7 @@ const ALL = [...OF_TAGS, "If-Modified-Since", "If-Unmodified-Since", "If-Range"]
 
 const TAG = /(?:W\/)?"[^"]*"/gu;
 
-/** Equal values have equal tags, on all agents. */
+/** Computes the ETag of a value. Equal values have equal ETags on all agents. */
 export function entityTagOf(value: unknown): string {
   const digest = createHash("sha256").update(JSON.stringify(value)).digest("hex");
   return `"${digest.slice(0, 32)}"`;
@@ -41,7 +42,7 @@ export function hasConditions(request: ApiRequest): boolean {
 }
 
 /**
- * @param tag of the present value; none if there is no value
+ * @param tag the ETag of the current value, or `undefined` if there is no value
  * @throws ApiError `ERR_PRECONDITION`
  */
 export function requireConditions(request: ApiRequest, tag: string | undefined): void {
@@ -51,7 +52,10 @@ export function requireConditions(request: ApiRequest, tag: string | undefined):
   throw new ApiError("ERR_PRECONDITION", message);
 }
 
-/** The answer to a GET, or 304 if the client has its value. @throws ApiError `ERR_PRECONDITION` */
+/**
+ * Returns the response to a GET, or 304 if the client already has the current value.
+ * @throws ApiError `ERR_PRECONDITION`
+ */
 export function unlessNotModified(request: ApiRequest, answer: Answer, tag: string): Answer {
   requireMatch(request, tag);
   return isExcluded(request, tag) ? { status: 304, headers: { etag: tag }, body: "" } : answer;
@@ -67,7 +71,10 @@ function requireMatch(request: ApiRequest, tag: string | undefined): void {
   );
 }
 
-/** Unlike If-Match, it also takes a tag that a proxy has marked as weak. */
+/**
+ * Whether If-None-Match matches the tag. Unlike If-Match, it also accepts a tag that a proxy has
+ * marked as weak.
+ */
 function isExcluded(request: ApiRequest, tag: string | undefined): boolean {
   const text = request.header("if-none-match");
   return text !== undefined && names(text.replaceAll('W/"', '"'), tag);

@@ -1,9 +1,11 @@
 /**
- * A client's socket as Node's HTTP server sees it: it delivers requests at the pace of their answers.
+ * Wraps a client's socket for Node's HTTP server, and delivers requests only as fast as they are
+ * answered.
  *
- *     socket ──▶ up to 64 KiB ──a few requests a step──▶ Node's parser ──▶ respond
+ *     socket ──▶ up to 64 KiB ──a few requests per step──▶ Node's parser ──▶ respond
  *
- * On a bare socket, Node parses all that has arrived in one turn: thousands of pipelined requests on each connection.
+ * On a bare socket, Node parses everything that has arrived in one event-loop iteration, which can
+ * be thousands of pipelined requests per connection.
  * @module
  */
 import { STATUS_CODES } from "node:http";
@@ -15,17 +17,18 @@ import type { ApiError } from "./errors.ts";
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
 /**
- * Bytes that the HTTP parser gets in one step, or fewer if the headers end earlier. The limit
- * equals `MAX_HEAD_BYTES`.
+ * The maximum number of bytes that the HTTP parser gets in one step. A step is shorter if the
+ * headers end earlier. The limit equals `MAX_HEAD_BYTES`.
  */
 const MAX_STEP_BYTES = 8192;
 /**
- * A body may be full of what looks like the end of a head. A step then has a few requests at most.
+ * The minimum size of a step, because a body may be full of blank lines that look like the end of
+ * the headers. A step of this size contains at most a few requests.
  */
 const MIN_STEP_BYTES = 128;
 /**
- * After the last answer, input is dropped for so long: closing with unread input would destroy that
- * answer on its way. Above a round trip.
+ * How long input is discarded after the last response, because closing a socket with unread input
+ * would destroy that response in flight. The value is longer than a round trip.
  */
 const LINGER_MS = 1000;
 
@@ -33,16 +36,16 @@ type Done = (error?: Error | null) => void;
 
 export class Connection extends Duplex {
   readonly #socket: Socket;
-  /** Received, and not parsed yet. */
+  /** The input that has been received but not parsed yet. */
   #input: Buffer = Buffer.alloc(0);
-  /** Requests whose answers have not ended, the oldest first. */
+  /** The requests whose responses have not ended, oldest first. */
   readonly #open: { readonly incoming: IncomingMessage; readonly outgoing: ServerResponse }[] = [];
   #isFeeding = false;
   #isWanted = true;
   #hasInputEnded = false;
   /** Whether further input is dropped. */
   #isInputClosed = false;
-  /** An answer that has no end of its own. */
+  /** The response that is an event stream, and so never ends by itself. */
   #followed: ServerResponse | undefined;
   #refusal: ApiError | undefined;
 
@@ -64,7 +67,7 @@ export class Connection extends Duplex {
     socket.on("close", () => this.destroy());
   }
 
-  /** Counts a request as open until its answer has ended. */
+  /** Counts a request as open until its response has ended. */
   track(incoming: IncomingMessage, outgoing: ServerResponse): void {
     this.#open.push({ incoming, outgoing });
     outgoing.once("close", () => {
@@ -73,13 +76,19 @@ export class Connection extends Duplex {
     });
   }
 
-  /** This answer is a stream of events, which ends when the client closes its side. */
+  /**
+   * Marks a response as an event stream, which ends when the client closes its side of the
+   * connection.
+   */
   follow(outgoing: ServerResponse): void {
     this.#followed = outgoing;
     this.#settle();
   }
 
-  /** Answers what the parser cannot read, after the answers to earlier requests, and ends. */
+  /**
+   * Responds to unparsable input with an error, after the responses to earlier requests, and closes
+   * the connection.
+   */
   refuse(error: ApiError): void {
     this.#refusal ??= error;
     this.#dropInput();
@@ -121,7 +130,8 @@ export class Connection extends Duplex {
 
   get #canFeed(): boolean {
     const [first] = this.#open;
-    // The oldest request may wait for its body. All others wait for its answer.
+    // The oldest request may still need its body. Later requests must wait until the oldest request
+    // has been answered.
     const isDue = first === undefined || !first.incoming.complete;
     return this.#input.length > 0 && this.#isWanted && isDue && !this.destroyed;
   }
@@ -143,7 +153,10 @@ export class Connection extends Duplex {
     this.#settle();
   }
 
-  /** Passes on the end of the input, or the refusal, when no answer would be lost by it. */
+  /**
+   * Forwards the end of the input, or sends the refusal, as soon as doing so cannot lose a
+   * response.
+   */
   #settle(): void {
     if (this.destroyed || this.writableEnded) return;
     const [first] = this.#open;

@@ -1,5 +1,5 @@
 /**
- * Errors as the API answers them: `{"error": {"code", "message"}}` with the status that fits.
+ * The API's error responses: `{"error": {"code", "message"}}` with a matching HTTP status.
  * @module
  */
 import { shortened } from "@hearsay/terminal/shortened";
@@ -7,7 +7,7 @@ import { HearsayError, RequestError } from "hearsay";
 import type { ErrorCode } from "hearsay";
 import type { ErrorJson } from "../../answers/errors.ts";
 
-/** The error codes of the API itself. All others are the library's. */
+/** The error codes of the API itself. All other codes come from the library. */
 export type ApiErrorCode =
   | "ERR_BODY"
   | "ERR_BODY_TOO_LARGE"
@@ -96,7 +96,8 @@ const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {
   ERR_KIND: 409,
   ERR_TIMEOUT: 504,
   ERR_UNKNOWN_MEMBER: 404,
-  // This node works, and the members that it asked have failed: 502, as for a gateway.
+  // These errors mean that this node works but the members that it contacted failed, so they map to
+  // 502, as for a gateway.
   ERR_JOIN: 502,
   ERR_HANDLER: 502,
   ERR_NO_HANDLER: 502,
@@ -109,7 +110,7 @@ const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {
   ERR_DATABASE: 503,
 };
 
-/** A request that breaks a rule of the API. */
+/** The error for a request that breaks a rule of the API. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
   readonly code: ApiErrorCode;
@@ -120,7 +121,7 @@ export class ApiError extends Error {
   }
 }
 
-/** The status that goes with a code. */
+/** Returns the HTTP status for an error code. */
 export function statusOf(code: ApiErrorCode | ErrorCode): Status {
   return { ...LIBRARY_STATUS, ...API_STATUS }[code] ?? 500;
 }
@@ -139,7 +140,10 @@ export function errorAnswer(error: unknown): { status: Status; body: ErrorJson }
   return { status: 500, body: errorJson("ERR_INTERNAL", message) };
 }
 
-/** Also compares the name, because a program's node comes from another copy of the library. */
+/**
+ * This check also compares the name, because an application's node comes from another copy of the
+ * library.
+ */
 function isHearsayError(error: unknown): error is HearsayError {
   return error instanceof HearsayError || (error instanceof Error && error.name === "HearsayError");
 }

@@ -1,11 +1,11 @@
 /**
- * Server-sent events at the speed of the reader.
+ * Server-sent events with backpressure from the reader.
  *
  *     frames ──next──▶ EventStream ──▶ socket
- *                        return, when the client goes, ends the frames, too
+ *                        when the client disconnects, `return` also ends the frames
  *
- * The socket's writer asks for the next frame when there is room for it. New events wait at their
- * source, which has a limit and counts what it had to drop.
+ * The socket's writer asks for the next frame when the socket has capacity for it. New events wait
+ * in their source's buffer, which is bounded and counts the events that it drops.
  * @module
  */
 import { within } from "hearsay/kernel";
@@ -13,26 +13,27 @@ import { jsonParts, textOf } from "./json-pieces.ts";
 import type { LongText } from "./json-pieces.ts";
 import { deadlineIn } from "../../timeouts.ts";
 
-/** What goes out as one event: its `type` is the event's name. */
+/** A value that is sent as one event. Its `type` is the event's name. */
 interface Typed {
   readonly type: string;
 }
 
 /**
- * A comment at this rate finds out about clients that went without a word. The HTML standard suggests it for
- * server-sent events, against proxies that drop idle connections.
+ * The interval of keep-alive comments, which detect clients that disappeared without closing the
+ * connection. The HTML standard suggests this interval for server-sent events, because some proxies
+ * drop idle connections.
  */
 export const KEEP_ALIVE_MS = 15_000;
 
 const KEEP_ALIVE = ":\n\n";
 
-/** One event as text. A client that comes back says the last `id` that it has seen. */
+/** Serializes one event. A client that reconnects sends the last `id` that it has seen. */
 export function frame(event: Typed, id?: string): string {
   const head = id === undefined ? "" : `id: ${id}\n`;
   return `${head}event: ${event.type}\ndata: ${JSON.stringify(event)}\n\n`;
 }
 
-/** The same for an event that can be long, or has a `Listing`. */
+/** Like `frame`, but for an event that can be long or that contains a `Listing`. */
 export function longFrame<T extends Typed>(event: T, id?: string): LongText {
   function* parts(): Generator<string, void> {
     yield `${id === undefined ? "" : `id: ${id}\n`}event: ${event.type}\ndata: `;
@@ -42,11 +43,15 @@ export function longFrame<T extends Typed>(event: T, id?: string): LongText {
   return textOf(parts());
 }
 
-/** The frames, and comments while there are none; `onEnd` is called once. */
+/**
+ * Yields the frames, and keep-alive comments while no frame is available. `onEnd` is called once.
+ */
 export class EventStream implements AsyncIterator<string, void> {
   readonly #frames: AsyncIterator<LongText, void>;
   readonly #onEnd: () => void;
-  /** The frame that is waited for, over any number of comments. */
+  /**
+   * The pending read of the next frame. It stays pending across any number of keep-alive comments.
+   */
   #next: Promise<IteratorResult<LongText, void>> | undefined;
   /** The rest of a long frame. No comment may come between its pieces. */
   #pieces: AsyncIterator<string, void> | undefined;

@@ -1,10 +1,12 @@
 /**
- * A request and its answer as the routes see them: plain objects, of a socket or of a test.
+ * Requests and responses as the routes see them: plain objects that come from a socket or from a
+ * test.
  *
  *     node:http ──▶ ApiRequest ──▶ route ──▶ Answer ──▶ node:http
  *     Request   ──▶                               ──▶ Response
  *
- * The platform's own `Request` and `Response` would cost an idle agent ten megabytes, more than the node itself.
+ * The platform's own `Request` and `Response` would cost an idle agent ten megabytes, more than the
+ * node itself.
  * @module
  */
 import { ApiError } from "./errors.ts";
@@ -16,9 +18,9 @@ export interface ApiRequest {
   /** The role of the client, once the guard has checked the request. */
   readonly role?: Role;
   readonly method: string;
-  /** As on the request line: a path with its query, or a whole URL. */
+  /** The request target: a path with its query, or an absolute URL. */
   readonly url: string;
-  /** By its name in lower case. */
+  /** Returns the value of a header. The name must be in lower case. */
   header(name: string): string | undefined;
   /** @throws ApiError `ERR_BODY_TOO_LARGE` */
   body(maxBytes: number): Promise<Uint8Array>;
@@ -27,11 +29,14 @@ export interface ApiRequest {
 export interface Answer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Text, or the pieces of a stream, which is ended by `return` when the client goes. */
+  /**
+   * A string, or the chunks of a stream. The stream's `return` is called when the client
+   * disconnects.
+   */
   readonly body: LongText;
 }
 
-/** A long answer is made while it is sent. */
+/** Creates a JSON response. A long response is generated while it is being sent. */
 export function jsonAnswer(value: unknown, status = 200): Answer {
   return {
     status,

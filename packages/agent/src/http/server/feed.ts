@@ -1,8 +1,9 @@
 /**
- * The events of one client, as a stream. What the client holds lasts as long as its feed.
+ * The event stream of one client. Any resource that the client holds is released when its feed
+ * ends.
  *
- *     push ──▶ a queue with a limit ──▶ EventStream ──▶ socket
- *     end, or the client goes ──▶ the callbacks of `onEnd`
+ *     push ──▶ a bounded queue ──▶ EventStream ──▶ socket
+ *     end, or the client disconnects ──▶ the callbacks of `onEnd`
  *
  * @module
  */
@@ -13,14 +14,15 @@ import { EventStream, frame } from "./event-stream.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
 /**
- * Streams with which clients hold jobs, locks, rings, handlers and presence entries. More are
- * refused with `ERR_TOO_MANY_STREAMS`. Each stream takes a socket and a buffer.
+ * The maximum number of streams with which clients hold jobs, locks, rings, handlers and presence
+ * entries. More are refused with `ERR_TOO_MANY_STREAMS`. Each stream takes a socket and a buffer.
  */
 export const MAX_HELD_STREAMS = 256;
 /**
- * Characters of events that wait for a client that holds such a stream, or follows Serf's events or
- * a presence room. Beyond the limit, the client counts as too slow. A higher limit would tolerate
- * longer stalls, but would take more memory for each stream.
+ * The maximum size, in characters, of the events queued for a client that holds a job, lock, ring,
+ * handler or presence entry, or that follows Serf's events or a presence room. Beyond the limit,
+ * the client counts as too slow. A higher limit would tolerate longer stalls, but would take more
+ * memory for each stream.
  */
 const MAX_FEED_CHARS = 1024 * 1024;
 
@@ -37,12 +39,15 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
     return this.#isOver;
   }
 
-  /** Whether the client reads too slowly. The source decides what follows from that. */
+  /** Whether the client reads too slowly. The source of the events decides how to react. */
   get isFull(): boolean {
     return this.#chars > MAX_FEED_CHARS;
   }
 
-  /** These events come before all others, and are made only when the client has room for them. */
+  /**
+   * Sets the initial events. They precede all other events, and are generated only as fast as the
+   * client reads them.
+   */
   openWith(events: AsyncIterator<Event, void>): void {
     this.#opening = events;
   }
@@ -55,14 +60,14 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
     this.#wake();
   }
 
-  /** @returns what takes the callback off */
+  /** @returns a function that unregisters the callback */
   onEnd(callback: () => void): () => void {
     if (this.#isOver) callback();
     else this.#onEnd.add(callback);
     return () => void this.#onEnd.delete(callback);
   }
 
-  /** Calls back once, when the client has taken the events that wait. */
+  /** Calls the callback once, when the client has read the queued events. */
   onRoom(callback: () => void): void {
     this.#onRoom = callback;
   }
@@ -72,7 +77,7 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
     this.end();
   }
 
-  /** The client still gets the events that wait. */
+  /** Ends the feed. The client still receives the events that are already queued. */
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -102,8 +107,8 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
 }
 
 /**
- * A stream that `begin` connects with its source.
- * @throws ApiError `ERR_TOO_MANY_STREAMS`; what `begin` throws
+ * Opens an event stream, and calls `begin` to connect its feed to a source of events.
+ * @throws ApiError `ERR_TOO_MANY_STREAMS`, or any error that `begin` throws
  */
 export function openFeed<Event extends { readonly type: string }>(
   slots: StreamSlots,

@@ -1,14 +1,14 @@
 /**
- * Access to the API.
+ * Access control for the API.
  *
- *     on loopback, no token     programs of this machine; pages in its browsers are kept out
+ *     on loopback, no token     programs on this machine, but not other sites' pages in a browser
  *     with a token              clients that send it (Authorization: Bearer …), within its role
  *
- * A browser runs pages of other sites on this machine, and each can send requests to a loopback
- * address, by an image or a form. The browser reports that in `Sec-Fetch-Site`, and mostly in
- * `Origin`. A page whose host name is made to resolve to 127.0.0.1 after it was loaded (DNS
- * rebinding) looks like the agent's own, except for the name in `Host`. Neither kind has the token,
- * so with one these headers do not matter.
+ * A browser on this machine runs pages of other sites, and each page can send requests to a
+ * loopback address with an image or a form. The browser marks such requests in `Sec-Fetch-Site`,
+ * and usually in `Origin`. A page whose host name is made to resolve to 127.0.0.1 after it was
+ * loaded (DNS rebinding) looks like the agent's own page, except for the name in `Host`. Neither
+ * kind of page knows the token, so these headers are not checked if the API has a token.
  * @module
  */
 import { createHash, timingSafeEqual } from "node:crypto";
@@ -27,16 +27,20 @@ export interface Access {
   readonly token?: string | undefined;
   readonly appToken?: string | undefined;
   readonly readToken?: string | undefined;
-  /** Names under which the API may be called, beside those of loopback. */
+  /** The host names that clients may use for the API, in addition to the loopback names. */
   readonly hosts?: readonly string[];
   /**
-   * Whether other machines can reach it: then any IP address is an accepted host name, because no
-   * page can have one as its name.
+   * Whether other machines can reach the API. If so, any IP address is accepted in `Host`, because
+   * DNS rebinding needs a host name.
    */
   readonly isPublic?: boolean;
   /** Whether `/metrics` is answered without the token. @default false */
   readonly openMetrics?: boolean;
-  /** Whether a program's own server and authentication stand in front, so that only the rate is checked. @default false */
+  /**
+   * Whether the API is behind an application's own server and authentication, in which case only
+   * the rate limit is checked.
+   * @default false
+   */
   readonly isGuarded?: boolean;
   /** @default 20000 */
   readonly requestsPerSecond?: number;
@@ -73,9 +77,10 @@ export class Guard {
   }
 
   /**
-   * @param match a request without a route is checked too
+   * @param match the matching route; a request that matches no route is checked too
    * @returns the role of the client
-   * @throws ApiError `ERR_HOST`, `ERR_TOO_MANY_REQUESTS`, `ERR_TOKEN`, `ERR_FORBIDDEN`, `ERR_ORIGIN`
+   * @throws ApiError `ERR_HOST`, `ERR_TOO_MANY_REQUESTS`, `ERR_TOKEN`, `ERR_FORBIDDEN`,
+   * `ERR_ORIGIN`
    */
   check(request: ApiRequest, match: Match | undefined): Role {
     if (this.#tokens.length === 0 && !this.#isGuarded) this.#checkHost(request);
@@ -97,7 +102,7 @@ export class Guard {
   }
 
   #checkHost(request: ApiRequest): void {
-    // Health checks in HTTP/1.0 may name no host; browsers always do.
+    // A missing host is accepted, because HTTP/1.0 health checks may omit it and browsers never do.
     for (const host of [namedHost(request), request.header("host")]) {
       if (host === undefined || this.#isOurs(host)) continue;
       const names = this.#isPublic

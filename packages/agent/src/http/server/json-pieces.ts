@@ -1,17 +1,24 @@
 /**
- * JSON of any size, made piece by piece at the speed of its reader.
+ * Serializes JSON of any size incrementally, at the speed of its reader.
  *
- *     value ──jsonParts──▶ "{" "entries": "[" {…} , {…} "" , {…} "]" "}" ──textOf──▶ one text, or pieces in turns
+ *     value ──jsonParts──▶ "{" "entries": "[" {…} , {…} "" , {…} "]" "}"
+ *           ──textOf─────▶ one string, or chunks spread over event-loop iterations
  *
- * An empty part marks a place to pause in work that has no output yet.
+ * An empty part marks a point at which work that has no output yet may yield to the event loop.
  * @module
  */
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
-/** A short text at once, or the pieces of a long one. `return` ends them early. */
+/**
+ * A short text as one string, or a long text as an iterator of chunks. `return` ends the iterator
+ * early.
+ */
 export type LongText = string | AsyncIterator<string, void>;
 
-/** A list in an answer whose items are made while it is written. `undefined` is no item, but a place to pause. */
+/**
+ * A list in a response whose items are generated while the response is written. An `undefined` item
+ * is not written; it marks a point at which the writer may pause.
+ */
 export class Listing<T> {
   readonly items: Iterable<T | undefined>;
 
@@ -20,20 +27,20 @@ export class Listing<T> {
   }
 }
 
-/** An answer in which a `Listing` may stand for a list. */
+/** A response type in which a `Listing` may replace any array. */
 export type Listed<T> = {
   [K in keyof T]: T[K] | (T[K] extends readonly (infer I)[] ? Listing<I | Listed<I>> : never);
 };
 
 /**
- * Characters of a response that are generated in one step, plus the rest of the last item. Longer
- * responses are streamed. Larger pieces would need fewer writes, but would block the event loop for
- * longer.
+ * The maximum number of characters of a response that are generated in one step, plus the rest of
+ * the last item. Longer responses are streamed. Larger pieces would need fewer writes, but would
+ * block the event loop for longer.
  */
 const MAX_PIECE_CHARS = 16_384;
 /**
- * Objects and lists below this level are written in one step, unless they hold a `Listing`. Long
- * lists are near the top of an answer.
+ * Objects and lists nested deeper than this are written in one step, unless they hold a `Listing`.
+ * This suffices because long lists are near the top level of a response.
  */
 const SPLIT_LEVELS = 2;
 
@@ -45,7 +52,10 @@ export function listing<T, U>(items: Iterable<T>, convert: (item: T) => U | unde
   return new Listing(converted());
 }
 
-/** The text of `JSON.stringify`, in parts. A property is read only after those before it are written. */
+/**
+ * Yields the output of `JSON.stringify` in parts. A property is read only after the preceding
+ * properties have been written.
+ */
 export function* jsonParts(value: unknown, level = 0): Generator<string, void> {
   if (!isSplit(value, level)) {
     yield JSON.stringify(value) ?? "null";
@@ -66,7 +76,10 @@ export function* jsonParts(value: unknown, level = 0): Generator<string, void> {
   }
 }
 
-/** Makes the first piece at once, so that an error in it can still be answered with a status. */
+/**
+ * Generates the first chunk immediately, so that an error in that chunk can still produce an error
+ * status.
+ */
 export function textOf(parts: Iterator<string, void>): LongText {
   let { text, isLast } = takePiece(parts);
   if (isLast) return text;

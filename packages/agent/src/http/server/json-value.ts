@@ -1,5 +1,5 @@
 /**
- * Bodies in JSON.
+ * Parses JSON request bodies.
  * @module
  */
 import { isUtf8 } from "node:buffer";
@@ -7,12 +7,15 @@ import { inexactNumber } from "../../files/exact-numbers.ts";
 import { ApiError } from "./errors.ts";
 
 /**
- * Levels of arrays and objects in a request body. Deeper bodies are refused with `ERR_BODY`,
- * because their readers would overflow the stack.
+ * The maximum nesting depth of arrays and objects in a request body. Deeper bodies are refused with
+ * `ERR_BODY`, because the code that reads them would overflow the stack.
  */
 const MAX_JSON_DEPTH = 512;
 
-/** One JSON value, to be stored as it is. @throws ApiError `ERR_BODY` */
+/**
+ * Parses a body as one JSON value that can be stored unchanged.
+ * @throws ApiError `ERR_BODY`
+ */
 export function jsonValue(body: Uint8Array): unknown {
   const text = bodyText(body);
   const value = parseBody(text, 'a JSON value, such as true or "on"');
@@ -25,7 +28,7 @@ export function jsonValue(body: Uint8Array): unknown {
   );
 }
 
-/** @throws ApiError `ERR_BODY`: Node would replace invalid bytes in silence */
+/** @throws ApiError `ERR_BODY` for invalid UTF-8, which Node.js would otherwise replace silently */
 export function bodyText(body: Uint8Array): string {
   if (isUtf8(body)) return Buffer.from(body).toString("utf8");
   throw new ApiError("ERR_BODY", "body: expected JSON in UTF-8, got other bytes; convert it");
@@ -40,7 +43,7 @@ export function parseBody(text: string, expected: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // What the parser says quotes the text, which may be a key.
+    // The parser's message is not passed on, because it quotes the text, which may be a key.
     throw new ApiError("ERR_BODY", `body: expected ${expected}`);
   }
 }
@@ -49,7 +52,7 @@ function isTooDeep(json: string): boolean {
   if (json.length <= MAX_JSON_DEPTH) return false;
   let depth = 0;
   for (let at = 0; at < json.length && depth <= MAX_JSON_DEPTH; at++) {
-    // Codes take half the time of letters.
+    // Comparing character codes takes half the time of comparing one-character strings.
     const code = json.charCodeAt(at);
     if (code === 0x22 /* " */) at = endOfString(json, at);
     else if (code === 0x5b /* [ */ || code === 0x7b /* { */) depth++;
@@ -58,7 +61,9 @@ function isTooDeep(json: string): boolean {
   return depth > MAX_JSON_DEPTH;
 }
 
-/** The place of the closing quote, or the end of the text. */
+/**
+ * Returns the index of the closing quote, or the length of the text if the string is unterminated.
+ */
 function endOfString(json: string, start: number): number {
   for (let end = json.indexOf('"', start + 1); end >= 0; end = json.indexOf('"', end + 1)) {
     let backslashes = 0;

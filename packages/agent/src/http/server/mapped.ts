@@ -4,7 +4,10 @@
  */
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
-/** `first`, then each item mapped. Its `return` ends the other one at once, even while a `next` of it waits. */
+/**
+ * Yields `first`, and then each item mapped. `return` ends the source iterator immediately, even
+ * while a call to `next` is pending.
+ */
 export function mapped<T, U>(
   first: U,
   items: AsyncIterator<T>,
@@ -18,7 +21,8 @@ export function mapped<T, U>(
         return { done: false, value: first };
       }
       const { done, value } = await items.next();
-      // One item wakes all streams that follow its source.
+      // One item wakes all streams of its source, so they may need more than one event-loop
+      // iteration.
       if (isTurnOver()) await nextTurn();
       return done === true ? { done, value: undefined } : { done: false, value: map(value) };
     },

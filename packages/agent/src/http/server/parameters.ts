@@ -1,8 +1,8 @@
 /**
- * Parameters that a route does not know.
+ * Handles parameters that a route does not know.
  *
- *     ?ttl=5      near ttlMs: refused, since the request would do something else than was meant
- *     ?_=17       any other: the request is served, and the header Hearsay-Ignored names it
+ *     ?ttl=5      resembles ttlMs: refused, because the request would not do what was meant
+ *     ?_=17       any other name: the request is served, and the Hearsay-Ignored header lists it
  *
  * @module
  */
@@ -12,11 +12,14 @@ import { ApiError } from "./errors.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 
 /**
- * Unknown parameters of a query, or fields of a body. A request with more is refused. Each is
- * compared with all known names.
+ * The maximum number of unknown query parameters or body fields. A request with more is refused,
+ * because each unknown name is compared with all known names.
  */
 const MAX_UNKNOWN_PARAMETERS = 32;
-/** Characters of an unknown name that are compared and shown. All known names are shorter. */
+/**
+ * The number of characters of an unknown name that are compared and shown. All known names are
+ * shorter.
+ */
 const NAME_CHARS = 40;
 
 const IGNORED_HEADER = "hearsay-ignored";
@@ -33,7 +36,10 @@ export function hasBody(request: ApiRequest): boolean {
   return !isEmpty || request.header("transfer-encoding") !== undefined;
 }
 
-/** The names behind the `?` that the route ignores. @throws ApiError `ERR_QUERY` */
+/**
+ * Returns the names of the query parameters that the route ignores.
+ * @throws ApiError `ERR_QUERY`
+ */
 export function ignoredInQuery(url: string, query: Schemas = {}, body?: z.ZodType): string[] {
   if (!url.includes("?")) return [];
   const unknown = [...new Set(queryOf(url).keys())].filter((name) => !Object.hasOwn(query, name));
@@ -41,7 +47,10 @@ export function ignoredInQuery(url: string, query: Schemas = {}, body?: z.ZodTyp
   return checked("ERR_QUERY", "", unknown, Object.keys(query), elsewhere);
 }
 
-/** The fields of a body that its schema does not have, as `body.name`. @throws ApiError `ERR_BODY` */
+/**
+ * The fields of a body that its schema does not have, as `body.name`.
+ * @throws ApiError `ERR_BODY`
+ */
 export function ignoredInBody(
   value: unknown,
   schema: z.ZodType,
@@ -59,10 +68,11 @@ export function ignoredInBody(
   return [...checked("ERR_BODY", path, unknown, Object.keys(fields), elsewhere), ...inner];
 }
 
-/** The answer with a header that names what was ignored. */
+/** Adds a response header that lists the ignored parameters. */
 export function withIgnoredHeader(answer: Answer, ignored: readonly string[]): Answer {
   if (ignored.length === 0) return answer;
-  // A name is the client's text. Through bytes, because half of a surrogate pair cannot be encoded.
+  // The names come from the client. Converting them to bytes first replaces lone surrogates, which
+  // `encodeURIComponent` rejects.
   const names = ignored.map((name) => encodeURIComponent(Buffer.from(name).toString()));
   const all = [...names, answer.headers[IGNORED_HEADER] ?? []].flat().join(", ");
   return { ...answer, headers: { ...answer.headers, [IGNORED_HEADER]: all } };
@@ -88,11 +98,12 @@ function checked(
   });
 }
 
-/** The known name that differs only in its spelling, in its unit, or by a slip. */
+/** Finds a known name that differs only in case, separators or unit, or by a typo. */
 function meantBy(name: string, known: readonly string[]): string | undefined {
   const stem = (text: string): string => plain(text).replace(UNIT, "");
   const same = known.find((other) => stem(other) === stem(name));
-  // Any short name is one slip away from another, such as the `t` of a cache buster from `to`.
+  // Short names are not checked for typos, because any short name is one typo away from another,
+  // such as a cache buster's `t` from `to`.
   if (same !== undefined || name.length < 3) return same;
   const longer = known.filter((other) => other.length >= 3);
   return nearestName(plain(name), longer);
@@ -102,7 +113,7 @@ function plain(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/gu, "");
 }
 
-/** Of an object, also of one that is optional or has a default. */
+/** Returns the fields of an object schema, even if the schema is optional or has a default. */
 function fieldsOf(schema: z.ZodType | undefined): Schemas | undefined {
   const { shape, innerType } = (schema?.def ?? {}) as { shape?: Schemas; innerType?: z.ZodType };
   return innerType === undefined ? shape : fieldsOf(innerType);

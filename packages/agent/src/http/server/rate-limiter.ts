@@ -12,7 +12,7 @@ export class RateLimiter {
     this.#left = perSecond;
   }
 
-  /** `now` in ms. */
+  /** Takes a token, and returns false if none is left. `now` is in ms. */
   take(now: number): boolean {
     const earned = ((now - this.#at) * this.perSecond) / 1000;
     this.#left = Math.min(this.perSecond, this.#left + earned);

@@ -1,10 +1,11 @@
 /**
  * What each token of the API may do. Every role includes the roles before it.
  *
- *     anyone    health, and the files of the dashboard, which contain no data
- *     read      all that changes nothing, except the keys
+ *     anyone    health checks, and the dashboard's files, which contain no data
+ *     read      every route that changes nothing, except for listing the encryption keys
  *     app       also writes data, sends messages and holds locks
- *     admin     also keys, membership, tags, and Serf's events and queries, which run the operator's scripts
+ *     admin     also manages keys, membership and tags, and sends Serf's events and
+ *               queries, which run the operator's scripts
  *
  * @see docs/agent.md#tokens
  * @module
@@ -27,10 +28,15 @@ export const TOKENS: Readonly<Record<TokenRole, { readonly name: string; readonl
 
 export const LOCKS_RING = "hearsay.locks";
 
-/** The path parameters that name something which the library or an adapter may also have opened. */
+/**
+ * The path parameters that name a resource which the library or an adapter may also have opened.
+ */
 const SHARED_NAMES = ["map", "set", "counter", "topic", "ring", "room"] as const;
 
-/** The library's own names, such as the ring of `--map-policy` and the map of login sessions. */
+/**
+ * Whether a name is reserved for the library, as are the ring of `--map-policy` and the map of
+ * login sessions.
+ */
 export function isReservedName(name: string): boolean {
   return name.startsWith("hearsay.") && name !== LOCKS_RING;
 }
@@ -57,7 +63,10 @@ export function checkRole(
   }
 }
 
-/** For a parameter that lets a reading route change something. @throws ApiError `ERR_FORBIDDEN` */
+/**
+ * Requires write permission for a parameter that gives a read-only route a side effect.
+ * @throws ApiError `ERR_FORBIDDEN`
+ */
 export function checkMayWrite(role: Role | undefined, parameter: string): void {
   if (role === "read") throw forbidden(`the parameter ${parameter}`, "app", role);
 }

@@ -1,11 +1,11 @@
 /**
- * A route: its path, schemas for its input and answer, and its handler.
+ * A route consists of a path, schemas for its input and its response, and a handler.
  *
- *     schemas ──▶ types of the handler ──▶ a body that is checked, an answer that fits
+ *     schemas ──▶ types of the handler ──▶ a validated body, a type-checked response
  *        └──────▶ /openapi.json
  *
- * There is no other way to make a route than with its schemas, so none is without them. A handler runs in one turn of the event loop: for a
- * list that can be long, it returns a `Listing`.
+ * The functions that create a route require its schemas, so every route has them. A handler runs
+ * within one event-loop iteration, so it must return a `Listing` for any list that can be long.
  * @module
  */
 import type { ErrorCode } from "hearsay";
@@ -22,12 +22,14 @@ import type { Role } from "./roles.ts";
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
 /**
- * Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. A body is parsed and
- * validated in one event-loop iteration.
+ * The maximum size of a request body, in bytes. A larger body is refused with `ERR_BODY_TOO_LARGE`.
+ * A body is parsed and validated in one event-loop iteration.
  */
 export const MAX_BODY_BYTES = 16 * 1024;
 
-/** What a route can be refused with, beside what any request can. */
+/**
+ * An error code that a route can return, in addition to the codes that any request can fail with.
+ */
 export type RouteErrorCode = ApiErrorCode | ErrorCode;
 
 export interface Route extends RouteHead<string> {
@@ -51,23 +53,32 @@ type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 interface RouteHead<P extends string> {
   readonly method: Method;
-  /** With parameters as in `/v1/members/{name}`. */
+  /** The path, with parameters written as in `/v1/members/{name}`. */
   readonly path: P;
-  /** Its name in programs that are made from the OpenAPI document. */
+  /** The operation id, which names the route in clients generated from the OpenAPI document. */
   readonly operation: string;
-  /** The weakest role that may use the route. A route for `anyone` needs no token and has no rate limit. */
+  /**
+   * The weakest role that may use the route. A route for `anyone` needs no token and has no rate
+   * limit.
+   */
   readonly role: Role;
   readonly summary: string;
   readonly errors?: readonly RouteErrorCode[];
-  /** Whether `If-Match` and `If-None-Match` work. If it is a GET, they are compared with the `etag` of its answer. */
+  /**
+   * Whether the route supports `If-Match` and `If-None-Match`. For a GET, these headers are
+   * compared with the `etag` of the response.
+   */
   readonly isConditional?: boolean;
-  /** The query parameters. Each is a text, or absent. */
+  /**
+   * The schemas of the query parameters. Each schema receives a string, or `undefined` if the
+   * parameter is absent.
+   */
   readonly query?: QuerySchemas;
 }
 
 type QuerySchemas = Readonly<Record<string, z.ZodType>>;
 
-/** `"/v1/members/{name}"` makes `{ name: string }`. */
+/** Derives the parameters from a path: `"/v1/members/{name}"` gives `{ name: string }`. */
 type ParamsOf<P extends string> = P extends `${string}{${infer Name}}${infer Rest}`
   ? Readonly<Record<Name, string>> & ParamsOf<Rest>
   : Readonly<Record<never, string>>;
@@ -77,7 +88,7 @@ interface Call<P extends string, Body, Q extends QuerySchemas = Record<never, ne
   readonly body: Body;
   readonly query: { readonly [K in keyof Q]: z.output<Q[K]> };
   readonly request: ApiRequest;
-  /** Further headers of an answer in JSON, which the handler may set. */
+  /** Additional headers for a JSON response, which the handler may set. */
   readonly answerHeaders: Record<string, string>;
 }
 
@@ -111,7 +122,7 @@ export function readingRoute<
   return bodilessRoute(route);
 }
 
-/** A route that does something, and takes no body. */
+/** A route that performs an action and takes no body. */
 export function actionRoute<
   P extends string,
   A extends z.ZodType,
@@ -188,11 +199,11 @@ export function bytesRoute<
   };
 }
 
-/** A route that answers with a text of a type of its own. */
+/** A route that responds with text of a custom content type. */
 export function textRoute<P extends string, Q extends QuerySchemas = Record<never, never>>(
   route: RouteHead<P> & {
     readonly type: string;
-    /** Beside `content-type`. */
+    /** The response headers other than `content-type`. */
     readonly headers?: Answer["headers"];
     readonly query?: Q;
     handle(call: Call<P, undefined, Q>): string | Promise<LongText>;
@@ -228,7 +239,8 @@ export function eventsRoute<P extends string, Q extends QuerySchemas = Record<ne
     params: paramsOf(head.path),
     answer: { kind: "events", schema: events },
     serve: (request, params) => {
-      // The route of GET answers HEAD, and no client would ever end its stream.
+      // A GET route also serves HEAD, which must not open a stream because no client would ever end
+      // it.
       if (request.method === "HEAD") return { status: 200, headers, body: "" };
       const body = handle(callOf(head, request, params, undefined));
       return { status: 200, headers, body };
@@ -251,7 +263,8 @@ function answerOf<C extends Pick<Call<string, unknown>, "request" | "answerHeade
   const result = handle(call);
   if (!(result instanceof Promise)) return finish(result);
   return result.then(async (value) => {
-    // Many requests may have waited for the same thing.
+    // Many requests may have waited for the same event, so they may need more than one event-loop
+    // iteration.
     if (isTurnOver()) await nextTurn();
     return finish(value);
   });
@@ -287,7 +300,7 @@ function readQuery(url: string, schemas: QuerySchemas): Record<string, unknown> 
     const result = schema.safeParse(text);
     if (result.success) return [name, result.data] as const;
     const issueText = result.error.issues[0]?.message ?? "a value as documented";
-    // zod's own messages have the word already.
+    // zod's own messages already contain "expected", so that prefix is removed.
     const rule = issueText.replace(/^[A-Z][^:]*: expected /u, "");
     throw new ApiError("ERR_QUERY", `${name}: expected ${rule}`);
   });

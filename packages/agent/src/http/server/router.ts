@@ -18,7 +18,7 @@ interface Pattern {
 const NO_PARAMS: Match["params"] = {};
 
 export class Router {
-  /** Routes without parameters, by `GET /v1/members`. */
+  /** The routes without parameters, keyed by method and path, such as `GET /v1/members`. */
   readonly #plain = new Map<string, Match>();
   readonly #patterns: Pattern[] = [];
 
@@ -30,7 +30,10 @@ export class Router {
     }
   }
 
-  /** `undefined` if no route matches, or a parameter cannot be decoded. HEAD uses the route of GET. */
+  /**
+   * Returns `undefined` if no route matches, or if a parameter cannot be decoded. A HEAD request
+   * uses the GET route.
+   */
   find(method: string, path: string): Match | undefined {
     const asked = method === "HEAD" ? "GET" : method;
     const plain = this.#plain.get(`${asked} ${path}`);

@@ -1,5 +1,5 @@
 /**
- * The API on a socket.
+ * Serves the API on a TCP socket.
  * @module
  */
 import { createServer } from "node:http";
@@ -17,41 +17,45 @@ import { hasBody } from "./parameters.ts";
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
 interface RequestHandler {
-  /** Never rejects. */
+  /** Handles a request. The returned promise never rejects. */
   handle(request: ApiRequest): Promise<Answer> | Answer;
 }
 
 export interface HttpServer {
-  /** `host:port` as bound. */
+  /** The bound address, as `host:port`. */
   readonly address: string;
-  /** Gives running answers this time to finish, then closes their connections. */
+  /** Gives responses in flight `graceMs` to finish, and then closes their connections. */
   close(graceMs: number): Promise<void>;
 }
 
 /**
- * Concurrent connections to the API, which is half of the usual limit of 1,024 open files. Up to
- * this many additional connections are refused with `ERR_TOO_MANY_CONNECTIONS`, and any further
- * connections are closed.
+ * The maximum number of concurrent connections to the API, which is half of the usual limit of
+ * 1,024 open files. Up to this many additional connections are refused with
+ * `ERR_TOO_MANY_CONNECTIONS`, and any further connections are closed.
  */
 export const MAX_CONNECTIONS = 512;
 /**
- * Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`. The
- * limit is half of Node's default.
+ * The maximum combined size of a request's URL and headers, in bytes. A larger request is refused
+ * with `ERR_HEAD_TOO_LARGE`. The limit is half of Node's default.
  */
 export const MAX_HEAD_BYTES = 8 * 1024;
 /**
- * A head that is not complete after this time is refused. Below Node's 60 s, so that stalled
- * clients free their connections.
+ * A request whose headers are incomplete after this time is refused. The value is below Node's 60
+ * s, so that stalled clients free their connections sooner.
  */
 const HEAD_TIMEOUT_MS = 10_000;
-/** The same for a whole request. It does not limit answers, such as streams. */
+/** The timeout for receiving a whole request. It does not limit responses, such as streams. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /**
- * How often Node checks these two limits while a client is connected. A tenth of the shorter one.
+ * How often Node checks these two timeouts while a client is connected. The interval is a tenth of
+ * the shorter timeout.
  */
 const CHECK_MS = 1000;
-/** The same without a client: Node's default. Each check wakes the process. */
+/**
+ * The check interval while no client is connected. It is Node's longer default, because each check
+ * wakes the process.
+ */
 const IDLE_CHECK_MS = 30_000;
 
 /** @throws CommandError if the address cannot be bound */
@@ -61,7 +65,7 @@ export async function serveHttp(api: RequestHandler, at: HostPort): Promise<Http
     headersTimeout: HEAD_TIMEOUT_MS,
     requestTimeout: REQUEST_TIMEOUT_MS,
     connectionsCheckingInterval: IDLE_CHECK_MS,
-    // Node's refusal has no sentence.
+    // The agent checks the Host header itself, because Node's refusal has no error message.
     requireHostHeader: false,
   });
   server.maxConnections = 2 * MAX_CONNECTIONS;
@@ -69,7 +73,7 @@ export async function serveHttp(api: RequestHandler, at: HostPort): Promise<Http
   const serve = (incoming: IncomingMessage, outgoing: ServerResponse, fault?: string): void => {
     connectionOf(incoming).track(incoming, outgoing);
     const handler = fault === undefined ? api : refusing(fault);
-    // A pipelined request gets the socket when the answers before it have ended.
+    // A pipelined request gets the socket only after the preceding responses have ended.
     if (outgoing.socket !== null) void respond(handler, incoming, outgoing);
     else outgoing.once("socket", () => queueMicrotask(() => respond(handler, incoming, outgoing)));
   };
@@ -95,7 +99,9 @@ export async function serveHttp(api: RequestHandler, at: HostPort): Promise<Http
   };
 }
 
-/** Never rejects. */
+/**
+ * Passes a request of `node:http` to the API and writes the response. The promise never rejects.
+ */
 export async function respond(
   api: RequestHandler,
   incoming: IncomingMessage,
@@ -107,7 +113,7 @@ export async function respond(
   const answer = result instanceof Promise ? await result : result;
   if (isTurnOver()) await nextTurn();
   const { status, headers, body } = answer;
-  // The rest of a refused body is not read: its length is unknown.
+  // Close the connection instead of reading the rest of a refused body, whose length is unknown.
   if (hasBody(request) && !incoming.complete) outgoing.shouldKeepAlive = false;
   if (typeof body !== "string") return stream(answer, body, incoming, outgoing);
   const length = status === 304 ? {} : { "content-length": Buffer.byteLength(body) };
@@ -115,7 +121,10 @@ export async function respond(
   outgoing.end(body);
 }
 
-/** Node's server takes any duplex stream in the place of a socket. */
+/**
+ * Wraps each socket in a `Connection`. Node's server accepts any duplex stream in place of a
+ * socket.
+ */
 function wrapConnections(server: Server): void {
   const listeners = server.listeners("connection");
   const checkEvery = checkTimerOf(server);
@@ -134,7 +143,10 @@ function wrapConnections(server: Server): void {
   });
 }
 
-/** Node's own listener for `listening` sets the timer of the checks, and replaces the one before. */
+/**
+ * Returns a function that changes the check interval. It calls Node's own `listening` listener
+ * again, which replaces the previous check timer.
+ */
 function checkTimerOf(server: Server): (ms: number) => void {
   const listeners = server.listeners("listening");
   return (ms) => {
@@ -177,11 +189,12 @@ function requestOf(incoming: IncomingMessage): ApiRequest {
       const value = incoming.headers[name];
       return Array.isArray(value) ? value[0] : value;
     },
-    // A client that sends too much should be able to read why, so the socket stays open until the
-    // answer is sent.
+    // The socket stays open until the response is sent, so that a client whose body is too large
+    // can read the error.
     body: (maxBytes) =>
       readBody(incoming.iterator({ destroyOnReturn: false }), maxBytes).catch((error: unknown) => {
-        // A client that goes in the middle of its body is no mistake of the agent.
+        // A client that disconnects in the middle of its body is not an internal error of the
+        // agent.
         throw error instanceof ApiError
           ? error
           : new ApiError("ERR_BODY", "body: the request was truncated");
@@ -215,7 +228,8 @@ async function stream(
     }
     outgoing.end();
   } catch {
-    // The status is sent. Without its last chunk, no client takes the answer for whole.
+    // The status has already been sent. Aborting omits the final chunk, so that no client mistakes
+    // the response for complete.
     outgoing.destroy();
   }
 }

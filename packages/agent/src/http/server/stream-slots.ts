@@ -1,5 +1,5 @@
 /**
- * How many streams of events may be open at a time.
+ * Limits the number of event streams that are open at the same time.
  * @module
  */
 import { ApiError } from "./errors.ts";

@@ -1,11 +1,14 @@
 /**
- * A route that answers with a stream, and takes a body too.
+ * Adds a request body to a route that responds with a stream.
  * @module
  */
 import type { Route } from "./route.ts";
 import { isTurnOver, nextTurn } from "../../turns.ts";
 
-/** `routeFor` makes the route for one body; `bytes` describes the body. */
+/**
+ * `routeFor` creates the route for a given body, and `body.bytes` describes that body in the
+ * OpenAPI document.
+ */
 export function withBody(
   body: { readonly bytes: string; readonly maxBytes: number },
   routeFor: (body: Uint8Array) => Route,

@@ -1,5 +1,6 @@
 /**
- * The clients that want to run jobs. A node takes part in a job once, so the clients of one agent queue for it.
+ * The API clients that want to run jobs. A node can be a candidate for a job only once, so the
+ * clients of one agent wait in a queue for each job.
  * @module
  */
 import type { HearsayNode } from "hearsay";
@@ -22,7 +23,10 @@ export class ClientJobs {
     this.#leases = leases;
   }
 
-  /** The client takes part until its feed ends. @throws ApiError `ERR_IN_USE` */
+  /**
+   * Makes the client a candidate for the job until its feed ends.
+   * @throws ApiError `ERR_IN_USE`
+   */
   join(name: string, ring: string, client: LeaseClient): void {
     const known = this.#queues.get(name);
     const queue = known ?? { ring, clients: new Set() };
@@ -50,9 +54,13 @@ export class ClientJobs {
     this.#queues.delete(name);
   }
 
-  /** Until the client goes, or gives the job back. After a lost lease, the node asks for the job again by itself. */
+  /**
+   * Runs the job for one client, until the client disconnects or gives up the job. After losing the
+   * lease, the node automatically competes for the job again.
+   */
   async #runFor(name: string, ring: string, client: LeaseClient): Promise<void> {
-    // The request may have founded the ring in this turn.
+    // The request may have bootstrapped the ring in this event-loop iteration, so yield if the
+    // iteration has used up its time.
     if (isTurnOver()) await nextTurn();
     if (client.feed.isOver) return;
     let end = (): void => {};

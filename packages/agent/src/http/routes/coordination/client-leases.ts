@@ -1,11 +1,16 @@
 /**
- * The grants of jobs and locks that clients hold.
+ * The leases of jobs and locks that API clients hold.
  *
- *     granted ──▶ held ──the client goes, or the grant ends──▶ over ──the last promise has run out──▶ free
- *                   └──────────────── the client gives it back ──┴──────────────────────────────────────┘
+ *     granted ──▶ held ──the client disconnects, or the lease is lost──▶ ended
+ *                   │                                                      │
+ *                   │ the client releases       the client releases, or    │
+ *                   │                           the last guarantee expires │
+ *                   └──────────────────────▶ free ◀────────────────────────┘
  *
- * A frozen agent sends no event. So a client asks how long the grant lasts, and counts from before its question, by its own clock.
- * The answer is a promise: it is never longer than the lease of the node, and the agent keeps the grant for so long.
+ * A paused agent cannot report that a lease was lost. A client therefore asks how long its lease
+ * remains valid, and measures that time on its own clock from before it sent the request. The
+ * returned time is a guarantee: it never exceeds the node's own lease, and the agent keeps the job
+ * or lock for that long.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -15,25 +20,31 @@ import { ApiError } from "../../server/errors.ts";
 import type { Feed } from "../../server/feed.ts";
 
 /**
- * Longest time in ms that one renewal guarantees to the holder of a job or lock. A node that shuts
- * down waits for this time. It is below the 5 s of a lease with the preset `lan`.
+ * The maximum time in ms that one renewal guarantees to the holder of a job or lock. A node that
+ * shuts down waits for this time. It is below the 5 s of a lease with the preset `lan`.
  */
 const MAX_PROMISE_MS = 4000;
-/** The library assumes the same of clocks: none is more than a fifth faster than another. */
+/**
+ * The bound on clock drift. Like the library, the agent assumes that no clock runs more than 20%
+ * faster than another.
+ */
 const DRIFT = 1.2;
 
 /** A client that wants a job or a lock. */
 export interface LeaseClient {
   readonly feed: Feed<LeaseEventJson>;
   readonly ring: Pick<Ring, "leaseMs">;
-  /** It counts as gone when it has not renewed its grant for so long. */
+  /** The client counts as disconnected if it has not renewed its lease for this long. */
   readonly ttlMs: number | undefined;
 }
 
 export class ClientLeases {
   readonly #byId = new Map<string, ClientLease>();
 
-  /** Resolves when the client has surely stopped its work: with true if it gave the grant back while that lasted. */
+  /**
+   * Grants the lease to the client, and resolves once the client is certain to have stopped its
+   * work. The result is true if the client released the lease while it was still valid.
+   */
   async hold(client: LeaseClient, run: SingleRun): Promise<boolean> {
     const id = randomUUID();
     client.feed.push({ type: "granted", token: run.token, lease: id });
@@ -46,7 +57,10 @@ export class ClientLeases {
     }
   }
 
-  /** @returns the ms that are promised @throws ApiError `ERR_LEASE_OVER` */
+  /**
+   * @returns the time in ms for which the lease is guaranteed
+   * @throws ApiError `ERR_LEASE_OVER`
+   */
   renew(id: string): number {
     const validMs = this.#byId.get(id)?.renew() ?? 0;
     if (validMs > 0) return validMs;
@@ -56,7 +70,7 @@ export class ClientLeases {
     );
   }
 
-  /** @returns whether the agent still had it */
+  /** @returns whether the agent still held the lease */
   release(id: string): boolean {
     this.#byId.get(id)?.release();
     return this.#byId.delete(id);

@@ -1,5 +1,5 @@
 /**
- * The rings that clients of the API use, and their options in a query.
+ * The rings that API clients use, and the query parameters for ring options.
  * @module
  */
 import type { HearsayNode, Ring, RingOptions, RingPolicy } from "hearsay";
@@ -32,7 +32,10 @@ export const RING_QUERY = {
 
 export type RingQuery = { readonly [K in keyof typeof RING_QUERY]?: string | undefined };
 
-/** Without options, a ring that is open keeps its own. */
+/**
+ * Converts query parameters to ring options. If the query has no options, an open ring keeps its
+ * current options.
+ */
 export function ringOptionsOf(query: RingQuery): RingOptions {
   const pairs = query.tags?.split(",").map((pair) => pair.split(/=(.*)/su, 2));
   return {
@@ -42,13 +45,17 @@ export function ringOptionsOf(query: RingQuery): RingOptions {
   };
 }
 
-/** @param text as `RING_QUERY.policy` accepts it */
+/** @param text a string that `RING_QUERY.policy` accepts */
 export function policyOf(text: string): RingPolicy {
   const [word, count] = text.split(":");
   return count === undefined ? (word as RingPolicy) : { quorum: Number(count) };
 }
 
-/** The library's own requests and rings change maps and jobs. @throws ApiError `ERR_QUERY` */
+/**
+ * Rejects reserved names, because the library's internal requests and rings can modify maps and
+ * jobs.
+ * @throws ApiError `ERR_QUERY`
+ */
 export function checkPublicName(name: string): void {
   if (!isReservedName(name)) return;
   const got = JSON.stringify(name);
@@ -57,7 +64,7 @@ export function checkPublicName(name: string): void {
 
 export class HeldRings {
   readonly #node: RingNode;
-  /** How many clients hold each. */
+  /** The number of clients that hold each ring, by ring name. */
   readonly #clients = new Map<string, number>();
 
   constructor(node: RingNode) {
@@ -65,7 +72,7 @@ export class HeldRings {
   }
 
   /**
-   * Opens a ring until `release`, which is called once.
+   * Keeps a ring open until `release` is called. The caller must call `release` exactly once.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   hold(
@@ -86,7 +93,10 @@ export class HeldRings {
     return { ring, release };
   }
 
-  /** The same for a job or a lock. Only a policy makes "exactly one" true, so `all` is never the default. */
+  /**
+   * Like `hold`, but for a job or a lock. The policy never defaults to `all`, because that policy
+   * cannot guarantee a single holder during a partition.
+   */
   holdExclusive(name: string, query: RingQuery, isForLocks = false): ReturnType<HeldRings["hold"]> {
     const asked = ringOptionsOf(query);
     const open = this.#node.openRings.find(name)?.options.policy ?? "all";
@@ -99,7 +109,9 @@ export class HeldRings {
   }
 
   /**
-   * Opens a ring for `once`, until `close`: its members remember the keys. An open ring keeps its options, and a new one gets the database or `majority`.
+   * Opens a ring for `once`. The ring stays open until `close`, because its members must remember
+   * the claimed keys. A ring that is already open keeps its options; a new ring uses the database,
+   * or else `majority`.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   openForOnce(name: string, query: RingQuery): Ring {

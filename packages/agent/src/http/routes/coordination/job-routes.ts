@@ -1,11 +1,11 @@
 /**
- * Jobs and locks over HTTP. A client holds one while it stays connected.
+ * Jobs and locks over HTTP. A client holds a job or lock only while it stays connected.
  *
  *     GET    /v1/jobs             the jobs of this agent, and their runners
- *     POST   /v1/jobs/:name       waiting, granted, lost, granted, …
- *     POST   /v1/locks/:name      waiting, granted, lost
- *     POST   /v1/leases/:lease    how long the grant lasts at least
- *     DELETE /v1/leases/:lease    the work has ended
+ *     POST   /v1/jobs/:name       streams the events waiting, granted, lost, granted, …
+ *     POST   /v1/locks/:name      streams the events waiting, granted, lost
+ *     POST   /v1/leases/:lease    renews a lease, and returns how long it is guaranteed
+ *     DELETE /v1/leases/:lease    releases a lease after the work has stopped
  *     POST   /v1/rings/:ring/once/:key    whether this request is the first with its key
  *
  * @see docs/http-api.md
@@ -30,7 +30,7 @@ import type { StreamSlots } from "../../server/stream-slots.ts";
 
 export type JobNode = Pick<HearsayNode, "jobs" | "single" | "lock">;
 
-/** A parameter with a time of up to a day. */
+/** A query parameter for a duration in ms, of at most one day. */
 export function msParameter(description: string, least: 0 | 1 = 1) {
   const rule = `milliseconds, ${least} to 86400000`;
   return z
@@ -48,7 +48,10 @@ const HOLDING_QUERY = {
   ttlMs: msParameter("the grant expires if it is not renewed within this time (default: never)"),
 };
 
-/** How long `once` waits by default. As long as a request, which outlasts an election. */
+/**
+ * How long `once` waits by default. It equals the default request timeout, which is longer than a
+ * leader election.
+ */
 const ONCE_TIMEOUT_MS = 10_000;
 
 const ERRORS = ["ERR_OPTION", "ERR_QUERY", "ERR_QUEUE_FULL", "ERR_TOO_MANY_STREAMS"] as const;

@@ -1,11 +1,15 @@
 /**
- * The halted rings and jobs for a scrape of metrics, which must not wait for the network.
+ * Caches which rings and jobs have lost their quorum, because a metrics scrape must not wait for
+ * the network.
  * @module
  */
 import type { HearsayNode, ReportedHalt } from "hearsay";
 import { nextTurn } from "../../../turns.ts";
 
-/** Each call returns the halts that the previous call has requested. */
+/**
+ * Returns a function that starts a refresh in the background, and returns the result of the
+ * previous refresh.
+ */
 export function latestHalts(
   node: Partial<Pick<HearsayNode, "halts">>,
 ): () => readonly ReportedHalt[] {
@@ -13,7 +17,7 @@ export function latestHalts(
   let isAsking = false;
   const ask = async (): Promise<void> => {
     isAsking = true;
-    // A node that does not run has no halts.
+    // If the node is not running, the call fails and the list is empty.
     latest =
       (await nextTurn()
         .then(() => node.halts?.())

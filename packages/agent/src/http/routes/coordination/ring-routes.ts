@@ -1,10 +1,11 @@
 /**
  * Rings over HTTP: which member owns a key.
  *
- *     GET    /v1/rings                      the open rings, and why one has halted
- *     PUT    /v1/rings/:ring                opens one, until DELETE
- *     POST   /v1/rings/:ring/hold           opens one while the client is connected, and reports each move
- *     GET    /v1/rings/:ring/owners/:key    the owner, and those next in line
+ *     GET    /v1/rings                    the open rings, and why a ring has lost its quorum
+ *     PUT    /v1/rings/:ring              opens a ring until it is closed with DELETE
+ *     POST   /v1/rings/:ring/hold         keeps a ring open while the client is connected,
+ *                                         and sends an event whenever keys move
+ *     GET    /v1/rings/:ring/owners/:key  the owner, and the members that are next in line
  *
  * @see docs/http-api.md
  * @module

@@ -1,9 +1,10 @@
 /**
- * The keys of a map in their order, without a sorted copy of the map.
+ * Lists the keys of a map in sorted order, without making a sorted copy of the map.
  *
- *     all keys ──one pass──▶ the next batch after the last key, in a heap ──▶ in order ──▶ another pass
+ *     all keys ──one pass──▶ heap of the next batch after the last key ──▶ sort ──▶ next pass
  *
- * The position is a key, not an index. So a key that stays is listed exactly once, whatever else changes meanwhile.
+ * The cursor is a key, not an index. A key that exists throughout the listing is therefore listed
+ * exactly once, even if other keys change.
  * @module
  */
 import type { HearsayNode } from "hearsay";
@@ -11,18 +12,21 @@ import * as z from "zod";
 import { Listing } from "../../server/json-pieces.ts";
 
 /**
- * Keys of one page of a map or set. A larger `limit` is refused with `ERR_QUERY`. Each page costs a
- * pass over all keys with the prefix.
+ * The maximum number of keys in one page of a map or set. A larger `limit` is refused with
+ * `ERR_QUERY`. Each page costs a pass over all keys with the prefix.
  */
 const MAX_PAGE_KEYS = 10_000;
 /**
- * Keys that all concurrent listings together hold in memory, which is 1 MB of references. Listing a
- * larger map takes several passes.
+ * The maximum number of keys that all concurrent listings together hold in memory, which is 1 MB of
+ * references. Listing a larger map takes several passes.
  */
 const MAX_BATCH_KEYS = 131_072;
 /** `MAX_BATCH_KEYS` divided by `MAX_CONNECTIONS`. */
 const MIN_BATCH_KEYS = 256;
-/** Keys between two places to pause. Far below a slice of the event loop. */
+/**
+ * The number of keys processed between two chances to yield. That work takes far less than one time
+ * slice of the event loop.
+ */
 const STEP_KEYS = 128;
 
 const limitRule = `a whole number in 1..${MAX_PAGE_KEYS}`;
@@ -52,12 +56,15 @@ let listings = 0;
 
 export class KeyPage<T> {
   readonly items: Listing<T>;
-  /** The last key of the page, if more follow. It is known when the items are written. */
+  /**
+   * The last key of the page, if more keys follow. It is set only after the items have been
+   * written.
+   */
   next: string | undefined;
 
   /**
-   * @param keys begins a pass over the keys with a prefix
-   * @param itemOf returns nothing for a key that is gone by now
+   * @param keys starts a pass over the keys with a prefix
+   * @param itemOf returns `undefined` for a key that has been deleted in the meantime
    */
   constructor(
     node: Pick<HearsayNode, "local">,
@@ -79,12 +86,12 @@ export class KeyPage<T> {
     try {
       for (let isFull = true; isFull;) {
         const share = Math.max(MIN_BATCH_KEYS, Math.floor(MAX_BATCH_KEYS / listings));
-        // With the key that shows whether there is a next page.
+        // Fetch one extra key to find out whether there is a next page.
         const size = Math.min(share, left + 1);
         const batch = yield* firstKeys(keys(prefix), last, size);
         isFull = batch.length === size;
         for (const key of batch) {
-          // A pass meets a key twice that is deleted and set again.
+          // A pass can see a key twice if the key is deleted and set again.
           if (key === last) continue;
           if (left === 0) {
             this.next = last;
@@ -96,7 +103,8 @@ export class KeyPage<T> {
           yield item;
         }
       }
-      // It throws if the node has ended meanwhile: its maps look empty then, and the listing would pass for whole.
+      // This getter throws if the node has stopped in the meantime. A stopped node's maps look
+      // empty, so a truncated listing would otherwise appear complete.
       void node.local;
     } finally {
       listings--;
@@ -104,13 +112,16 @@ export class KeyPage<T> {
   }
 }
 
-/** Returns the first `size` keys after a key, sorted. It yields where it can pause. */
+/**
+ * Returns the first `size` keys after `after`, sorted. The generator yields wherever the caller may
+ * pause.
+ */
 function* firstKeys(
   keys: Iterable<string>,
   after: string | undefined,
   size: number,
 ): Generator<undefined, string[]> {
-  // The greatest key is on top, to be replaced by a smaller one.
+  // This is a max-heap, so that a smaller key can replace the greatest key.
   const heap: string[] = [];
   let steps = 0;
   for (const key of keys) {
@@ -136,7 +147,7 @@ function raise(heap: string[], key: string): void {
   heap[at] = key;
 }
 
-/** Puts the key in the place of the top of a heap of this size. */
+/** Replaces the top of a heap of `size` elements with `key`, and restores the heap order. */
 function sink(heap: string[], key: string, size: number): void {
   let at = 0;
   for (let child = 1; child < size; child = 2 * at + 1) {

@@ -6,14 +6,18 @@ import type { HearsayNode, ReplicatedMap } from "hearsay";
 
 export type ReplicaNode = Pick<HearsayNode, "events" | "member" | "members">;
 
-/** Whether only a suspected member could still send a first copy. The map would wait until that member is declared dead. */
+/**
+ * Whether only a suspected member could still send the map's initial state. The map would then wait
+ * until that member is declared dead.
+ */
 export function awaitsSuspect(node: ReplicaNode, map: ReplicatedMap): boolean {
   return !isReplicated(node, map) && node.members().some(({ state }) => state === "suspect");
 }
 
 /**
- * Runs work that needs another replica, and returns `undefined` as soon as none is alive. A suspected replica does not count, because
- * a large cluster declares it dead only after a write has timed out.
+ * Runs work that needs another replica, and returns `undefined` as soon as no other replica is
+ * alive. A suspected replica does not count as alive, because in a large cluster a write would time
+ * out before that replica is declared dead.
  */
 export async function whileReplicated<T>(
   node: ReplicaNode,

@@ -1,8 +1,9 @@
 /**
  * Backups of last-writer-wins maps over HTTP.
  *
- *     GET  /v1/maps/:map/export    the whole map, at the speed of the reader; ?allowMissingReplicas=true
- *     POST /v1/maps/:map/import    a batch of lines; ?dryRun=true only validates them
+ *     GET  /v1/maps/:map/export    streams the whole map, at the speed of the reader;
+ *                                  ?allowMissingReplicas=true skips replicas that do not answer
+ *     POST /v1/maps/:map/import    imports a batch of lines; ?dryRun=true only validates them
  *
  * @module
  */
@@ -41,9 +42,12 @@ const KIND = "last-writer-wins";
 
 const GAP_ERRORS = ["ERR_DATABASE", "ERR_SEPARATED"] as const;
 
-/** Writes that begin in one step. The next step waits for their commits or copies. */
+/**
+ * The number of writes started in one step. The next step waits until these writes are committed or
+ * replicated.
+ */
 const STEP_WRITES = 100;
-/** The longest time to live of a map's value. */
+/** The maximum time to live of a map's value, in days. */
 const EXPIRY_DAYS = 365;
 
 export function mapBackupRoutes(node: BackupNode): readonly Route[] {
@@ -93,12 +97,14 @@ function* exportedLines(
     const stored = map.getStored(key);
     return stored && backupLine({ key, ...stored });
   };
-  // Without a database, the agent holds even a durable map in memory, and cannot tell.
+  // Without a database, the agent holds even a durable map in memory, so it cannot tell whether the
+  // map is durable.
   yield backupHeader(
     map.name,
     node.hasDatabase ? map.view().isDurable === true : undefined,
     missing,
-    // An agent with the wrong cluster name may never meet the application, and reads other rows.
+    // An empty export records the cluster name, because an agent with the wrong name may never meet
+    // the application's nodes, and reads different database rows.
     map.size === 0 ? (clusterIn(node.local.meta) ?? null) : undefined,
   );
   let keys = 0;
@@ -106,7 +112,8 @@ function* exportedLines(
     if (line !== undefined) keys++;
     yield line ?? "";
   }
-  // It throws if the map has closed meanwhile, and so has listed no further keys.
+  // This call throws if the map was closed during the export, in which case the listing is
+  // incomplete.
   map.getStored("");
   yield backupEnd(keys);
 }
@@ -134,7 +141,8 @@ function importRoute(node: BackupNode): Route {
     handle: async ({ params: { map: name }, body, query: { copies: asked, dryRun } }) => {
       const { entries, durability, warnings } = await readBody(body);
       const map = await targetMap(node, name, durability, warnings);
-      // The first copy must arrive first, so that the writes are newer than its deletions.
+      // Wait for the map's initial state, so that the imported writes are newer than any deletions
+      // in that state.
       const dead = await map.checks.writable(() => awaitsSuspect(node, map));
       const { isDurable = false, holders } = map.view();
       const ttlOf = ({ expiresAt }: BackupEntry): number | undefined =>
@@ -190,8 +198,9 @@ function isExpired(ttlMs: number | undefined): boolean {
 }
 
 /**
- * Opens a new map in memory only if the database cannot be its place, or for a backup of version 1, as 0.5 did.
- * @param durability what the backup's header says
+ * Returns the map to import into. A new in-memory map is opened only if the data cannot belong in
+ * the database, or if the backup has version 1, as in hearsay 0.5.
+ * @param durability the durability stated in the backup's header
  * @throws ApiError `ERR_NOT_FOUND`
  */
 async function targetMap(

@@ -1,6 +1,6 @@
 /**
- * The changes of a map as frames of an event stream. The stream does not open the map: it begins
- * with the present entries, and if there is no map, waits until a member writes to it.
+ * The changes of a map as frames of an event stream. The stream begins with the current entries. It
+ * does not open the map: if the map does not exist, the stream waits until a member writes to it.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -15,9 +15,14 @@ import type { OpenedNode } from "./opened-maps.ts";
 import { deadlineIn } from "../../../timeouts.ts";
 import { isTurnOver, nextTurn } from "../../../turns.ts";
 
-/** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
+/**
+ * The number of changes buffered for a slow reader of one stream. The value matches `EVENT_RING`.
+ */
 const CHANGE_BUFFER = 1024;
-/** Interval of polling for a map that is not open yet. Quick for people, and little load. */
+/**
+ * The polling interval for a map that is not open yet. It feels immediate to a person, and causes
+ * little load.
+ */
 const POLL_MS = 250;
 
 type Item = MapChange<unknown> | { type: "missed"; count: number };
@@ -27,9 +32,9 @@ export class MapChanges implements AsyncIterator<LongText, void> {
   readonly #name: string;
   readonly #prefix: string;
   readonly #find: () => ReplicatedMap | undefined;
-  /** The entries of the first frame, until it is made. */
+  /** The entries for the first frame, held until that frame is created. */
   #first: Listing<EntryJson> | undefined;
-  /** The entries of a map that was opened later. They go out as changes. */
+  /** The entries of a map that was opened after the stream began. They are sent as changes. */
   #found: Iterator<EntryJson | undefined> | undefined;
   #changes: AsyncIterator<Item, void> | undefined;
   #hasEnded = false;
@@ -37,7 +42,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
 
   /**
    * @param find returns the map if it is open
-   * @throws what `find` throws, now; later that ends the stream
+   * @throws the error of the first call to `find`; an error in a later call ends the stream
    */
   constructor(
     node: OpenedNode,
@@ -64,7 +69,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
     }
     const change = (await this.#nextFound()) ?? (await this.#nextChange());
     if (change === undefined) return { done: true, value: undefined };
-    // One change wakes all streams of its map.
+    // One change wakes all streams of its map, so they may need more than one event-loop iteration.
     if (isTurnOver()) await nextTurn();
     return { done: false, value: frame(change) };
   }
@@ -104,12 +109,15 @@ export class MapChanges implements AsyncIterator<LongText, void> {
     try {
       this.#found = this.#attach()?.items[Symbol.iterator]();
     } catch {
-      // The name is open now, and is no map that can be watched.
+      // The name has been opened in the meantime, but not as a map that can be watched.
       this.#hasEnded = true;
     }
   }
 
-  /** Follows the map from now on, and returns its entries. An entry that changes while they are sent also comes as a change. */
+  /**
+   * Subscribes to the map's changes, and returns its current entries. An entry that changes while
+   * the entries are being sent is also reported as a change.
+   */
   #attach(): Listing<EntryJson> | undefined {
     const map = this.#find();
     if (map === undefined) return undefined;

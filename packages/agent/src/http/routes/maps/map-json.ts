@@ -1,5 +1,5 @@
 /**
- * Maps as the HTTP API answers them.
+ * The JSON representation of maps in the HTTP API.
  * @module
  */
 import type { ReplicatedMap } from "hearsay";
@@ -10,7 +10,9 @@ import { KeyPage } from "./key-pages.ts";
 import type { PageQuery } from "./key-pages.ts";
 import type { OpenedNode } from "./opened-maps.ts";
 
-/** The part of an answer that comes from the result of a write. Only `copies=all` has a result. */
+/**
+ * Converts the result of a write to response fields. Only a write with `copies=all` has a result.
+ */
 export async function outcomeOf(
   write: Promise<WriteResult | void>,
 ): Promise<{ unconfirmed?: string[] }> {
@@ -32,7 +34,7 @@ export function entriesOf(
   return new KeyPage(node, (prefix) => map.keys({ prefix }), which, entryOf);
 }
 
-/** All values of a key, if there are several. */
+/** Returns the field `values` if a key has several concurrent values. */
 export function severalOf(all: readonly unknown[]): { values?: unknown[] } {
   return all.length > 1 ? { values: [...all] } : {};
 }

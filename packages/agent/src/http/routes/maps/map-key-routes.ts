@@ -1,14 +1,16 @@
 /**
- * One key of a map over HTTP.
+ * A single key of a map over HTTP.
  *
- *     GET    /v1/maps/:map/keys/:key      its value and ETag; ?latest=true asks the map's owner
- *     PUT    /v1/maps/:map/keys/:key      the body is the value; ?copies=1 waits until another node has it, ?copies=all for all; ?ttlMs= for a while
- *     DELETE /v1/maps/:map/keys/:key      ?copies= as above
- *     POST   /v1/maps/:map/keys/:key/add  {"amount": 5} more
- *     POST   /v1/maps/:map/keys/:key/take its value, which is deleted in the same update
+ *     GET    /v1/maps/:map/keys/:key       the value and its ETag; ?latest=true asks the owner
+ *     PUT    /v1/maps/:map/keys/:key       sets the key to the body; ?ttlMs= makes it expire;
+ *                                          ?copies=1 waits for one other replica, all for all
+ *     DELETE /v1/maps/:map/keys/:key       deletes the key; ?copies= works as for PUT
+ *     POST   /v1/maps/:map/keys/:key/add   adds {"amount": 5} to the value
+ *     POST   /v1/maps/:map/keys/:key/take  returns the value and deletes it in the same update
  *
- * A write with If-Match or If-None-Match is an update: the map's owner takes it only if the value is still the one that was compared.
- * Updates and `latest` take ?policy=, so that only one side of a cut network answers them.
+ * A write with If-Match or If-None-Match is an atomic update: the map's owner accepts it only if
+ * the value has not changed since the comparison. Updates and `latest` accept ?policy=, so that
+ * only one side of a partition serves them.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -36,16 +38,16 @@ import type { Route } from "../../server/route.ts";
 import { isTurnOver, laterTurn, nextTurn } from "../../../turns.ts";
 
 /**
- * Bytes of one value of a map, in JSON. A write of this size takes half of the time budget of an
- * event-loop iteration (docs/internals/agent.md).
+ * The maximum size of one map value, in bytes of JSON. A write of this size takes half of the time
+ * budget of an event-loop iteration (docs/internals/agent.md).
  */
 const MAX_VALUE_BYTES = 65_536;
 
 /**
- * Bytes of the old and of the new value in a conditional write, and of a value that is read with
- * `latest`. Larger values are refused with `ERR_VALUE_TOO_LARGE`, because sending them to the map's
- * owner would delay probes. This size takes most of the 20 ms that an event-loop iteration may last
- * (docs/internals/agent.md).
+ * The maximum size in bytes of the old and the new value in a conditional write, and of a value
+ * that is read with `latest`. Larger values are refused with `ERR_VALUE_TOO_LARGE`, because sending
+ * them to the map's owner would delay probes. This size takes most of the 20 ms that an event-loop
+ * iteration may last (docs/internals/agent.md).
  */
 const MAX_COMPARED_BYTES = 8 * 1024;
 
@@ -95,7 +97,8 @@ function readingKeyRoute(node: MapNode): Route {
     isConditional: true,
     handle: async ({ params: { map, key }, query, answerHeaders, request }) => {
       const { conflict, latest, policy } = query;
-      // Both fix the map's policy at this agent.
+      // `policy` and `latest` need write permission, because both pin the map's policy on this
+      // agent.
       if (policy !== undefined) checkMayWrite(request.role, "policy");
       if (latest === "true") checkMayWrite(request.role, "latest");
       checkPolicy(policy, latest === "true", "latest=true");
@@ -213,7 +216,10 @@ function takingRoute(node: MapNode): Route {
   });
 }
 
-/** Compare-and-swap; `undefined` deletes. @throws ApiError `ERR_PRECONDITION` */
+/**
+ * Performs a compare-and-swap. A value of `undefined` deletes the key.
+ * @throws ApiError `ERR_PRECONDITION`
+ */
 async function swap(
   map: ReplicatedMap,
   key: string,
@@ -227,7 +233,8 @@ async function swap(
   }
   checkComparable(key, value);
   checkComparable(key, map.get(key));
-  // Values are converted several times on their way to the owner and back: not all in one turn.
+  // Values are serialized several times on their way to the owner and back, so this work is spread
+  // over several event-loop iterations.
   const change = async (present: unknown): Promise<unknown> => {
     if (isTurnOver()) await nextTurn();
     requireConditions(request, present === undefined ? undefined : entityTagOf(present));
@@ -240,7 +247,11 @@ async function swap(
   });
 }
 
-/** A policy guards only requests to the map's owner. @throws ApiError `ERR_QUERY` */
+/**
+ * Rejects a policy on a request that does not go to the map's owner, because it would have no
+ * effect.
+ * @throws ApiError `ERR_QUERY`
+ */
 function checkPolicy(policy: string | undefined, asksOwner: boolean, needed: string): void {
   if (policy === undefined || asksOwner) return;
   const why = "otherwise the request does not go to the map's owner, so the policy has no effect";
@@ -257,7 +268,10 @@ function checkComparable(key: string, value: unknown): void {
   throw new ApiError("ERR_VALUE_TOO_LARGE", message);
 }
 
-/** The owner refuses because of the value, or because the map is full. That is a 409, not a server error. */
+/**
+ * The owner refuses an update if the value is unsuitable or the map is full. Such a refusal is
+ * reported as a 409, not as a server error.
+ */
 function refusedByOwner(error: unknown): never {
   const isRefusal = error instanceof HearsayError && error.code === "ERR_HANDLER";
   throw isRefusal ? new ApiError("ERR_NOT_UPDATED", error.message) : error;

@@ -5,7 +5,7 @@
 import * as z from "zod";
 import { RING_QUERY } from "../coordination/held-rings.ts";
 
-/** How a new map resolves concurrent writes. An open map must have this kind. */
+/** How a new map resolves concurrent writes. If the map is already open, its kind must match. */
 export const kindQuery = { conflict: z.enum(["last-writer-wins", "observed-remove"]).optional() };
 
 /** How many other nodes must have the write before the answer is sent. */
@@ -15,10 +15,10 @@ export const copiesQuery = {
     .default(0),
 };
 
-/** Time after which the value is deleted. */
+/** The time after which the value is deleted. */
 export const ttlQuery = { ttlMs: z.coerce.number("a number of milliseconds").optional() };
 
-/** The map's own policy for updates. It stays at this agent until the agent ends. */
+/** The map's own partition policy for updates. The agent keeps the policy until it exits. */
 export const policyQuery = { policy: RING_QUERY.policy };
 
 export const OPEN_ERRORS = ["ERR_OPTION", "ERR_KIND", "ERR_QUEUE_FULL"] as const;

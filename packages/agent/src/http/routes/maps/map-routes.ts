@@ -1,13 +1,13 @@
 /**
  * Maps over HTTP: values in JSON, changes as server-sent events.
  *
- *     GET    /v1/maps                     those that are open, sets and counters too
- *     GET    /v1/maps/:map                keys with their values, sorted; ?prefix= for some, ?limit= and ?after= for a page
- *     PUT    /v1/maps/:map                opens it; with ?policy=, this agent votes on its updates
- *     GET    /v1/maps/:map/changes        what is there, then what changes, as server-sent events; ?prefix= for some
+ *     GET /v1/maps                the open maps, including sets and counters
+ *     GET /v1/maps/:map           the sorted entries; ?prefix= filters, ?limit= and ?after= page
+ *     PUT /v1/maps/:map           opens the map; with ?policy=, this agent votes on its updates
+ *     GET /v1/maps/:map/changes   the current entries, then each change; ?prefix= filters
  *
- * A write opens a map that is not open yet: with last-writer-wins, or with
- * ?conflict=observed-remove. Reading opens nothing.
+ * A write opens a map that is not open yet, as last-writer-wins unless the request has
+ * ?conflict=observed-remove. A read never opens a map.
  *
  * @module
  */

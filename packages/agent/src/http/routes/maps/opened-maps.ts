@@ -1,7 +1,9 @@
 /**
- * Reads maps, sets and counters without opening them: even an empty one stays open on every agent for a day.
+ * Reads maps, sets and counters without creating them, because even an empty map stays open on
+ * every agent for a day.
  *
- * An agent opens each map that a member or its own snapshots have, as soon as it learns of it.
+ * An agent opens a map as soon as it learns that another member or one of its own snapshots has
+ * that map.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -11,7 +13,7 @@ import { policyOf } from "../coordination/held-rings.ts";
 
 export type OpenedNode = Pick<HearsayNode, "maps" | "hasMap" | "local">;
 
-/** What maps need of a node. */
+/** The part of a node that the map routes use. */
 export type MapNode = Pick<HearsayNode, "map"> & OpenedNode;
 
 type Conflict = MapOptions<unknown>["conflict"];
@@ -24,8 +26,8 @@ export function isMapOpen(node: OpenedNode, name: string): boolean {
 }
 
 /**
- * Whether there is something to read under this name.
- * @throws HearsayError `ERR_OPTION` for a name that none of this kind can have
+ * Whether a map, set or counter with this name exists.
+ * @throws HearsayError `ERR_OPTION` if the name is invalid for this kind
  */
 export async function mapExists(
   node: OpenedNode,
@@ -49,7 +51,8 @@ export function mapOf(
 }
 
 /**
- * A map that has just been opened waits for its snapshot and for another member's copy, or for the database.
+ * Returns the map once it has loaded, or `undefined` if it does not exist. A newly opened map loads
+ * from its snapshot and another member's replica, or from the database.
  * @throws HearsayError `ERR_DATABASE`, `ERR_MESSAGE_TOO_LARGE`
  */
 export async function readyMap(

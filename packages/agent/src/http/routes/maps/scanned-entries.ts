@@ -7,10 +7,16 @@ import type { EntryJson } from "../../../answers/maps.ts";
 import { ApiError } from "../../server/errors.ts";
 import type { PageQuery } from "./key-pages.ts";
 
-/** Durable sessions in a listing without `limit`, which the agent collects in memory. More are refused with `ERR_QUERY`. */
+/**
+ * The maximum number of durable sessions in a listing without `limit`, because the agent collects
+ * them in memory. A larger listing is refused with `ERR_QUERY`.
+ */
 const MAX_SCANNED_ENTRIES = 100_000;
 
-/** One page, in the database's order of keys. @throws `ERR_DATABASE`, `ERR_QUERY` */
+/**
+ * Returns one page of entries, in the database's key order.
+ * @throws `ERR_DATABASE`, `ERR_QUERY`
+ */
 export async function scanEntries(
   map: ReplicatedMap,
   { prefix = "", after, limit }: PageQuery,

@@ -1,14 +1,15 @@
 /**
  * Counters and sets over HTTP.
  *
- *     GET    /v1/counters/:counter                 what it stands at
- *     POST   /v1/counters/:counter                 {"amount": 5} more; ?copies=1 waits until another node has it
- *     GET    /v1/sets/:set                         its elements, sorted; ?prefix=, ?limit= and ?after= as for a map
- *     PUT    /v1/sets/:set/elements/:element       adds one; ?copies= as above; ?ttlMs= for a while
- *     DELETE /v1/sets/:set/elements/:element       removes one
+ *     GET    /v1/counters/:counter             the counter's value
+ *     POST   /v1/counters/:counter             adds {"amount": 5}; ?copies=1 waits for a replica
+ *     GET    /v1/sets/:set                     the sorted elements; ?prefix=, ?limit=, ?after=
+ *     PUT    /v1/sets/:set/elements/:element   adds an element; ?copies= as above;
+ *                                              ?ttlMs= makes the element expire
+ *     DELETE /v1/sets/:set/elements/:element   removes an element
  *
- * A write opens a set that is not open yet. Reading opens nothing. A name that is open as another
- * kind is refused.
+ * A write opens a set that is not open yet; a read never does. A request is refused if the name is
+ * already open as another kind.
  * @module
  */
 import type { HearsayNode } from "hearsay";
@@ -21,7 +22,7 @@ import type { OpenedNode } from "./opened-maps.ts";
 import { actionRoute, readingRoute, writingRoute } from "../../server/route.ts";
 import type { Route } from "../../server/route.ts";
 
-/** What counters and sets need of a node. */
+/** The part of a node that the routes for counters and sets use. */
 export type SetNode = Pick<HearsayNode, "counter" | "set"> & OpenedNode;
 
 export function setRoutes(node: SetNode): readonly Route[] {
