@@ -107,11 +107,17 @@ export interface AntiEntropyOptions {
   readonly name?: string;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
-  /** Samples the peers for pushed changes and comparisons, among those that read this channel. */
+  /**
+   * Chooses the peers for pushed changes and for comparisons, among the peers that support this
+   * channel.
+   */
   readonly sampler: PeerSampler;
   /** Creates a store of a given kind, for a command or when a saved state is restored. */
   readonly make: StoreMaker;
-  /** Seconds since 1970 at boot: used as the wall clock until a command sets it. */
+  /**
+   * The boot time in seconds since 1970. It is used for the wall clock until a command sets that
+   * clock.
+   */
   readonly epoch: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<AntiEntropyConfig>;
@@ -121,22 +127,33 @@ export interface AntiEntropyOptions {
    * @default none
    */
   readonly capabilities?: readonly Channel[];
-  /** Lists the replicas of each store. @default each member may hold any store @internal */
+  /**
+   * The directory, which lists the replicas of each store.
+   * @default any member may have any store
+   * @internal
+   */
   readonly directory?: DirectoryView | undefined;
-  /** Set if `sampler` has only neighbours. Inputs then go to `handleNeighbours`. @internal */
+  /**
+   * The protocol that chooses the neighbours, if `sampler` contains only neighbours. Inputs then go
+   * to `handleNeighbours`.
+   * @internal
+   */
   readonly neighbours?: Neighbours | undefined;
   /** The maximum difference between wall clocks, in milliseconds. @default no limit @internal */
   readonly maxDriftMs?: number;
 }
 /**
- * Bytes of changes that wait for one peer, enough for 64 of the largest values. The peer gets
- * further changes through anti-entropy (`peerFull`), and further offers when there is room.
+ * Bytes of changes that wait for one peer, enough for 64 of the largest values. Beyond the limit,
+ * the peer gets further changes through anti-entropy (`peerFull`), and further offers when its
+ * session has capacity again.
  */
 const MAX_POSTED_BYTES = 4 << 20;
 
 const NO_MEMBERS: PeerSampler = { size: 0, sample: () => [] };
 
-/** The anti-entropy protocol of one node, as a pure state machine that hosts any number of stores. */
+/**
+ * The anti-entropy protocol of one node, as a pure state machine that hosts any number of stores.
+ */
 export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyCommand> {
   readonly name: string = "antiEntropy";
   readonly wire: TenantWire<AntiEntropyMessage>;
@@ -159,10 +176,13 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   /** Whether the application waits for `storesListed`. */
   private isListing = false;
   private roundAt: Instant = NEVER;
-  /** Stores that have work left from their round, the next one first. They share one step in each millisecond. */
+  /**
+   * The stores that have maintenance work left, in the order in which they are served. One step of
+   * one store runs per millisecond.
+   */
   private readonly tending = new LazySet<string>();
   private tendAt: Instant = NEVER;
-  /** The wall clock when the host's clock was 0. */
+  /** The wall-clock time at which the host's monotonic clock was 0. */
   private wallOrigin: number | undefined = undefined;
   /** @internal */
   readonly time: ClusterTime;
@@ -401,7 +421,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   // 2. Choose a partner (§1.3).
 
-  /** One round: summaries for listed replicas; or, without a directory, comparisons with a random member. */
+  /**
+   * Runs one round: sends a summary to a listed replica or, without a directory, starts comparisons
+   * with a random member.
+   */
   #round(context: InputContext): void {
     const { intervalMs, storesPerRound } = this.#config;
     this.roundAt = later(context.now, intervalMs);
@@ -462,7 +485,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.throttled.sendParts(parts, peer, isPosted, context.effects);
   }
 
-  /** Answers the comparisons in a message. `isPosted` says that it arrived in a session. */
+  /**
+   * Answers the comparisons in a message. `isPosted` is true if the message arrived in a session.
+   */
   #onTalk(message: Talk, peer: PeerId, isPosted: boolean, context: InputContext): void {
     if (isPosted) this.throttled.onPosted(message, peer, context);
     else {
@@ -476,9 +501,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   /**
-   * Merges one message of a comparison into its store, and returns the answers.
-   * `poster` is the sender, if the message came in a session. A message on a connection may have
-   * `count` answers. Returns `undefined` if the comparison ends.
+   * Merges one message of a comparison into its store, and returns the answers, or `undefined` if
+   * the comparison ends. `poster` is the sender, if the message arrived in a session. A message
+   * that arrived on a connection may get up to `count` answers.
    */
   #answersTo(
     { store, step, words: payload }: TalkPart,
@@ -504,7 +529,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return answers?.map((answer) => ({ store, step: step + 1, words: answer }));
   }
 
-  /** A hand-over cannot wait until the search of either store has begun. */
+  /**
+   * Returns whether a comparison may be answered. A comparison that belongs to a hand-over is
+   * always allowed, because a hand-over cannot wait until the initial sync of either store has
+   * begun.
+   */
   #mayCompare(store: string, poster: PeerId): boolean {
     if (!this.searches.isTooEarly(store)) return true;
     if (poster === NO_PEER) return false;
@@ -519,7 +548,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.hosted.open({ store, kind, options });
     if (isNew) this.#replicas.declare(store, true, context);
     this.searches.opened(store);
-    // A random phase, so that nodes that start together do not compare at the same time.
+    // Start the rounds at a random offset, so that nodes that start together do not compare at the
+    // same time.
     if (this.roundAt === NEVER) this.roundAt = later(now, 1 + rng.below(this.#config.intervalMs));
     notifyApplication(context, { type: "storeOpened", id, store });
     this.changes.opened(store, context);
@@ -536,7 +566,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     if (this.hosted.size === 0) this.roundAt = NEVER;
   }
 
-  /** A store has closed or begun to close, or its closing was cancelled. */
+  /**
+   * Updates the hand-overs of a store that has closed, has begun to close, or whose closing was
+   * cancelled.
+   */
   #reviewHandOvers(store: string, context: InputContext): void {
     this.handOvers.review(store, context);
     this.handOverAnswers.review(store, context);
@@ -562,7 +595,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         const isOrphaned = input.hasFailed === true && this.#replicas.of(store).length === 0;
         this.lost.setOrphaned(store, isOrphaned, now);
       } else if (this.#replicas.of(store)[0] === peer) {
-        // The directory may have learned of several replicas in one input, so their number says nothing.
+        // Notify for the first listed replica. Testing for exactly one replica would not work,
+        // because the directory may learn of several replicas in one input.
         notifyApplication(context, { type: "storeUnknown", store });
       }
     }
@@ -579,7 +613,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   // Services for the stores: context, maintenance and clocks.
 
-  /** The context for one call of a store or its comparison. */
+  /** Creates the context for one call to a store or its comparison. */
   #turn(
     store: string,
     context: InputContext,
@@ -599,8 +633,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       notify: (event) => effects.notify(event),
       drop: (reason) => effects.drop(reason),
       spread: (delta, wanted, isOneOfMany = false) => {
-        // If every member gets the change from this node, no member needs to relay it.
-        // Neighbours ignore the hops.
+        // If every member gets the change from this node, no member needs to relay it. Neighbours
+        // ignore the hop count.
         const { newsFanout, newsHops } = this.#config;
         const hops =
           this.#neighbours !== undefined || this.#sampler.size <= newsFanout ? 0 : newsHops;
@@ -650,7 +684,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.#directory?.names("store") ?? [];
   }
 
-  /** The names of the members that may hold any store: none in a machine with a directory. @internal */
+  /**
+   * The names of the members that may have any store. The list is empty in a machine with a
+   * directory.
+   * @internal
+   */
   get unlistedMembers(): string[] {
     const all = this.#unlisted.sample(this.#unlisted.size, NO_PEER, new Sfc32(0));
     return all.map((peer) => this.#peers.nameOf(peer));

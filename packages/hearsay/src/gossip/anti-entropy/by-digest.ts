@@ -1,16 +1,18 @@
 /**
- * Comparison by digest and delta: per-origin version vectors, contexts of CRDTs, and custom stores.
+ * Comparison by digest and delta, for per-origin version vectors, the causal contexts of CRDTs, and
+ * custom stores.
  *
- *     digest ──▶                 what the sender has seen
- *     ◀── delta, digest          what the sender lacks; a digest, if the sender has more
- *     delta ──▶                  in parts: after each but the last, the receiver sends a new digest
+ *     digest ──▶          what the initiator has seen
+ *     ◀── delta, digest   what the initiator lacks, and a digest if the initiator has more data
+ *     delta ──▶           what the responder lacks
  *
+ * A large delta is sent in parts. After each part except the last, the receiver sends a new digest.
  * If a digest does not fit in a packet, its checksum is sent first. Equal checksums end the
  * comparison.
  *
  *     message   [gives, wants, sum high, sum low, digest or nil, delta or nil, more]
  *
- * `gives` and `wants` are directions as the sender sees them.
+ * `gives` says whether the sender of the message sends deltas, and `wants` whether it accepts them.
  * @module
  */
 import { bool, bytes, record, uint32 } from "../../core/codec/index.ts";
@@ -40,7 +42,7 @@ const MESSAGE = record<DigestMessage>({
   more: bool(),
 });
 
-/** Bytes of a message without its contents. Its flags, checksum and headers, rounded up. */
+/** The size of a message without its contents: its flags, checksum and headers, rounded up. */
 const OVERHEAD_BYTES = 32;
 
 export class ByDigest implements Comparison {
@@ -68,13 +70,15 @@ export class ByDigest implements Comparison {
     const gained = heard.delta !== undefined && this.#store.merge(heard.delta, turn);
     const reply = this.#emptyMessage(heard.wants, heard.gives);
     if (heard.digest === undefined && heard.delta === undefined) {
-      // Only a checksum: if it differs from the own one, the answer contains the whole digest.
+      // The message has only a checksum. If it differs from this node's checksum, answer with the
+      // whole digest.
       const digest = this.#store.digest(turn);
       return sameFingerprint(heard, fingerprintOf(digest))
         ? undefined
         : writeField(MESSAGE, { ...reply, digest });
     }
-    // A node that gets nothing new stops asking, so false claims of "more" have no effect.
+    // Stop asking when a delta brings nothing new, so that a peer cannot prolong the comparison by
+    // falsely setting `more`.
     const asksOn = heard.more && gained;
     const isBehind = heard.digest !== undefined && this.#store.isBehind(heard.digest, turn);
     const digest = heard.gives && (asksOn || isBehind) ? this.#store.digest(turn) : undefined;

@@ -1,17 +1,17 @@
 /**
- * Changes that wait for all replicas, sent by acknowledged multicast: a change goes down the
+ * Sends the changes that wait for all replicas by acknowledged multicast. A change travels down the
  * multicast tree, and an acknowledgement with the number of copies comes back.
  *
- *     wait for the replica list ──▶ multicast ──── ack ────┬─ all replicas are counted ──────────────▶ done
- *                                                          └─ some are new or missing ─▶ multicast ─▶ done
+ *     wait for the ──▶ multicast ── ack ─┬─ all replicas are counted ──────────────▶ done
+ *     replica list                       └─ some are new or missing ─▶ multicast ──▶ done
  *
  * The acknowledgement names the unresponsive replicas. If the second acknowledgement still counts
- * too few, or has no room for all of those names, this node sends to each replica itself. A
- * replica that this node does not know by then is still joining, and gets the change in its first
- * comparison.
+ * too few replicas, or if an acknowledgement cannot hold all of those names, this node sends the
+ * change to each replica directly. A replica that this node does not know by then is still joining,
+ * and gets the change in its first comparison.
  *
  * A machine without a directory has no tree. It offers the change to every member, and waits for
- * those that answer.
+ * the members that answer.
  * @module
  */
 import { earlier, later, LazyMap, NO_PEER } from "../../core/kernel/index.ts";
@@ -62,12 +62,15 @@ export class ChangeMulticasts {
   readonly #sender: ChangeSender;
   readonly #searches: Searches;
   private readonly multicasts: AckedMulticasts<Payload, Reached, InputContext>;
-  /** By store: the tickets of changes whose multicast has not begun. */
+  /** The tickets of the changes whose multicast has not begun, by store. */
   private readonly queues = new LazyMap<string, Set<number>>();
   private readonly own = new LazyMap<number, OwnMulticast>();
-  /** By the same ids, the oldest first. */
+  /** The changes that wait for unlisted members, by the same ids as `own`, oldest first. */
   private readonly waits = new LazyMap<number, UnlistedWait>();
-  /** By store: unlisted members that were silent. They are not awaited until they show that they hold it. */
+  /**
+   * The unlisted members that did not answer, by store. Later changes do not wait for such a member
+   * until it shows that it has the store.
+   */
   private readonly silent = new LazyMap<string, Set<PeerId>>();
   private bytes = 0;
   private count = 0;
@@ -169,7 +172,10 @@ export class ChangeMulticasts {
     this.resume(context);
   }
 
-  /** An unlisted member has answered an offer; or, without a ticket, has shown that it holds the store. */
+  /**
+   * Handles an unlisted member's answer to an offer. Without a ticket, it records only that the
+   * member has the store.
+   */
   onUnlisted(store: string, peer: PeerId, ticket: number | undefined, context: InputContext): void {
     this.silent.get(store)?.delete(peer);
     for (const id of this.waits.keys()) {

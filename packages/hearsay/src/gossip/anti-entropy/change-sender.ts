@@ -2,8 +2,9 @@
  * Sends changes to individual peers, and tracks which sessions are full or connected. In a machine
  * without a directory, it also spreads changes as rumors:
  *
- *     fits a packet ───────────────────────────▶ datagrams, to peers chosen at random
- *     larger, one of many, or waits for copies ─▶ sessions, to the partners of this node
+ *     a change that fits in a packet ─────▶ datagrams, to peers chosen at random
+ *     a change that is larger, is part
+ *     of a burst, or waits for copies ────▶ sessions, to the partners of this node
  *
  * A node's _partners_ change only when the membership changes, so their connections are usually
  * open. The first partner is the next member on a ring of hashed names, so every member is the
@@ -19,21 +20,24 @@ import type { AntiEntropyParts } from "./parts.ts";
 import { sizeOfMessage } from "./wire.ts";
 
 /**
- * For so long after an answer, the connection to a peer is probably open. A wrong guess costs one
- * datagram, or one round trip.
+ * The connection to a peer is assumed to be open for this long after the peer's last answer. A
+ * wrong guess costs one datagram, or one round trip.
  */
 const CONNECTED_MS = 50_000;
 
-/** Whether a new session would bring no answer either. */
+/**
+ * Returns whether a session has ended because the peer is gone, so that a new session would get no
+ * answer either.
+ */
 export function isPeerGone(reason: SessionEnd): boolean {
   return reason === "dead" || reason === "refused";
 }
 
 export class ChangeSender {
   readonly #parts: AntiEntropyParts;
-  /** Peers whose sessions take nothing more at present. */
+  /** The peers whose sessions are full. */
   private readonly full = new LazySet<PeerId>();
-  /** When each peer last answered in its session. */
+  /** The time at which each peer last answered in its session. */
   private readonly answeredAt = new LazyMap<PeerId, Instant>();
   private order: readonly PeerId[] = [];
   /** The number of members when `order` was computed; -1 if it is out of date. */
@@ -50,7 +54,7 @@ export class ChangeSender {
     return isFlooding ? unlisted.size : config.newsFanout;
   }
 
-  /** All unlisted members, the partners of this node first. */
+  /** All unlisted members, starting with the partners of this node. */
   get partners(): readonly PeerId[] {
     const { name, peers, unlisted } = this.#parts;
     if (unlisted.size === this.orderedAmong) return this.order;
@@ -71,7 +75,10 @@ export class ChangeSender {
     this.orderedAmong = -1;
   }
 
-  /** Sends a change to unlisted members, without awaiting an answer. Returns their number. */
+  /**
+   * Sends a change to unlisted members, without waiting for an answer. Returns the number of
+   * members to which it was sent.
+   */
   gossip(
     change: News | Offer,
     count: number,
@@ -100,7 +107,10 @@ export class ChangeSender {
     return true;
   }
 
-  /** A new connection takes two round trips, so a peer without one also gets a small offer in a datagram. */
+  /**
+   * Also sends a small offer as a datagram if the peer is probably not connected, because opening a
+   * connection takes two round trips.
+   */
   sendDatagramToo(offer: Offer, peer: PeerId, { now, effects }: InputContext): void {
     const isConnected = now - (this.answeredAt.get(peer) ?? -Infinity) <= CONNECTED_MS;
     if (!isConnected && this.#fitsPacket(offer)) this.#parts.throttled.send(offer, peer, effects);
@@ -110,7 +120,8 @@ export class ChangeSender {
   post(change: News | Offer | Change, peer: PeerId, { effects }: InputContext): boolean {
     if (this.full.has(peer)) effects.drop("peerFull");
     else if (change.type !== "change") return this.#parts.throttled.post(change, peer, effects);
-    // The session has limits of its own, and a change that is left out would be late by a round.
+    // A `change` bypasses the throttle, because the session has its own limits, and a dropped
+    // change would arrive one round late.
     else effects.post(peer, change);
     return !this.full.has(peer);
   }
@@ -119,7 +130,7 @@ export class ChangeSender {
     return this.full.has(peer);
   }
 
-  /** A peer has answered an offer in its session. */
+  /** Records that a peer has answered an offer in its session. */
   answered(peer: PeerId, now: Instant): void {
     this.answeredAt.set(peer, now);
   }
@@ -130,7 +141,10 @@ export class ChangeSender {
     if (type === "sessionDown") this.forget(peer);
   }
 
-  /** The peer may restart, and then needs a new connection. */
+  /**
+   * Stops assuming that a peer is connected, because the peer may restart and then needs a new
+   * connection.
+   */
   forget(peer: PeerId): void {
     this.answeredAt.delete(peer);
   }

@@ -1,5 +1,6 @@
 /**
- * Sends changes to the listed replicas of their store: one copy for each, in sessions, along the multicast tree.
+ * Sends changes to the listed replicas of their store. Each replica gets one copy, in a session,
+ * along the multicast tree.
  *
  *     writer ──▶ replica ──▶ the replicas of its part of the ring
  *        └─────▶ gateway ──▶ the replicas of another zone
@@ -12,7 +13,7 @@
  * replica, and the other replicas merge one delta for many changes.
  *
  *     to the replica that confirms   │ │ │ │ │ │ │ │ │ │ │ │
- *     to the others                  │       ║       ║       ║
+ *     to the other replicas          │       ║       ║       ║
  * @module
  */
 import { later, LazyMap, NEVER, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -50,33 +51,46 @@ interface Batch {
  */
 const MAX_EARLY_BYTES: number = 1 << 20;
 /**
- * A replica whose process has ended is listed until it is declared dead. It is dialed at most once
- * in this time.
+ * A replica whose process has exited stays listed until it is declared dead. This node tries to
+ * connect to it at most once in this interval.
  */
 const REDIAL_MS = RESPONSE_MS;
 /**
- * Writes that follow each other faster than this are held. Several round trips in a data centre.
+ * Writes that follow each other within this time are delayed and batched. The value is several
+ * round trips in a data centre.
  */
 const FREQUENT_MS = 4;
-/** They are held so long at most. Half of the 20 ms within which every replica has a write. */
+/**
+ * The longest time for which a change is delayed. It is half of the 20 ms within which a write
+ * reaches every replica.
+ */
 const HOLD_MS = 10;
-/** Larger changes are worth a system call of their own. About a packet. */
+/**
+ * A larger change is not delayed, because it is worth a system call of its own. The value is about
+ * the size of a packet.
+ */
 const HELD_BYTES = 2048;
-/** A batch takes no further change from this size on. Far below the limit of a frame. */
+/**
+ * A batch that has reached this size accepts no further change. The value is far below the size
+ * limit of a frame.
+ */
 const BATCH_BYTES = 16_384;
 
 export class ChangeTree {
-  /** When the held changes are sent. */
+  /** The time at which the delayed changes are sent. */
   deadline: Instant = NEVER;
   readonly #replicas: ListedReplicas;
   readonly #stores: HostedStores;
   readonly #sender: ChangeSender;
-  /** Replicas that have failed and have sent nothing since, each with the time until which it gets no change. */
+  /**
+   * The replicas that have failed and have sent nothing since, each with the time until which no
+   * change is sent to it.
+   */
   private readonly unreliable = new LazyMap<PeerId, Instant>();
-  /** By store: the changes that were sent before its replicas were known. */
+  /** The changes that were sent before the replicas of their store were known, by store. */
   readonly early: Map<string, EarlyChanges> = new LazyMap();
   private readonly held: Batch[] = [];
-  /** When a write last waited for copies. */
+  /** The time of the last write that waited for copies. */
   private awaitedAt = -Infinity;
 
   constructor({ replicas, stores }: AntiEntropyParts, sender: ChangeSender) {
@@ -132,7 +146,7 @@ export class ChangeTree {
     if (reach !== 0) this.#post(store, delta, this.#branches(store, reach, context), context);
   }
 
-  /** All replicas, in the order in which they are asked for a copy. */
+  /** Returns all replicas, in the order in which they are asked to confirm a change. */
   candidates(store: string): PeerId[] {
     const byRank: PeerId[][] = [[], [], [], []];
     for (const peer of this.#replicas.treeOf(store).successors(Infinity)) {
@@ -150,7 +164,10 @@ export class ChangeTree {
     early.changes.push([delta, this.#replicas.of(store).length]);
   }
 
-  /** The replicas of a store are known now. Sends the kept changes that some of them have missed. */
+  /**
+   * Resends the kept changes that some replicas have missed. It is called when the replicas of a
+   * store have become known.
+   */
   resend(store: string, context: InputContext): void {
     const { length } = this.#replicas.of(store);
     for (const [delta, replicas] of this.early.get(store)?.changes ?? []) {
@@ -159,7 +176,10 @@ export class ChangeTree {
     this.early.delete(store);
   }
 
-  /** A replica is slow, or has refused a change. It still gets changes, but no other replica depends on it. */
+  /**
+   * Marks a replica that is slow or has refused a change. The replica still gets changes, but is
+   * not used as a relay.
+   */
   markUnreliable(peer: PeerId, now: Instant): void {
     if (!this.unreliable.has(peer)) this.unreliable.set(peer, now);
   }
@@ -174,7 +194,10 @@ export class ChangeTree {
     this.unreliable.set(input.peer, later(now, REDIAL_MS));
   }
 
-  /** The confirmation of such a replica counts, but a write asks another replica too. */
+  /**
+   * Returns whether a replica may be slow. Its confirmation counts, but a write also asks another
+   * replica.
+   */
   #mayBeSlow(peer: PeerId): boolean {
     return this.unreliable.has(peer) || this.#replicas.isDegraded(peer);
   }
@@ -194,7 +217,10 @@ export class ChangeTree {
     }
   }
 
-  /** The branches of the tree, where the next replica takes over the part of one that is doubted or full. */
+  /**
+   * Returns the branches of the tree. If a relay is unreliable or its session is full, the next
+   * replica takes over its part of the ring.
+   */
   #branches(store: string, reach: number, { now }: InputContext): readonly Branch[] {
     const tree = this.#replicas.treeOf(store);
     const usual = tree.branches(reach);

@@ -1,16 +1,20 @@
 /**
  * Pushes changes to other replicas as soon as they are made, and merges received changes. This is
- * Demers's direct mail; anti-entropy rounds repair what it loses. A _ticket_ is the id of a change
- * whose writer waits for a confirmation, and an _offer_ is a `news` message with a ticket.
+ * Demers's direct mail; anti-entropy rounds repair the changes that it loses. A _ticket_ is the id
+ * of a change whose writer waits for a confirmation, and an _offer_ is a `news` message with a
+ * ticket.
  *
- *     change ──▶ relayed within its reach ──▶ merge          between listed replicas: `ChangeTree`, `ChangeMulticasts`
- *     news ────▶ merge ──▶ relayed, if it was new            without a directory: `ChangeSender`
+ * Listed replicas send each other `change` messages (`ChangeTree`, `ChangeMulticasts`). Nodes
+ * without a directory send `news` messages (`ChangeSender`). A message with a ticket is answered.
  *
- *     either with a ticket ──▶ confirmed     this node has the change, and keeps running
- *                         └──▶ declined      it does not hold the store, refuses the change, or is shutting down
+ *     change ──▶ relayed within its reach ──▶ merged
+ *     news ────▶ merged ──▶ relayed, if it was new
  *
- * A node that opens a store compares it with the members whose offers it has declined. They then
- * send these offers again.
+ *     with a ticket ──▶ confirmed   this node has the change, and keeps running
+ *                  └──▶ declined    this node lacks the store, refuses the change, or is closing
+ *
+ * A node that opens a store compares it with the members whose offers it has declined. These
+ * members then send their offers again.
  * @module
  */
 import { earlier, NEVER, NO_PEER } from "../../core/kernel/index.ts";
@@ -40,7 +44,7 @@ export class Changes {
   private readonly sender: ChangeSender;
   private readonly tree: ChangeTree;
   private readonly offers: Offers;
-  /** The peers that have offered changes of stores that are not open here. */
+  /** The peers that have offered changes of stores that are not open on this node. */
   private declined: (readonly [store: string, peer: PeerId])[] = [];
 
   constructor(parts: AntiEntropyParts, searches: Searches) {
@@ -78,7 +82,10 @@ export class Changes {
     this.multicasts.resume(context);
   }
 
-  /** Sends the changes from before the replicas were known. A closing store does not wait for its snapshot, which may come too late. */
+  /**
+   * Resends the changes that were made before the replicas were known. A closing store does not
+   * wait until its snapshot has loaded, because that may be too late.
+   */
   sendEarly(store: string, context: InputContext): void {
     const { replicas, stores } = this.#parts;
     const row = stores.get(store);
@@ -133,7 +140,7 @@ export class Changes {
     this.#merge(store, delta, context);
     if (ticket === NO_TICKET) return;
     const answer = this.#answerTo(change, context);
-    // The session names the sender.
+    // The replica's name is omitted, because the session identifies the sender.
     const isConfirmed = answer.type === "confirmed";
     context.effects.post(
       from,
@@ -152,7 +159,10 @@ export class Changes {
     this.multicasts.onMulticast(multicast, from, isRefused, context);
   }
 
-  /** Merges a change, and relays it if it was new and has hops left. Among neighbours, their protocol decides. */
+  /**
+   * Merges a change, and relays it if it was new and has hops left. With the option `neighbours`,
+   * the protocol that chooses the neighbours decides where the change is relayed.
+   */
   onUpdate({ store, hops, delta }: News | Offer, from: PeerId, context: InputContext): void {
     const { config, neighbours } = this.#parts;
     const isNew = this.#merge(store, delta, context);
@@ -165,7 +175,7 @@ export class Changes {
     }
   }
 
-  /** Returns the number of peers that get the change. */
+  /** Posts a change to peers, and returns the number of peers to which it was sent. */
   #postTo(peers: readonly PeerId[], update: News, context: InputContext): number {
     let told = 0;
     for (const peer of peers) if (this.sender.post(update, peer, context)) told++;
@@ -216,18 +226,24 @@ export class Changes {
     this.offers.answered(store, ticket, from, "confirmed", context);
   }
 
-  /** A peer has sent any message. */
+  /** Records that a message of any type was received from a peer. */
   heard(peer: PeerId): void {
     this.tree.forget(peer);
   }
 
-  /** An unlisted member begins a comparison of a store, or answers the first message of one. */
+  /**
+   * Handles an unlisted member that has shown that it has a store, by starting a comparison or by
+   * answering the first message of a comparison.
+   */
   onUnlistedReplica(store: string, peer: PeerId, context: InputContext): void {
     this.offers.heard(store, peer, context);
     this.multicasts.onUnlisted(store, peer, undefined, context);
   }
 
-  /** A member has opened or closed a store, or has joined or left while the store was open. */
+  /**
+   * Handles a member that has opened or closed a store, or that has joined or left while it had the
+   * store open.
+   */
   onListedReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
     if (!isOpen) return this.offers.lost(store, peer, "declined", context);
     this.tree.forget(peer);
@@ -239,7 +255,7 @@ export class Changes {
     this.onPeer(peer, type !== "peerDown", context);
   }
 
-  /** A member or a neighbour has become available, or is gone. */
+  /** Handles a member or neighbour that has become available or is gone. */
   onPeer(peer: PeerId, isUp: boolean, context: InputContext): void {
     const { stores } = this.#parts;
     this.sender.renewPartners();

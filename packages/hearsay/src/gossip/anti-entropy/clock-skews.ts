@@ -1,22 +1,30 @@
 /**
- * The differences between clocks that are too small for the cluster time to correct, but large
- * enough to make keys with a short life expire at the wrong time.
+ * Tracks the differences between clocks that are too small for the cluster time to correct, but
+ * large enough to make short-lived keys expire at the wrong time.
  * @see docs/protocols/maps.md#clocks
  * @module
  */
 import { LazyMap, MINUTE_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 
-/** A smaller difference is never reported. */
+/** A clock difference up to this size is never reported. */
 const TOLERATED_MS = 5000;
-/** A difference must last this long, because a node reads its own wall clock only every five seconds. */
+/**
+ * A difference must last this long to be reported, because a node reads its own wall clock only
+ * every five seconds.
+ */
 const CONFIRMED_MS = 10_000;
-/** Nodes with a different clock that a node tracks. Beyond the limit, the oldest reading is removed. */
+/**
+ * Nodes with a different clock that a node tracks. Beyond the limit, the oldest reading is removed.
+ */
 const MAX_SKEWS = 1024;
 
 export interface ClockSkew {
   readonly node: string;
-  /** How far this node's clock is at least ahead of that of `node`; negative if it is behind. */
+  /**
+   * A lower bound on how far this node's clock is ahead of the clock of `node`. The value is
+   * negative if this node's clock is behind.
+   */
   readonly offMs: number;
 }
 
@@ -33,7 +41,10 @@ export class ClockSkews {
     if (skews.size > MAX_SKEWS) skews.delete(skews.keys().next().value as string);
   }
 
-  /** Returns a lasting difference of more than `ms` that a reading of the last minute has shown. */
+  /**
+   * Returns a persistent difference of more than `ms`, if a reading in the last minute has shown
+   * one.
+   */
   above(ms: number, now: Instant): ClockSkew | undefined {
     for (const { node, offMs, firstAt, at } of this.skews.values()) {
       const isLasting = at - firstAt >= CONFIRMED_MS && now - at <= MINUTE_MS;

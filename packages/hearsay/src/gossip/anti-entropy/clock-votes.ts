@@ -1,22 +1,31 @@
 /**
- * The wall clocks of other replicas, as votes on the cluster time. An _origin_ is what a clock
- * showed when this node's monotonic clock was 0.
+ * The wall clocks of other replicas, which count as votes on the cluster time. The _origin_ of a
+ * clock is the time that it showed when this node's monotonic clock was 0.
  * @see docs/protocols/maps.md#clocks
  * @module
  */
 import { HASHER, HOUR_MS, LazyMap } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 
-/** Wall clocks of other nodes that a node remembers. Beyond the limit, the oldest reading is removed. */
+/**
+ * Wall clocks of other nodes that a node remembers. Beyond the limit, the oldest reading is
+ * removed.
+ */
 const MAX_CLOCKS = 1024;
-/** How long the clock of a lost replica still votes against a change, so that a partitioned node is no majority by itself. */
+/**
+ * How long the clock of a lost replica still votes against a change of the time, so that a
+ * partitioned node does not form a majority by itself.
+ */
 const CLOCK_MEMORY_MS = HOUR_MS;
-/** A reading is recent for this time, in which gossip nodes can relay it across their cluster. */
+/**
+ * A reading counts as recent for this time, which is long enough for gossip nodes to relay it
+ * across their cluster.
+ */
 const RECENT_MS = 15_000;
 
 /** A reading of a node's wall clock, as gossip nodes relay it. */
 export interface RelayedClock {
-  /** See `clockIdOf`. */
+  /** The id of the node whose clock was read. See `clockIdOf`. */
   readonly id: number;
   readonly wallMs: number;
   /** The time since the reading. */
@@ -26,9 +35,9 @@ export interface RelayedClock {
 interface Vote {
   readonly wallMs: number;
   readonly heardAt: number;
-  /** The first reading since the clock has last jumped. */
+  /** The time of the first reading since the clock last jumped. */
   readonly firstAt: number;
-  /** Whether a reading since that jump has been relayed. */
+  /** Whether any reading since the last jump has been relayed. */
   isRelayed: boolean;
 }
 
@@ -40,12 +49,17 @@ export function clockIdOf(node: string): number {
 export class ClockVotes {
   readonly #maxDriftMs: number;
   readonly #replicas: () => ReadonlySet<string>;
-  /** By id, the latest reading last. */
+  /** The votes by clock id, ordered from the oldest reading to the latest. */
   private readonly votes = new LazyMap<number, Vote>();
-  /** Since when this node knows of replicas that `replicas` does not list. */
+  /**
+   * The time at which this node first received relayed readings, which come from replicas that
+   * `replicas` does not list.
+   */
   private relayedSince: number | undefined = undefined;
 
-  /** @param replicas returns the replicas that are known to run: live members, or neighbours */
+  /**
+   * @param replicas returns the replicas that are known to be running: live members, or neighbours
+   */
   constructor(maxDriftMs: number, replicas: () => ReadonlySet<string>) {
     this.#maxDriftMs = maxDriftMs;
     this.#replicas = replicas;
@@ -76,7 +90,8 @@ export class ClockVotes {
     this.relayedSince ??= now;
     for (const { id, wallMs, agoMs } of clocks) {
       const [last, heardAt] = [this.votes.get(id), now - agoMs];
-      // Each hop makes a reading look newer by its latency, so `agoMs` orders only across a jump.
+      // Each hop makes a reading appear newer by its latency, so `agoMs` is used to order two
+      // readings only if the clock has jumped between them.
       const isNewer =
         last === undefined ||
         (this.agree(originOf(last), wallMs - heardAt)
@@ -86,7 +101,10 @@ export class ClockVotes {
     }
   }
 
-  /** Returns the readings with the lowest ids, and forgets the others unless their nodes are neighbours. */
+  /**
+   * Returns the readings with the lowest ids, and forgets the remaining readings unless they belong
+   * to neighbours.
+   */
   sample(count: number, now: Instant): RelayedClock[] {
     const running = this.#running();
     const sample: RelayedClock[] = [];
@@ -106,7 +124,7 @@ export class ClockVotes {
     return isNews;
   }
 
-  /** Whether a recent reading disagrees with a time. */
+  /** Returns whether a recent reading disagrees with the time that has this origin. */
   isDisputed(origin: number, now: Instant): boolean {
     return [...this.votes.values()].some(
       (vote) => now - vote.heardAt <= RECENT_MS && !this.agree(originOf(vote), origin),
@@ -114,8 +132,9 @@ export class ClockVotes {
   }
 
   /**
-   * Only running nodes vote for a time. Lost replicas can vote against it, and replicas whose clocks
-   * are unknown always do. `wall` is the origin of this node's wall clock.
+   * Returns whether a majority of clocks agrees with the time that has this origin. Only running
+   * nodes can vote for the time. Lost replicas can vote against it, and replicas whose clocks are
+   * unknown always vote against it. `wall` is the origin of this node's wall clock.
    */
   hasMajority(origin: number, wall: number, now: Instant): boolean {
     const ayes: (readonly [id: number, vote: Vote])[] = [];
@@ -127,7 +146,7 @@ export class ClockVotes {
       if (this.agree(originOf(vote), origin)) ayes.push([id, vote]);
       else lead--;
     }
-    // Listing the replicas of all maps is expensive.
+    // Return early if possible, because listing the replicas of all maps is expensive.
     if (lead + ayes.length <= 0) return false;
     const running = this.#running();
     for (const id of running) if (!counted.has(id)) lead--;
@@ -135,8 +154,9 @@ export class ClockVotes {
       ayes.filter(([id, vote]) => vote.firstAt <= at && (at <= vote.heardAt || running.has(id)))
         .length;
     if (lead + ayesAt(Infinity) > 0) return true;
-    // A gossip node does not know which distant nodes still run. It counts those that ran at the
-    // same recent moment, so that a series of short jobs with a wrong clock is no majority.
+    // A gossip node does not know which distant nodes are still running. It counts the nodes that
+    // were running at the same recent moment, so that a series of short jobs with a wrong clock
+    // cannot form a majority.
     const fromAt = Math.max(this.relayedSince ?? Infinity, now - RECENT_MS);
     return ayes.some(([, { heardAt }]) => heardAt >= fromAt && lead + ayesAt(heardAt) > 0);
   }

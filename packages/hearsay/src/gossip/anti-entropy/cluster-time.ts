@@ -2,12 +2,14 @@
  * The cluster time, which all maps of a node use to timestamp writes, expire values and remove
  * tombstones.
  *
- * 1. The time is the node's wall clock. If that clock jumps, the time continues on the monotonic clock.
- * 2. If most wall clocks agree on a time, that time is right.
- * 3. Without such a majority, the time that has run longer is right, because the data has its
- * timestamps.
+ * 1. The cluster time is the node's wall clock. If that clock jumps, the cluster time continues on
+ *    the monotonic clock.
+ * 2. If a majority of wall clocks agree on a time, that time becomes the cluster time.
+ * 3. Without such a majority, the cluster time that has been running longer wins, because the
+ *    timestamps of the data are based on it.
  *
- * Two times _agree_ if they differ by at most `maxDriftMs`. An _origin_ is what a clock showed when this node's monotonic clock was 0.
+ * Two times _agree_ if they differ by at most `maxDriftMs`. The _origin_ of a clock is the time
+ * that it showed when this node's monotonic clock was 0.
  * @see docs/protocols/maps.md#clocks
  * @module
  */
@@ -16,18 +18,26 @@ import { ClockSkews } from "./clock-skews.ts";
 import { clockIdOf, ClockVotes } from "./clock-votes.ts";
 import type { RelayedClock } from "./clock-votes.ts";
 
-/** Two cluster times whose ages differ by less than this count as equally old, because messages take time. */
+/**
+ * Two cluster times whose ages differ by less than this count as equally old, because messages take
+ * time.
+ */
 const SAME_AGE_MS = 1000;
 /** The latest supported time: far in the future, and within the range of a timestamp. */
 export const LAST_WALL_MS = 4_000_000_000_000;
 
 /** The state of a sender's clocks, as included in a message. */
 export interface ClockReading {
-  /** The cluster time, in ms since 1970. A sender without a `ClusterTime` sends only its wall clock. */
+  /**
+   * The cluster time, in ms since 1970. A sender without a `ClusterTime` sends only its wall clock.
+   */
   readonly wallMs: number;
-  /** Milliseconds for which the cluster time has run without a jump, on any node. */
+  /**
+   * The number of milliseconds for which the cluster time has been running without a jump, on this
+   * or any other node.
+   */
   readonly ageMs?: number | undefined;
-  /** The wall clock, if it is not the cluster time. */
+  /** The sender's wall clock, if it differs from the cluster time. */
   readonly ownMs?: number | undefined;
 }
 
@@ -55,7 +65,7 @@ export class ClusterTime {
   readonly votes: ClockVotes;
   readonly skews: ClockSkews = new ClockSkews();
   private origin: number | undefined = undefined;
-  /** When the age of the cluster time was 0, on the monotonic clock. */
+  /** The monotonic time at which the age of the cluster time was 0. */
   private startedAt = 0;
 
   /** @param replicas returns the live members that share a map with this node, or its neighbours */
@@ -63,7 +73,7 @@ export class ClusterTime {
     this.votes = new ClockVotes(maxDriftMs, replicas);
   }
 
-  /** Returns the cluster time, given this node's wall clock. Changes nothing. */
+  /** Returns the cluster time, given this node's wall clock. It does not change any state. */
   read(wallMs: number, now: Instant): number {
     const wall = wallMs - now;
     const { origin = wall } = this;
@@ -87,13 +97,19 @@ export class ClusterTime {
     return { wallMs: wholeMs(clusterMs), ageMs: wholeMs(now - this.startedAt), ownMs };
   }
 
-  /** A replica has failed. If its clock is unknown, it votes against a change, like the other lost replicas. */
+  /**
+   * Records that a replica has failed. If its clock is unknown, the replica votes against any
+   * change of the time, as other lost replicas do.
+   */
   lost(node: string, wallMs: number, now: Instant): void {
     const id = clockIdOf(node);
     if (!this.votes.has(id, now)) this.votes.record(id, this.read(wallMs, now), now);
   }
 
-  /** Records a clock reading from another node, and the readings that a gossip node has relayed with it. */
+  /**
+   * Records a clock reading from another node, and the readings that a gossip node has relayed with
+   * it.
+   */
   heard(
     node: string,
     shown: ClockReading,
@@ -104,7 +120,8 @@ export class ClusterTime {
     const [wall, ours, theirs] = [wallMs - now, this.advance(wallMs, now), shown.wallMs - now];
     const startedAt = now - (shown.ageMs ?? 0);
     const agrees = this.votes.agree(theirs, ours);
-    // If two times differ by as much as their ages, no clock has jumped: the message is late, or a machine was suspended.
+    // If two times differ by as much as their ages do, neither clock has jumped: the message was
+    // delayed, or a machine was suspended.
     const isLag =
       !agrees &&
       shown.ageMs !== undefined &&
@@ -114,15 +131,18 @@ export class ClusterTime {
     this.votes.record(clockIdOf(node), shown.ownMs ?? shown.wallMs, now);
     if (agrees) {
       this.startedAt = Math.min(this.startedAt, startedAt);
-      // A delay makes the sender's clock look behind, but makes its time look younger by as much.
+      // A message delay makes the sender's clock appear behind. It also makes the sender's cluster
+      // time appear younger by the same amount, so the delay can be subtracted.
       const delayMs = startedAt - this.startedAt;
       const offMs = theirs > ours ? ours - theirs : Math.max(0, ours - theirs - delayMs);
       this.skews.record(node, shown.ageMs === undefined ? 0 : offMs, now);
-      // Without a usable wall clock, this node would drift away from the others.
+      // If this node's wall clock is wrong, follow the sender's time, because this node would
+      // otherwise drift away from the other nodes.
       if (shown.ownMs === undefined && !this.votes.agree(wall, ours)) this.origin = theirs;
       return;
     }
-    // In a tie the earlier time wins, which expires nothing. The margins overlap, so that one of two nodes always yields.
+    // In a tie, the earlier time wins, because it expires no values. The margins overlap, so that
+    // at least one of two nodes always adopts the other node's time.
     const marginMs = theirs < ours ? -2 * SAME_AGE_MS : SAME_AGE_MS;
     const isOlder = shown.ageMs !== undefined && this.startedAt - startedAt > marginMs;
     const wasSuspended = isLag && this.votes.agree(wall, theirs);

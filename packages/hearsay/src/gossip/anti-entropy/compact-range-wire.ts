@@ -3,9 +3,10 @@
  *
  *     03 · gives · wants · sums · have · ask · entries
  *
- *     sums        count · (range · n · n hashes) …      the sums of n adjacent ranges of equal width
- *     have, ask   count · (range · n · n hashes) …      n versions in one range
- *     range       a node of the binary tree over all positions (the root is 1), or 0 · from u32 · last u32
+ *     sums        count · (range · n · n hashes) …   the sums of n adjacent ranges of equal width
+ *     have, ask   count · (range · n · n hashes) …   n versions in one range
+ *     range       a node of the binary tree over all positions (the root is 1),
+ *                 or 0 · from u32 · last u32
  *     hash        the low 48 bits of a fingerprint
  *
  * No part is larger than the size that `RangeAnswer` reserves for it.
@@ -21,12 +22,18 @@ import type { Range, RangeMessage, RangeSum, RangeVersions } from "./range-wire.
 export const COMPACT_RANGE_TAG = 3;
 
 const HASH_BYTES = 6;
-/** A listed version keeps its eight bytes in memory. */
+/**
+ * The leading bytes of a listed version that are not sent. In memory, a version still has eight
+ * bytes.
+ */
 const OMITTED_BYTES = LISTED_VERSION_BYTES - HASH_BYTES;
 const FLAG = bool();
 const NUMBER = int(0, POSITIONS - 1);
 
-/** `maxBytes` is an upper bound of the size, which saves measuring the entries again. */
+/**
+ * Encodes a message. `maxBytes` is an upper bound on its size, so that the entries need not be
+ * measured again.
+ */
 export function writeCompactRanges<E>(
   message: RangeMessage<E>,
   entries: Field<readonly E[]>,

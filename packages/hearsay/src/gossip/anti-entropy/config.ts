@@ -20,7 +20,7 @@ export interface AntiEntropyConfig {
    */
   readonly newsFanout: number;
   /**
-   * The number of hops over which those peers forward a change that is new to them. With 0, only
+   * The number of hops over which peers forward a pushed change that is new to them. With 0, only
    * the origin sends the change.
    * @default 8
    */
@@ -37,8 +37,8 @@ export interface AntiEntropyConfig {
    */
   readonly storesPerRound: number;
   /**
-   * Bytes of the largest message, including messages on streams. A larger message is not sent, and
-   * receiving one closes the stream (`tooLarge`).
+   * The maximum size of a message in bytes, including messages on streams. A larger message is not
+   * sent, and receiving a larger message closes the stream (`tooLarge`).
    * @default 262144
    */
   readonly maxWordsBytes: number;
@@ -48,10 +48,14 @@ export interface AntiEntropyConfig {
    * @default 256
    */
   readonly maxWordsRows: number;
-  /** Bytes of the largest packet. Larger messages use a connection. @default 1200 */
+  /**
+   * The maximum size of a packet in bytes. Larger messages use a connection.
+   * @default 1200
+   */
   readonly packetBytes: number;
   /**
-   * Bytes that a node may send in one round. The rest follows in the next round (`overBudget`).
+   * The maximum number of bytes that a node sends in one round. The remaining data is sent in the
+   * next round (`overBudget`).
    * @default 32 MiB
    */
   readonly maxRoundBytes: number;
@@ -77,10 +81,11 @@ export interface AntiEntropyConfig {
 
 /**
  * The options of anti-entropy, with their defaults. A node compares with one peer per round (Demers
- * et al. 1987), so the interval bounds the idle traffic. The fanout is memberlist's, and eight hops
- * reach thousands of nodes. A message holds four of the largest values, and a packet fits IPv6's
- * minimum MTU of 1,280. A node merges 256 rows in a few milliseconds, and one comparison copies at
- * least four million. The other limits bound the work that one peer can cause.
+ * et al. 1987), so the interval bounds the idle traffic. The default fanout is that of memberlist,
+ * and eight hops reach thousands of nodes. A message holds four of the largest values, and a packet
+ * fits in IPv6's minimum MTU of 1,280 bytes. A node merges 256 rows in a few milliseconds, and one
+ * comparison can copy at least four million rows. The other limits bound the work that one peer can
+ * cause.
  */
 export const ANTI_ENTROPY_OPTIONS: OptionTable<AntiEntropyConfig> = optionTable<AntiEntropyConfig>(
   {

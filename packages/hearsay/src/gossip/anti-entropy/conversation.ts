@@ -14,7 +14,10 @@ export interface ConversationOptions {
   readonly rng: Rng;
   /** The wall-clock time of both stores. */
   readonly wallMs: number;
-  /** Bytes of one message. @default 262144 */
+  /**
+   * The maximum size of one message in bytes.
+   * @default 262144
+   */
   readonly maxBytes?: number;
   /**
    * The size in bytes up to which the first message needs no stream.
@@ -28,16 +31,17 @@ export interface ConversationOptions {
   readonly maxSteps?: number;
   /** Called with every message. */
   readonly onWords?: (words: Uint8Array) => void;
-  /** Counts omitted work. */
+  /** Called with a reason whenever a store skips work or discards input. */
   readonly drop?: (reason: string) => void;
 }
 
 /**
- * Runs a whole comparison, which `from` begins. Returns the number of messages.
+ * Runs a complete comparison, in which `from` sends the first message. Returns the number of
+ * messages.
  * @throws DecodeError if one side cannot decode the other side's message
  */
 export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
-  // It only ends a comparison that would never end.
+  // The default is so high that it only stops a comparison that would otherwise never end.
   const { maxSteps = 100_000, onWords } = options;
   const turn = turnOf(options);
   let [sender, receiver] = [from, to];
@@ -54,7 +58,7 @@ export function converse(from: Comparison, to: Comparison, options: Conversation
 
 /** Creates a `StoreTurn` for use outside a machine. The store's events are discarded. */
 export function turnOf(options: ConversationOptions): StoreTurn {
-  // The defaults of `maxWordsBytes` and `packetBytes` of anti-entropy.
+  // The defaults equal those of the anti-entropy options `maxWordsBytes` and `packetBytes`.
   const { rng, wallMs, maxBytes = 262_144, packetBytes = 1200, drop = () => {} } = options;
   return {
     now: wallMs as Instant,

@@ -1,20 +1,23 @@
 /**
- * A Merkle tree over key hashes, whose nodes are sums so that they can be updated incrementally.
+ * A Merkle tree over key hashes, whose nodes are sums so that they can be updated incrementally. A
+ * node holds two 32-bit sums of the fingerprints below it. Adding or removing an item updates the
+ * sums along one path.
  *
- *     depth 0                      Σ all                          a node holds two 32-bit sums of the fingerprints below it;
- *     depth 1            Σ 0…            Σ 1…                     adding or removing an item updates the sums
- *     depth 2        Σ 00…  Σ 01…    Σ 10…  Σ 11…                 along one path
+ *     depth 0                      Σ all
+ *     depth 1            Σ 0…            Σ 1…
+ *     depth 2        Σ 00…  Σ 01…    Σ 10…  Σ 11…
  *       ⋮
- *     leaf       chain of slots whose positions begin with its bits
+ *     leaf       a chain of the slots whose positions begin with the leaf's bits
  *
  * A _position_ is the 32-bit hash of a key, and a _slot_ is the index of an item in its store. The
- * tree deepens as it fills, to `maxDepth`, so that a leaf has four slots at most on average. The
- * sum of a node does not depend on the depth, so trees of different size can be compared. Summing
+ * tree deepens as it fills, up to `maxDepth`, so that a leaf has at most four slots on average. The
+ * sum of a node does not depend on the depth, so trees of different sizes can be compared. Summing
  * any range of positions reads two paths, so the tree can also split a range into parts with equal
  * item counts.
  *
- * The lowest levels form _branches_. A change skips the inner nodes of its branch, which would miss the cache, and the next read of
- * that branch sums them again.
+ * The subtrees in the lowest levels are called _branches_. A change does not update the inner nodes
+ * of its branch, because that would cause cache misses. The next read of the branch recomputes
+ * them.
  * @module
  */
 
@@ -28,37 +31,55 @@ export interface Sum {
 /** The number of positions, which is one more than the highest position. */
 export const POSITIONS = 0x1_0000_0000;
 
-/** With `FIRST_CAPACITY`: an empty tree has room for 64 items, and a leaf is quick to scan. */
+/**
+ * This depth and `FIRST_CAPACITY` give an empty tree a capacity of 64 items, in leaves that are
+ * quick to scan.
+ */
 const MIN_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
-/** Summing a branch takes a few µs. Summing a whole tree of a million items would block the event loop for 10 ms. */
+/**
+ * The height of a branch. Summing a branch takes a few µs, whereas summing a whole tree of a
+ * million items would block the event loop for 10 ms.
+ */
 const BRANCH_LEVELS = 10;
-/** Deepening takes about 10 ms at this size, and twice as long for each further level. So it then adds two levels at once. */
+/**
+ * From this size on, the tree grows by two levels at once, because deepening takes about 10 ms at
+ * this size, and twice as long for each further level.
+ */
 const MANY_ITEMS = 1 << 17;
 /** The value that stands for "no slot". */
 export const NO_SLOT = -1;
 const FIRST_CAPACITY = 64;
-/** Slots are in pages, because copying a million of them would block the event loop. */
+/**
+ * Slots are stored in pages, because copying a million slots into a larger array would block the
+ * event loop.
+ */
 const PAGE_BITS = 12;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
 
 // A node and a slot have four fields each, which share a cache line.
 const FIELDS = 4;
-/** A node has a count where a slot has a position. */
+/** The first field is the count in a node, and the position in a slot. */
 const COUNT = 0;
 const POSITION = 0;
 const HIGH = 1;
 const LOW = 2;
-/** The first slot of a leaf, or the successor of a slot, plus `LINK_OFFSET`. It is 0 in an empty leaf and in an unused slot. */
+/**
+ * The first slot of a leaf, or the successor of a slot, plus `LINK_OFFSET`. It is 0 in an empty
+ * leaf and in an unused slot.
+ */
 const LINK = 3;
 const LINK_OFFSET = 2;
-/** In an inner node, in place of a link: 1 at the root of a branch that has changed since it was summed. */
+/**
+ * An inner node uses the link field as a flag, which is 1 at the root of a branch that has changed
+ * since it was last summed.
+ */
 const IS_STALE = 3;
 
 export class FingerprintTree {
   readonly #maxDepth: number;
   private levels = MIN_DEPTH;
-  /** As in a heap: the root is 1, and the children of i are 2i and 2i + 1. */
+  /** The nodes in binary-heap order: the root is 1, and the children of i are 2i and 2i + 1. */
   private nodes = new Uint32Array(FIELDS * (2 << MIN_DEPTH));
   private readonly pages: Uint32Array[] = [new Uint32Array(FIELDS * FIRST_CAPACITY)];
 
@@ -66,7 +87,7 @@ export class FingerprintTree {
     this.#maxDepth = Math.max(MIN_DEPTH, maxDepth);
   }
 
-  /** Levels of the tree. */
+  /** The number of levels below the root. */
   get depth(): number {
     return this.levels;
   }
@@ -76,7 +97,7 @@ export class FingerprintTree {
     return POSITIONS / (1 << this.levels);
   }
 
-  /** Number of items. */
+  /** The number of items. */
   get size(): number {
     return this.#countOf(1);
   }
@@ -128,15 +149,17 @@ export class FingerprintTree {
   }
 
   /**
-   * @internal Adds items, each as the four arguments of `add`. A leaf of a large tree is rarely in the processor's cache, but in the
-   * first loop the processor waits for many leaves at once.
+   * Adds several items, each given as the four arguments of `add`. A leaf of a large tree is rarely
+   * in the processor's cache, so a first loop reads all the leaves, which lets the processor fetch
+   * them in parallel.
+   * @internal
    */
   addAll(items: Uint32Array, count: number): void {
     const { nodes } = this;
     let counts = 0;
     for (let at = 1; at < 4 * count; at += 4)
       counts |= this.#countOf(this.#leafOf(items[at] as number));
-    // The compiler would remove reads whose result is not stored. Node 0 is unused.
+    // Store the result in the unused node 0, because the compiler would otherwise remove the reads.
     nodes[0] = counts;
     for (let at = 0; at < 4 * count; at += 4) {
       this.add(
@@ -185,7 +208,8 @@ export class FingerprintTree {
     if (from <= 0 && to >= POSITIONS) return this.total;
     const sum = { count: 0, high: 0, low: 0 };
     if (from >= to) return sum;
-    // Starts at the lowest node that contains the range. Most compared ranges are exactly that node.
+    // Start at the lowest node that contains the range. Most compared ranges match that node
+    // exactly.
     const [first, last] = [Math.max(0, from), Math.min(POSITIONS, to) - 1];
     const depth = Math.min(this.levels, Math.clz32(first ^ last));
     const leaf = this.#leafOf(first);
@@ -250,12 +274,15 @@ export class FingerprintTree {
     return this.sum(0, position).count;
   }
 
-  /** The node that holds a position. */
+  /** Returns the leaf that contains a position. */
   #leafOf(position: number): number {
     return (1 << this.levels) + (position >>> (32 - this.levels));
   }
 
-  /** Skips the largest empty subtree that begins at this leaf. During a first copy, most of the tree is empty. */
+  /**
+   * Returns the next leaf to visit. It skips the largest empty subtree that begins at this leaf,
+   * because most of the tree is empty during an initial sync.
+   */
   #leafAfter(leaf: number): number {
     let span = 1;
     if (this.nodes[FIELDS * this.#branchOf(leaf) + IS_STALE] === 1) return leaf + span;
@@ -290,7 +317,10 @@ export class FingerprintTree {
     return leaf >>> Math.min(this.levels, BRANCH_LEVELS);
   }
 
-  /** Adds to a leaf, and to the path from its branch to the root. */
+  /**
+   * Adds a count and a fingerprint to a leaf, and to each node on the path from the leaf's branch
+   * to the root.
+   */
   #climb(leaf: number, count: number, high: number, low: number): void {
     const { nodes } = this;
     const branch = this.#branchOf(leaf);
@@ -299,7 +329,10 @@ export class FingerprintTree {
     for (let node = branch; node > 0; node >>>= 1) addTo(nodes, node, count, high | 0, low | 0);
   }
 
-  /** Must be called before the children of an inner node are read. */
+  /**
+   * Recomputes the inner nodes of a stale branch. It must be called before the children of an inner
+   * node are read.
+   */
   #refresh(node: number): void {
     const { nodes } = this;
     if (nodes[FIELDS * node + IS_STALE] === 0) return;
@@ -342,13 +375,14 @@ export class FingerprintTree {
     }
   }
 
-  /** Divides every leaf. */
+  /** Rebuilds the tree with more levels, which splits every leaf. */
   #deepen(wanted: number): void {
     const levels = Math.min(wanted, this.#maxDepth);
     if (levels <= this.levels) return;
     this.levels = levels;
     this.nodes = new Uint32Array(FIELDS * (2 << levels));
-    // In the order of the slots: following the chains would miss the cache at every step.
+    // Visit the items in slot order, because following the chains would cause a cache miss at every
+    // step.
     for (const [number, page] of this.pages.entries()) {
       for (let at = 0; at < page.length; at += FIELDS) {
         if (page[at + LINK] === 0) continue;
@@ -359,7 +393,10 @@ export class FingerprintTree {
     }
   }
 
-  /** The first page starts small, because most maps are small. */
+  /**
+   * Returns the page of a slot, and allocates or grows the page if necessary. The first page starts
+   * small, because most maps are small.
+   */
   #pageWithRoom(slot: number): Uint32Array {
     const { pages } = this;
     const number = slot >>> PAGE_BITS;
@@ -370,7 +407,7 @@ export class FingerprintTree {
   }
 }
 
-/** The array keeps 32 bits of each sum. */
+/** Adds to the fields of a node. The typed array truncates each sum to 32 bits. */
 function addTo(nodes: Uint32Array, node: number, count: number, high: number, low: number): void {
   const at = FIELDS * node;
   nodes[at + COUNT] = (nodes[at + COUNT] as number) + count;

@@ -1,14 +1,15 @@
 /**
- * The successor's side of a hand-over: a replica fetches what it lacks from a closing store, and reports its progress.
+ * The successor's side of a hand-over: a replica fetches what it lacks from a closing store, and
+ * reports its progress. The answer depends on the state of this node's store:
  *
- *     is closing too, or is not open ──▶ refused, and names a replica that may accept
- *     has the same fingerprint ────────▶ complete
- *     has no room ─────────────────────▶ full
- *     otherwise ───────────────────────▶ comparing ── pulls the sender's contents ──▶ complete
+ *     closing too, or not open ──▶ refused, with the name of a replica that may accept
+ *     the same fingerprint ──────▶ complete
+ *     no free capacity ──────────▶ full
+ *     otherwise ─────────────────▶ comparing ── pulls the requester's contents ──▶ complete
  *
- * The pull begins after the request arrives, so it covers everything that the sender had when it
- * sent the request. A replica that is making its first copy answers `searching` in place of
- * `comparing`, because the sender may find a faster successor.
+ * The pull begins after the request arrives, so it covers everything that the requester had when it
+ * sent the request. A replica that is still in its initial sync answers `searching` instead of
+ * `comparing`, because the requester may find a faster successor.
  * @see hand-overs.ts
  * @module
  */
@@ -29,10 +30,14 @@ interface Asker {
   hasPulled: boolean;
 }
 
-/** A comparison that has broken off is begun again after this time. Half a round. */
+/**
+ * An interrupted comparison is restarted after this time, which is half of the default interval
+ * between rounds.
+ */
 const RETRY_MS = 500;
 /**
- * Time for a node that holds all stores to open one that it hears of. Some turns of the event loop.
+ * The time that a node with `holdAll` gets to open a store that it has just learned of. It allows
+ * for several event-loop iterations.
  */
 const OPENING_MS = 50;
 /**
@@ -75,7 +80,9 @@ export class HandOverAnswers {
     else notifyApplication(context, { type: "storeUnknown", store });
   }
 
-  /** Sends a new answer to each requester whose state has changed with the store. */
+  /**
+   * Sends a new answer to each requester whose answer has changed because the store has changed.
+   */
   review(store: string, context: InputContext): void {
     for (const [peer, asker] of this.#currentAskers(store)) {
       const state = this.#stateFor(asker, context);
@@ -93,7 +100,7 @@ export class HandOverAnswers {
     }
   }
 
-  /** A peer no longer waits. */
+  /** Forgets a requester that no longer waits for an answer. */
   forget(store: string, peer: PeerId): void {
     const askers = this.askers.get(store);
     const asker = askers?.get(peer);
@@ -117,7 +124,10 @@ export class HandOverAnswers {
     }
   }
 
-  /** An asker can exit before the directory has listed it, and then no event reports that its id was released. */
+  /**
+   * Returns the requesters that still exist. A requester can exit before the directory has listed
+   * it, and then no event reports that its peer id was released.
+   */
   #currentAskers(store: string): Iterable<[PeerId, Asker]> {
     for (const peer of this.askers.get(store)?.keys() ?? []) {
       if (!this.#parts.peers.has(peer)) this.forget(store, peer);
@@ -125,7 +135,10 @@ export class HandOverAnswers {
     return this.askers.get(store) ?? [];
   }
 
-  /** Whether no large transfer is arriving, which a pull would only repeat. */
+  /**
+   * Returns whether no large transfer is in progress. A pull during such a transfer would fetch the
+   * same rows again.
+   */
   #isIdle(store: string, { now }: InputContext): boolean {
     const search = this.#parts.stores.get(store)?.comparison.search;
     return search !== undefined && (!search.isReceiving(now) || search.isStalled(now));
@@ -142,19 +155,26 @@ export class HandOverAnswers {
     const isEqual = sameFingerprint(question, succession.fingerprint());
     if (search?.isFull() === true) return isEqual ? "complete" : "full";
     if (hasPulled && !succession.isPulling(name)) return "complete";
-    // Even with equal rows, a new replica needs the pull: it also brings the record of forgotten deletions.
+    // A new replica needs the pull even if its rows are equal, because the pull also transfers the
+    // record of which tombstones have been removed.
     if (search?.isOn() === true) return "searching";
     return isEqual && summary?.isDue() !== true ? "complete" : "comparing";
   }
 
-  /** The comparison is sent before the answer, so that a search can still end with the sender as its source. */
+  /**
+   * Makes this node the successor. A store that is still searching starts a comparison before the
+   * answer is sent, so that its search can still end with the requester as its source.
+   */
   #succeed(store: string, peer: PeerId, context: InputContext): void {
     const { search, succession } = this.#parts.stores.find(store).comparison;
     succession?.unreplicated.accept(context.now);
     if (search?.isOn() === true) this.#parts.compare([store], peer, context, true);
   }
 
-  /** The asker may not have heard yet of this node's successor, or of a replica that this node lists. */
+  /**
+   * Names another replica to a refused requester, which may not know yet about this node's
+   * successor, or about a replica that this node lists.
+   */
   #redirect(peer: PeerId, { question: { store, ticket } }: Asker, { effects }: InputContext): void {
     const { peers, replicas, stores } = this.#parts;
     const row = stores.get(store);

@@ -2,26 +2,26 @@
  * Hand-over: before a store closes, it finds a _successor_, which is a replica that stays open and
  * has all of the store's contents.
  *
- *     handOver ──▶ replica ─┬─ complete ─────────────────────▶ done
- *                           ├─ comparing ─▶ complete ────────▶ done
- *                           ├─ searching ─▶ complete ────────▶ done; meanwhile further replicas are asked
- *                           └─ refused, full or silent ──────▶ further replicas
+ *     handOver ──▶ replica ─┬─ complete ─────────────────▶ done
+ *                           ├─ comparing ─▶ complete ────▶ done
+ *                           ├─ searching ─▶ complete ────▶ done (more replicas are asked meanwhile)
+ *                           └─ refused, full or silent ──▶ more replicas are asked
  *
  * The request is sent in acknowledged multicasts, each to three times as many replicas as were
  * asked before. A replica's first answer is its acknowledgement, and the next multicast starts when
  * every replica has answered or timed out. No replica relays the request.
  *
  * The request follows this node's changes in the same session, so the usual hand-over takes one
- * round trip. A closing store refuses, and a successor hands over in turn when it closes. So the
- * contents move until they reach a node that stays, however many nodes close at once. If all
- * replicas refuse, the cluster is shutting down, and no failure is reported.
+ * round trip. A closing store refuses requests, and a successor starts its own hand-over when it
+ * closes. The contents therefore move until they reach a node that stays, however many nodes close
+ * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
  *
- * A store asks only when it has read and merged its snapshot. Otherwise a replica would mistake a
- * partial copy for a complete copy.
+ * A store sends requests only after it has read and merged its snapshot. Otherwise a replica would
+ * mistake a partial copy for a complete copy.
  *
- * A replica may not be listed here yet. So members that have just joined are asked too, and a store
- * that lists no replica asks the newest members, which name a replica that they know. Until the
- * directory is complete, any member is asked.
+ * This node's directory may not list every replica yet. Members that have just joined are therefore
+ * asked too, and a store without listed replicas asks the newest members, which answer with the
+ * name of a replica that they know. Until the directory is complete, any member can be asked.
  * @see hand-over-answers.ts
  * @module
  */
@@ -59,10 +59,13 @@ interface HandOverState {
   /** The version of the store's unreplicated writes that the request covers. */
   version: number;
   readonly since: Instant;
-  /** When the wait ends if no replica is copying, and if one is. */
+  /**
+   * The deadline that applies if no replica is copying the contents. `copyingUntil` applies if a
+   * replica is copying.
+   */
   silentUntil: Instant;
   copyingUntil: Instant;
-  /** When further replicas are asked although one is comparing. */
+  /** The time at which more replicas are asked even though a replica is still comparing. */
   stalledAt: Instant;
   /** Whether the request waits for the store's snapshot. */
   isDeferred: boolean;
@@ -70,11 +73,14 @@ interface HandOverState {
   isAsking: boolean;
   /** For each replica that was asked, the id that its acknowledgement must have. */
   readonly ackIds: Map<PeerId, number>;
-  /** The commands that wait. */
+  /** The ids of the commands that wait for this hand-over. */
   readonly ids: number[];
-  /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
+  /**
+   * Whether the hand-over has found a successor or has timed out. If it has only been refused, the
+   * next command asks more members.
+   */
   isOver: boolean;
-  /** A replica that another member has named. */
+  /** The name of a replica that another member has suggested in a hint. */
   named: string;
   isDeclaredAgain: boolean;
   readonly answers: Map<PeerId, Answer>;
@@ -97,16 +103,19 @@ const MULTICAST_MS = 50;
  * predecessors, and a cluster that shuts down at once does not connect every pair of nodes.
  */
 const MAX_ASKED = 16;
-/** The longest wait for a member that is not listed as a replica. A dial and a round trip between continents. */
+/**
+ * The longest wait for a member that is not listed as a replica. It allows for opening a connection
+ * and one round trip between continents.
+ */
 const UNLISTED_MS = 2 * ROUND_TRIP_MS;
 /**
- * The latest members count as new for this time. The directory holds a newcomer's declaration back
- * for up to 2 s.
+ * How many of the latest members count as new, and for how long. The directory delays the
+ * declaration of a new member by up to 2 s.
  */
 const NEWCOMERS = { count: 4, ms: 3000 } as const;
 /**
- * A replica may have been cut off for so long when it is declared dead. Longer than that takes with
- * the preset `lan`.
+ * A replica may have been unreachable for this long by the time that it is declared dead. The value
+ * is longer than failure detection takes with the preset `lan`.
  */
 const DETECTION_MS = 30_000;
 
@@ -116,9 +125,9 @@ export class HandOvers {
   private readonly states = new LazyMap<string, HandOverState>();
   private readonly multicasts: AckedMulticasts<Question, never, InputContext>;
   private readonly due = new Deadlines<string>();
-  /** The latest members, which may be too new to be listed; the earliest first. */
+  /** The latest members, oldest first. They may be too new to be listed as replicas. */
   private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
-  /** Members that have left or failed, and that others may still list; the earliest first. */
+  /** The members that have left or failed, oldest first. Other nodes may still list them. */
   private readonly gone = new LazyMap<string, Instant>();
   private tickets = 0;
 
@@ -140,7 +149,10 @@ export class HandOvers {
     return earlier(this.due.next, this.multicasts.deadline);
   }
 
-  /** Joins the hand-over in progress, or reuses a finished one, unless the store has become responsible for more contents since. */
+  /**
+   * Starts a hand-over. A hand-over that is in progress or finished is reused, unless the store has
+   * since become responsible for more contents.
+   */
   begin(
     { id, store, silentMs, copyingMs }: Extract<AntiEntropyCommand, { type: "handOver" }>,
     context: InputContext,
@@ -152,7 +164,7 @@ export class HandOvers {
     this.#run(store, state, silentMs, copyingMs, context);
   }
 
-  /** For programs of 0.3, which start a hand-over with a mutation. */
+  /** Starts a hand-over that a mutation has requested, as programs written for version 0.3 do. */
   beginIfRequested(store: string, context: InputContext): void {
     const succession = this.#successionOf(store);
     if (succession?.isRequested() !== true) return;
@@ -190,7 +202,10 @@ export class HandOvers {
     state.named ||= member;
   }
 
-  /** A member has opened or closed a store, or has joined or left while the store was open. */
+  /**
+   * Handles a member that has opened or closed a store, or that has joined or left while it had the
+   * store open.
+   */
   onReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
     this.#answered(store, peer, isOpen ? undefined : "refused", context);
   }
@@ -219,7 +234,8 @@ export class HandOvers {
     const { peer, reason } = input;
     for (const [store, { answers }] of this.states) {
       if (!answers.has(peer)) continue;
-      // The question or its answer may be lost. It is asked again after a pause.
+      // The request or its answer may have been lost. Unless the peer is gone, it is asked again
+      // after a pause.
       if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
       else if (this.#isRunning(store)) {
         answers.delete(peer);
@@ -235,7 +251,10 @@ export class HandOvers {
     }
   }
 
-  /** A successor that has crashed has handed nothing over in turn, so the next command asks again. */
+  /**
+   * Forgets a successor that has crashed, so that the next command asks again. A crashed successor
+   * has not handed the contents over to another replica.
+   */
   #forgetSuccessor(member: string): void {
     for (const store of this.states.keys()) {
       const unreplicated = this.#successionOf(store)?.unreplicated;
@@ -257,7 +276,7 @@ export class HandOvers {
     return this.due.get(store) !== NEVER;
   }
 
-  /** `undefined` if there is nothing to hand over. */
+  /** Returns the state of a store's hand-over, or `undefined` if there is nothing to hand over. */
   #stateFor(store: string, now: Instant): HandOverState | undefined {
     const succession = this.#successionOf(store);
     if (!this.#isEnding(store) || succession?.isNeeded() !== true) return undefined;
@@ -279,7 +298,8 @@ export class HandOvers {
       isOver: false,
       named: "",
       isDeclaredAgain: last?.isDeclaredAgain ?? false,
-      // With newer contents, all replicas are asked again: one that has refused may have been skipped or have reopened the store.
+      // If the contents have changed, all replicas are asked again, because a replica that counts
+      // as having refused may have been skipped, or may have reopened the store.
       answers: last?.version === version ? last.answers : new Map(),
     };
     this.states.set(store, state);
@@ -298,7 +318,7 @@ export class HandOvers {
     this.#advance(store, context);
   }
 
-  /** Without an answer, the peer counts as not asked. */
+  /** Records the answer of a peer. If `answer` is `undefined`, the peer counts as not yet asked. */
   #answered(store: string, peer: PeerId, answer: Answer | undefined, context: InputContext): void {
     const state = this.states.get(store);
     if (state === undefined) return;
@@ -326,12 +346,13 @@ export class HandOvers {
       state.stalledAt = later(now, SILENT_WITHIN_MS);
       this.#ask(store, state, new Set([...listed, ...unlisted]), context);
     }
-    // If only the way back is broken, the answer is stuck until the replica gets something new through the relay.
+    // Send a probe through the relay. If only the return path is broken, the answer is stuck until
+    // the replica receives a new message through the relay.
     const [waiting] = [...answers].find(([, answer]) => answer === "waiting") ?? [];
     if (waiting !== undefined && context.effects.isRelayed?.(waiting) === true) {
       context.effects.flush?.(waiting, PROBE_TICKET);
     }
-    // Candidates can appear at any time.
+    // Check again soon, because new candidates can appear at any time.
     const reviewAt = later(now, MULTICAST_MS);
     const mayAccept = (peer: PeerId): boolean =>
       answers.get(peer) !== "refused" && answers.get(peer) !== "full";
@@ -347,12 +368,15 @@ export class HandOvers {
     const until = earlier(state.silentUntil, later(state.since, unlistedMs));
     if (now < until) return this.due.set(store, earlier(until, reviewAt));
     const mayBeLost = has("full") || this.#hasLostReplica(store, now);
-    // The rest of the ring is asked by other nodes.
+    // Count the remaining replicas as having refused, because other nodes ask the rest of the ring.
     for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
     this.#end(store, state, mayBeLost, context, mayBeLost);
   }
 
-  /** Returns false if the replicas can be asked. A store that is known to be alone has nothing to wait for. */
+  /**
+   * Returns whether the request must wait for the store's snapshot, or false if the replicas can be
+   * asked. A store that is known to have no other replicas does not wait.
+   */
   #awaitsSnapshot(
     store: string,
     state: HandOverState,
@@ -372,7 +396,7 @@ export class HandOvers {
       this.#end(store, state, false, context, false);
       return true;
     } else if (wasDeferred && state.ackIds.size === 0) {
-      // The replicas get their time to answer from now on.
+      // The time that the replicas get to answer starts now that the snapshot has loaded.
       const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
       if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
       state.version = succession.unreplicated.version;
@@ -381,8 +405,9 @@ export class HandOvers {
   }
 
   /**
-   * A process that has just joined may be blocked while it loads its code. It gets all the time if silent replicas do, as in the
-   * shutdown of a node.
+   * Returns whether the hand-over waits for a member that has just joined, whose process may be
+   * blocked while it loads its code. Such a member gets the full timeout if silent replicas get the
+   * full timeout too, as they do when a node shuts down.
    */
   #awaitsNewcomer({ answers, since, silentUntil, copyingUntil }: HandOverState): boolean {
     if (silentUntil < copyingUntil) return false;
@@ -391,14 +416,19 @@ export class HandOvers {
     );
   }
 
-  /** Whether a replica is known to exist, or the store has writes and has not found out yet whether it has replicas. */
+  /**
+   * Whether a replica is known to exist, or the store has writes and has not found out yet whether
+   * it has replicas.
+   */
   #expectsReplicas(store: string, { named, version }: HandOverState): boolean {
     return this.#isUnheardOf(named) || (version > 0 && this.#searches.isUndecided(store));
   }
 
   /**
-   * The 250 ms of `stop` are too short to tell a slow replica from a silent one. So that timeout is no failure if the contents are
-   * known to be elsewhere: at the partner of the last comparison, or at the source of an unfinished first copy.
+   * Returns whether a short timeout should not count as a failure. The 250 ms of `stop` are too
+   * short to distinguish a slow replica from a silent replica. That timeout is therefore not a
+   * failure if the contents are known to exist elsewhere: at the partner of the last comparison, or
+   * at the source of an unfinished initial sync.
    */
   #isProbablySlow(store: string, { since, answers }: HandOverState, now: Instant): boolean {
     if (now - since >= SILENT_WITHIN_MS) return false;
@@ -409,8 +439,9 @@ export class HandOvers {
   }
 
   /**
-   * Whether no further replica will be listed. A member with `holdAll` opens a store when it learns of it, so only the answer to a
-   * second declaration names that member.
+   * Returns whether no further replica will be listed. A member with `holdAll` opens a store only
+   * when it learns of the store, so the store must be declared a second time to discover that
+   * member.
    */
   #knowsAllReplicas(store: string, state: HandOverState, context: InputContext): boolean {
     const { replicas } = this.#parts;
@@ -423,14 +454,19 @@ export class HandOvers {
     return false;
   }
 
-  /** Whether a replica that was declared dead, and may still be running, lacks a write of this node. */
+  /**
+   * Whether a replica that was declared dead, and may still be running, lacks a write of this node.
+   */
   #hasLostReplica(store: string, now: Instant): boolean {
     const at = this.#parts.lost.since(store, now);
     const wroteAt = this.#successionOf(store)?.unreplicated.wroteAt ?? -Infinity;
     return at !== undefined && wroteAt > at - DETECTION_MS;
   }
 
-  /** Whether the gossip about this member's join is still in flight. */
+  /**
+   * Returns whether a suggested replica is neither a known member nor gone, which means that the
+   * gossip about its join is still in flight.
+   */
   #isUnheardOf(name: string): boolean {
     const isMember = this.#parts.replicas.named(name) !== undefined;
     return name !== "" && !isMember && !this.gone.has(name);
@@ -443,7 +479,10 @@ export class HandOvers {
     return replicas.of(store).find((peer) => peers.nameOf(peer) === name);
   }
 
-  /** The replicas, in the order in which they are asked. Without a directory, any member may be one. */
+  /**
+   * Returns the replicas, in the order in which they are asked. Without a directory, any member may
+   * be a replica.
+   */
   #candidatesOf(store: string, { named }: HandOverState, { rng }: InputContext): PeerId[] {
     const { replicas, unlisted } = this.#parts;
     const isShared = this.#successionOf(store)?.unreplicated.isShared === true;
@@ -455,7 +494,8 @@ export class HandOvers {
 
   #unlistedCandidates(store: string, now: Instant): PeerId[] {
     const { members, replicas } = this.#parts;
-    // A script may shut down before the directory has its first answers. The earliest member is its seed.
+    // A script may shut down before the directory has its first answers. Ask the earliest member
+    // first, because it is this node's seed.
     if (!replicas.isComplete) return members().sort((a, b) => a - b);
     const newcomers = this.joined.filter(([, at]) => now - at < NEWCOMERS.ms);
     const all = replicas.of(store).length > 0 ? newcomers : this.joined.toReversed();
@@ -493,7 +533,10 @@ export class HandOvers {
     }
   }
 
-  /** Only the first command reports a loss. */
+  /**
+   * Ends a hand-over, and answers the waiting commands. A possible loss is reported only to the
+   * first command.
+   */
   #end(
     store: string,
     state: HandOverState,

@@ -1,7 +1,8 @@
 /**
- * The stores of a node by name, and the order of their comparisons.
+ * The stores of a node by name, and the order in which they are compared.
  *
- * This class is a plug-in of `saveState`, because only the user's `make` can recreate a store.
+ * This class implements its own `save` and `restore` for `saveState`, because only the user's
+ * `make` can recreate a store.
  * @module
  */
 import { utf8Size } from "../../core/codec/index.ts";
@@ -35,9 +36,9 @@ export class StoreRow implements HostedStore {
 export class HostedStores {
   readonly #make: StoreMaker;
   readonly #maxStores: number;
-  /** In the order in which they were opened. */
+  /** The stores, in the order in which they were opened. */
   private readonly rows = new LazyMap<string, StoreRow>();
-  /** The place of the one that is compared first in the next round. */
+  /** The index of the store that is compared first in the next round. */
   private next = 0;
 
   constructor(make: StoreMaker, maxStores: number) {
@@ -88,7 +89,7 @@ export class HostedStores {
     this.rows.delete(store);
   }
 
-  /** The next stores to compare, at most `count`. */
+  /** Returns the next stores to compare in rotation, at most `count` of them. */
   takeTurns(count: number): string[] {
     const { names } = this;
     const turns = Math.min(count, names.length);

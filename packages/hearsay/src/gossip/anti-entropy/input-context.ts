@@ -1,5 +1,6 @@
 /**
- * What the machine gets with an input, as one value for its parts.
+ * The arguments that the anti-entropy machine gets with each input, bundled into one value for its
+ * components.
  * @module
  */
 import { DecodeError } from "../../core/kernel/index.ts";
@@ -8,11 +9,14 @@ import type { TenantEffects } from "../../core/kernel/index.ts";
 import type { AntiEntropyEvent } from "./store.ts";
 import type { AntiEntropyMessage } from "./messages.ts";
 
-/** Valid while the machine handles one input. */
+/** The context of one input. It is valid only while the machine handles that input. */
 export interface InputContext {
   readonly now: Instant;
   readonly rng: Rng;
-  /** The links between neighbours (neighbours.ts) have no `flush`. */
+  /**
+   * The effects of the input. `flush` is optional, because links between neighbours (neighbours.ts)
+   * do not support it.
+   */
   readonly effects: TenantEffects<AntiEntropyMessage> &
     Pick<SessionEffects<AntiEntropyMessage>, "post"> &
     Partial<Pick<SessionEffects, "flush">> &
@@ -34,7 +38,7 @@ export function notifyApplication({ effects }: InputContext, event: AntiEntropyE
   effects.notify(event);
 }
 
-/** A peer mentions a store that is not open here. */
+/** Reports that a peer has mentioned a store that is not open on this node. */
 export function reportUnknown(store: string, context: InputContext): void {
   context.effects.drop("unknownStore");
   notifyApplication(context, { type: "storeUnknown", store });

@@ -42,8 +42,8 @@ export interface Confirmed extends Message {
   readonly store: string;
   readonly ticket: number;
   /**
-   * The name of the replica. Empty in an answer to `change`, because the session identifies the
-   * sender.
+   * The name of the replica. It is empty in an answer to `change`, because the session identifies
+   * the sender.
    */
   readonly holder: string;
 }
@@ -98,7 +98,10 @@ export interface ChangeEcho extends Message {
  */
 export interface Seek extends Message {
   readonly type: "seek";
-  /** @internal Lets a replica check its clock before it loads a snapshot. */
+  /**
+   * @internal The sender's clocks, which let a replica check its own clock before it loads a
+   * snapshot.
+   */
   readonly clock?: ClockReading | undefined;
   readonly store: string;
   /**
@@ -106,28 +109,41 @@ export interface Seek extends Message {
    * the most writes.
    */
   readonly isChosen: boolean;
-  /** With `isChosen`: the `SearchGap` with which the search ends, or empty. */
+  /**
+   * If `isChosen` is set, the `SearchGap` with which the receiver's search ends. It is empty if
+   * there is no such reason.
+   */
   readonly gap: string;
 }
 
 /** A sync response, which answers `seek`. It is sent again when the sender's state changes. */
 export interface Sought extends Message {
   readonly type: "sought";
-  /** @internal Lets a replica check its clock before it loads a snapshot. */
+  /**
+   * @internal The sender's clocks, which let a replica check its own clock before it loads a
+   * snapshot.
+   */
   readonly clock?: ClockReading | undefined;
   readonly store: string;
-  /** `opening`: the sender has not read its snapshot, or does not know its members. */
+  /**
+   * The state of the sender's store. `opening` means that the sender has not read its snapshot yet,
+   * or does not know the members yet.
+   */
   readonly state: "opening" | "searching" | "complete" | "closed";
   /**
-   * The number of rows at the sender. While the sender searches, it includes the other writes that
-   * its snapshot has seen.
+   * The number of rows that the sender has. While the sender is searching, the number also includes
+   * the writes that its snapshot has seen but no longer contains.
    */
   readonly rows: number;
-  /** With `complete`: the `SearchGap` of the sender, or empty. */
+  /**
+   * A `SearchGap`, or an empty string. In the state `complete`, it says why the sender's contents
+   * may be incomplete. In other states, it reports what the sender has observed so far, such as a
+   * lost replica.
+   */
   readonly gap: string;
 }
 
-/** Fingerprints of the stores that sender and receiver both hold. */
+/** The fingerprints of the stores that both the sender and the receiver have. */
 export interface Summary extends Message {
   readonly type: "summary";
   /** The sender's cluster time, in ms since 1970. */
@@ -150,7 +166,10 @@ export interface HandOver extends Message {
   readonly low: number;
 }
 
-/** The answer to `handOver`. It is sent again when the state changes, until that is `complete`, `refused` or `full`. */
+/**
+ * The answer to `handOver`. It is sent again whenever the state changes, until the state is
+ * `complete`, `refused` or `full`.
+ */
 export interface HandOverAnswer extends Message {
   readonly type: "handOverAnswer";
   readonly store: string;
@@ -158,7 +177,7 @@ export interface HandOverAnswer extends Message {
   readonly state: "searching" | "comparing" | "complete" | "refused" | "full";
 }
 
-/** Comes before a refusal, and names a replica that may accept. */
+/** A hint that precedes the refusal of a hand-over, and names a replica that may accept. */
 export interface HandOverHint extends Message {
   readonly type: "handOverHint";
   readonly store: string;

@@ -1,15 +1,15 @@
 /**
  * Offers: changes whose writer waits until a number of replicas have confirmed them. This file
- * chooses the peers to ask: listed replicas, starting with other zones, or any member if there is
- * no directory.
+ * chooses the peers to ask: listed replicas, starting with those in other zones, or any member if
+ * there is no directory.
  *
- *     offer ──▶ replicas ─── confirmed by enough ──▶ done
+ *     offer ──▶ replicas ─── enough confirm ──▶ done
  *                  ├─ declined, or session down ─┐
- *                  └─ slow ──────────────────────┴─▶ as many other members again ──▶ … ──▶ all members
+ *                  └─ slow ──────────────────────┴─▶ double the members asked ──▶ … ──▶ all members
  *
- * Only the oldest offer of a store is sent to further peers in this way. A replica that confirms it
- * gets the other offers too. No peer gets an offer twice, unless its session has ended, or it has
- * opened the store since.
+ * Only the oldest offer of a store is sent to further peers in this way. A replica that confirms
+ * that offer gets the other offers too. No peer gets an offer twice, unless its session has ended,
+ * or it has opened the store in the meantime.
  * @module
  */
 import { earlier, later, LazyMap, NEVER, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -31,7 +31,10 @@ type OfferState =
   | "declined"
   /** The peer has the change, but is about to shut down. */
   | "ending"
-  /** The offer found no room, or was perhaps lost with its session. The peer can get it again after a pause. */
+  /**
+   * The session was full, or the offer may have been lost with the session. The offer can be sent
+   * to the peer again after a pause.
+   */
   | "postponed";
 
 interface OpenOffer {
@@ -39,21 +42,27 @@ interface OpenOffer {
   readonly copies: number;
   readonly at: Instant;
   readonly asked: Map<PeerId, OfferState>;
-  /** Whether it was sent to more than its first peers. */
+  /** Whether the offer was sent to further peers after the initial peers. */
   hasWidened: boolean;
 }
 
 /** The open offers of one store. */
 interface OfferQueue {
   readonly store: string;
-  /** By ticket, the oldest first. */
+  /** The offers by ticket, oldest first. */
   readonly offers: Map<number, OpenOffer>;
   deadline: Instant;
-  /** Unlisted members that have compared the store with this node, the latest last. */
+  /**
+   * The unlisted members that have compared the store with this node, ordered from the least recent
+   * to the most recent.
+   */
   readonly heard: Set<PeerId>;
-  /** The unlisted members that were the first to confirm the latest offer. They get the next one at once. */
+  /**
+   * The unlisted members that were the first to confirm the latest offer. The next offer is sent to
+   * them immediately.
+   */
   found: readonly PeerId[];
-  /** The usual time of a confirmation. */
+  /** The moving average of the time that a confirmation takes. */
   averageMs: number;
 }
 
@@ -63,11 +72,14 @@ interface OfferQueue {
  */
 const MAX_HEARD_REPLICAS = 16;
 /**
- * Peers count as slow after so many times the usual time of a confirmation, within these bounds.
- * Asking a further peer too early only costs a message.
+ * A peer counts as slow after `times` the average confirmation time, clamped to these bounds.
+ * Asking another peer too early costs only one message.
  */
 const CONFIRM_TIMEOUT = { times: 4, minMs: 100, maxMs: RESPONSE_MS } as const;
-/** The latest confirmation counts one eighth in the moving average, as in TCP's smoothed round-trip time (RFC 6298). */
+/**
+ * The latest confirmation has a weight of one eighth in the moving average, as in TCP's smoothed
+ * round-trip time (RFC 6298).
+ */
 const AVERAGE_WEIGHT = 8;
 
 export class Offers {
@@ -75,7 +87,7 @@ export class Offers {
   readonly #parts: AntiEntropyParts;
   readonly #sender: ChangeSender;
   readonly #tree: ChangeTree;
-  /** The stores that can wait for copies. */
+  /** The offer queue of each store whose writes can wait for copies. */
   private readonly stores = new LazyMap<string, OfferQueue>();
 
   constructor(parts: AntiEntropyParts, sender: ChangeSender, tree: ChangeTree) {
@@ -107,7 +119,10 @@ export class Offers {
     return this.#parts.stores.get(store)?.store.copies?.offering?.awaits(ticket) === true;
   }
 
-  /** Sends a new offer that its store awaits. Returns the number of peers. */
+  /**
+   * Sends a new offer whose confirmations the store waits for. Returns the number of peers to which
+   * it was sent.
+   */
   start(offer: Offer, wanted: WantedCopies, isOneOfMany: boolean, context: InputContext): number {
     const { store, ticket } = offer;
     const queue = this.stores.get(store) as OfferQueue;
@@ -136,7 +151,9 @@ export class Offers {
     return told;
   }
 
-  /** A peer has answered. The store already knows of a confirmation. */
+  /**
+   * Handles a peer's answer. If the answer is a confirmation, the store has already been notified.
+   */
   answered(
     store: string,
     ticket: number,
@@ -160,8 +177,8 @@ export class Offers {
   }
 
   /**
-   * An unlisted member has compared the store, so it is a replica now, even if it declined an
-   * earlier offer.
+   * Records that an unlisted member has compared the store. This shows that the member is a
+   * replica, even if it has declined an earlier offer.
    */
   heard(store: string, peer: PeerId, context: InputContext): void {
     const heard = this.stores.get(store)?.heard;
@@ -174,8 +191,8 @@ export class Offers {
   }
 
   /**
-   * A peer has become able to confirm. It is sent each offer that lacks copies and that it has not
-   * received, or whose state is in `again`.
+   * Handles a peer that has become able to confirm. The peer is sent each offer that still lacks
+   * copies, if it has not received that offer or if its state for that offer is in `again`.
    */
   appeared(store: string, peer: PeerId, again: readonly OfferState[], context: InputContext): void {
     const queue = this.stores.get(store);
@@ -213,7 +230,10 @@ export class Offers {
     return this.#parts.stores.find(store).store.copies?.offering as StoreOffering;
   }
 
-  /** The time after which peers count as slow. A replica of this zone must not take the place of one that is only far away. */
+  /**
+   * Returns the time after which peers count as slow. The minimum is higher if there are other
+   * zones, so that a replica in this zone does not replace a replica that is merely far away.
+   */
   #timeoutMs({ store, averageMs }: OfferQueue): number {
     const { replicas } = this.#parts;
     const [first] = replicas.treeOf(store).branches(EVERY_ZONE);
@@ -264,7 +284,8 @@ export class Offers {
     for (const peer of peersIn(oldest, "waiting")) {
       if (this.#parts.replicas.lists(peer)) this.#tree.markUnreliable(peer, now);
     }
-    // The oldest offer may want more copies than there are members. It must not delay the others.
+    // Continue with the next offer if an offer has nobody left to ask. The oldest offer may need
+    // more copies than there are members, and must not delay the other offers.
     for (const offer of offers.values()) {
       if (!this.awaits(store, offer.ticket)) continue;
       if (now - offer.at < timeoutMs || this.#widen(queue, offer, context)) break;
@@ -280,7 +301,7 @@ export class Offers {
     }
   }
 
-  /** Sends an offer to further members. Returns whether there were any. */
+  /** Sends an offer to further members. Returns false if there was no member left to ask. */
   #widen(queue: OfferQueue, offer: OpenOffer, context: InputContext): boolean {
     const { store } = queue;
     const { ticket, copies, asked } = offer;
@@ -299,7 +320,7 @@ export class Offers {
     return false;
   }
 
-  /** All members that could hold the store, the likely ones first. */
+  /** Returns all members that could have the store, starting with the most likely. */
   #candidates({ store, heard }: OfferQueue): Set<PeerId> {
     const { peers } = this.#parts;
     return new Set([
@@ -309,7 +330,7 @@ export class Offers {
     ]);
   }
 
-  /** Sends the present state of the offered change. */
+  /** Sends peers the current state of the offered change. */
   #ask(
     store: string,
     { ticket, asked }: OpenOffer,

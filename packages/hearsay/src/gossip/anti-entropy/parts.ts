@@ -1,6 +1,6 @@
 /**
- * What `AntiEntropy` shares with the classes that run its changes, searches, summaries and
- * hand-overs.
+ * The state and functions that `AntiEntropy` shares with the classes that implement its changes,
+ * searches, summaries and hand-overs.
  * @module
  */
 import type { PeerId, Peers, PeerSampler } from "../../core/kernel/index.ts";
@@ -19,15 +19,23 @@ export interface AntiEntropyParts {
   readonly peers: Peers;
   readonly replicas: ListedReplicas;
   readonly lost: LostReplicas;
-  /** The members that may hold any store: all in a machine without a directory, otherwise none. */
+  /**
+   * The members that may have any store. These are all members in a machine without a directory,
+   * and no members otherwise.
+   */
   readonly unlisted: PeerSampler;
-  /** Set if the unlisted members are only the neighbours of this node. */
+  /**
+   * The protocol that chooses the neighbours, if the unlisted members are only the neighbours of
+   * this node.
+   */
   readonly neighbours?: Neighbours | undefined;
   readonly stores: HostedStores;
   readonly throttled: ThrottledSender;
   /** All members, except suspects, with which this node can exchange data. */
   members(): PeerId[];
   turn(store: string, context: InputContext): StoreTurn;
-  /** Begins to compare stores with a peer. With `isPosted`, the whole comparison uses the session. */
+  /**
+   * Begins to compare stores with a peer. With `isPosted`, the whole comparison uses the session.
+   */
   compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted?: boolean): void;
 }

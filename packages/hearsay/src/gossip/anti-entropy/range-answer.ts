@@ -31,35 +31,45 @@ export interface RangeStore<E> {
   readonly tree: FingerprintTree;
   /** The wire encoding of a list of items. */
   readonly field: Field<readonly E[]>;
-  /** Items in a compact message, never larger than in `field`. @default `field` @internal */
+  /**
+   * The encoding of items in a compact message. It must never be larger than the encoding of
+   * `field`.
+   * @default `field`
+   * @internal
+   */
   readonly compactField?: Field<readonly E[]>;
-  /** Allows a `TableCopy` of this store. @internal */
+  /** The order of the store's table, which allows a `TableCopy` of this store. @internal */
   readonly order?: TableOrder | undefined;
-  /** The items of the first copy that this store waits for. @default 0 @internal */
+  /** The number of items that this store expects from its initial sync. @default 0 @internal */
   readonly expectedItems?: number;
-  /** The item of a slot. */
+  /** Returns the item in a slot. */
   at(slot: number): E;
-  /** Whether the answer must omit an item, because the peer would refuse it. @default false @internal */
+  /**
+   * Whether the answer must omit an item, because the peer would refuse it.
+   * @default false
+   * @internal
+   */
   withholds?(item: E): boolean;
-  /** The fingerprint of an item, the same at every node. */
+  /** Returns the fingerprint of an item, which must be the same on every node. */
   versionOf(item: E): Fingerprint;
-  /** Merges newer entries. Returns whether there were any. */
+  /** Merges the items that are newer than the store's own. Returns whether any item was newer. */
   takeAll(items: readonly E[], turn: StoreTurn): boolean;
 }
 
-/** Bytes of a message without its contents. Its flags and headers, rounded up. */
+/** The size of a message without its contents: its flags and headers, rounded up. */
 const OVERHEAD_BYTES = 64;
 /**
- * How often one answer may scan all items: ranges of an honest peer hardly overlap. It bounds the
- * work for a hostile one.
+ * The number of times that one answer may scan all items. The ranges of an honest peer hardly
+ * overlap, so this limit only bounds the work that a hostile peer can cause.
  */
 const SCANS = 4;
 /**
- * Bytes of sums and versions that count as one row. Without that, they would ask for far more rows
- * than the answer may have, again and again. Two sums cost about as much time as a row.
+ * This many bytes of sums and versions count as one row toward the row limit. Otherwise the sums
+ * and versions would repeatedly request far more rows than an answer may contain. Two sums take
+ * about as much time as one row.
  */
 const BYTES_PER_ROW = 32;
-/** Enough for the sums or versions that answer one question. */
+/** The space that is enough for the sums or versions that answer one question. */
 const QUESTION_BYTES = 512;
 
 export class RangeAnswer<E> {
@@ -73,13 +83,15 @@ export class RangeAnswer<E> {
   readonly #whole: Range[] = [];
   readonly #rest: Range[] = [];
   readonly #entries: E[] = [];
-  /** The range around all that has found no room. */
+  /** The smallest range that covers all deferred ranges. */
   #putOff: Range | undefined;
-  /** Bytes of one item at most: a larger one fits no message, and is left out. */
+  /**
+   * The space for contents in an empty answer. A larger item fits in no message, and is omitted.
+   */
   readonly #room: number;
   #left: number;
   #rowsLeft: number;
-  /** Items that were looked at to find missing ones. */
+  /** The number of items that were scanned to find missing versions. */
   #scanned = 0;
 
   constructor(
@@ -104,7 +116,7 @@ export class RangeAnswer<E> {
     return this.#putOff !== undefined || asked.some((part) => part.length > 0);
   }
 
-  /** Whether the answer has deferred a range, and has no room for another sum. */
+  /** Whether the answer has deferred a range, and has no space for another sum. */
   get isFull(): boolean {
     return this.#putOff !== undefined && !this.#fits(SUM_BYTES);
   }
@@ -129,13 +141,16 @@ export class RangeAnswer<E> {
     return this.#store.tree.sum(from, last + 1);
   }
 
-  /** Adds the sum of a range, or postpones the range. */
+  /** Adds the sum of a range, or defers the range if the sum does not fit. */
   sum(range: Range): void {
     if (this.#take(SUM_BYTES)) this.#sums.push(this.#summed(range));
     else this.putOff(range);
   }
 
-  /** Adds the sums of all parts of a range; without room, the sum of the whole. */
+  /**
+   * Adds the sums of all parts of a range. If they do not fit, adds the sum of the whole range
+   * instead.
+   */
   sums(parts: readonly Range[], whole: Range): void {
     if (!this.#fits(parts.length * SUM_BYTES)) return this.sum(whole);
     for (const part of parts) this.sum(part);
@@ -164,8 +179,8 @@ export class RangeAnswer<E> {
   }
 
   /**
-   * The given versions that this node lacks in a range; `undefined` if this answer has reached its
-   * scan limit.
+   * Returns those of the given versions that this node lacks in a range, or `undefined` if this
+   * answer has reached its scan limit.
    */
   missing(range: Range, versions: ReadonlyMap<number, Fingerprint>): Fingerprint[] | undefined {
     const { tree } = this.#store;
@@ -176,7 +191,8 @@ export class RangeAnswer<E> {
       const key = versionKey(tree.highOf(slot), tree.lowOf(slot));
       if (versions.has(key)) found.add(key);
     };
-    // A newcomer lists the last few items that it got, in a range of all that is still to come.
+    // Stop as soon as all versions are found. A new replica lists only the last few items that it
+    // has received, but in a range that covers everything that is still to come.
     for (
       let at = range.from;
       at <= range.last && found.size < versions.size;
@@ -189,8 +205,9 @@ export class RangeAnswer<E> {
 
   /**
    * Adds the items of a range whose versions are requested, leaf by leaf. Returns the position at
-   * which the space has ended, or the one after the range. `sent` lists the versions of the current
-   * leaf that were added, so that a further call continues even if a leaf exceeds a message.
+   * which the space ran out, or the position after the range. `sent` lists the versions of the
+   * current leaf that were added, so that the next call makes progress even if a leaf is larger
+   * than a message.
    */
   giveWhere(
     { from, last }: Range,
@@ -248,7 +265,7 @@ export class RangeAnswer<E> {
     this.#rest.push(...ranges.map(({ from, last }) => ({ from, last })));
   }
 
-  /** Ends the answer. */
+  /** Completes the answer, and returns it as a message. */
   toMessage(): RangeMessage<E> {
     if (this.#putOff !== undefined) this.#sums.push(this.#summed(this.#putOff));
     const [sums, have, ask] = [this.#sums, this.#have, this.#ask];
@@ -262,7 +279,10 @@ export class RangeAnswer<E> {
     return { from: range.from, last: range.last, high, low };
   }
 
-  /** Returns up to where there was room. */
+  /**
+   * Adds the items of a range, and returns the first position that did not fit, or the position
+   * after the range.
+   */
   #shipRange({ from, last }: Range): number {
     const { tree } = this.#store;
     let at = from;
@@ -275,7 +295,10 @@ export class RangeAnswer<E> {
     return at;
   }
 
-  /** Adds a whole leaf or nothing. Only an empty message takes a part of a leaf, or the comparison would never advance. */
+  /**
+   * Adds a whole leaf or nothing. The exception is an empty message, which takes part of a leaf
+   * because the comparison would otherwise never advance.
+   */
   #shipLeaf(from: number, end: number): number {
     const { tree, field } = this.#store;
     const slots = tree.slots(from, end);
@@ -290,14 +313,15 @@ export class RangeAnswer<E> {
     for (const slot of slots) {
       if (this.#add(this.#store.at(slot))) continue;
       const position = tree.positionOf(slot);
-      // What no message can hold is left out.
+      // Skip an item that is too large for any message.
       return this.#entries.length > 0 && position > from ? position : position + 1;
     }
     return end;
   }
 
   #add(item: E): boolean {
-    // The list's header is counted with each: there is always a little more room than was claimed.
+    // The size of the list's header is counted for each item, so slightly more space is reserved
+    // than is used.
     if (!this.#take(this.#store.field.sizeOf([item]), 1)) return false;
     this.#entries.push(item);
     return true;
@@ -307,7 +331,7 @@ export class RangeAnswer<E> {
     return bytes <= this.#left && rows <= this.#rowsLeft;
   }
 
-  /** Claims room. */
+  /** Reserves space and rows. Returns false if they are not available. */
   #take(bytes: number, rows = bytes / BYTES_PER_ROW): boolean {
     if (!this.#fits(bytes, rows)) return false;
     this.#left -= bytes;
@@ -316,30 +340,42 @@ export class RangeAnswer<E> {
   }
 }
 
-// The questions about ranges that one side of a comparison has received and not yet answered.
-//
-// The questions of the newest message come first. The comparison thus descends depth first, which keeps the backlog small.
-
-/** @internal */
+/** A question about one range that a received message has raised. @internal */
 export interface RangeQuestion extends RangeVersions {
-  /** `split`: the sums differ. `ask` and `have` are the lists of a message. `rest` is what remains of a `have` that filled an answer. */
+  /**
+   * The kind of question. `split` means that the sums of the range differ. `ask` and `have` come
+   * from the lists of a message with those names. `rest` is the remainder of a `have` question
+   * whose answer did not fit in one message.
+   */
   readonly type: "split" | "ask" | "have" | "rest";
-  /** With `rest`: the versions of the first leaf that were already sent. */
+  /** In a `rest` question, the versions of the first leaf that were already sent. */
   readonly sent?: number[];
 }
 
-/** @internal */
+/**
+ * The questions about ranges that one side of a comparison has received and not yet answered.
+ *
+ * The questions of the newest message are answered first. The comparison thus descends depth first,
+ * which keeps the backlog small.
+ * @internal
+ */
 export class RangeBacklog {
   static {
     stateClass("RangeBacklog", this);
   }
 
-  /** Whether this side sends entries, and whether it takes them. Neither becomes true again, because ranges were skipped meanwhile. */
+  /**
+   * Whether this side sends entries (`gives`), and whether it accepts entries (`wants`). Neither
+   * flag becomes true again once it is false, because ranges have been skipped in the meantime.
+   */
   gives = true;
   wants = true;
   /** The approximate size of the questions. */
   bytes = 0;
-  /** Goes before all questions, whose answers would repeat its items. */
+  /**
+   * The table copy in progress. It is sent before any question is answered, because the answers
+   * would repeat its items.
+   */
   copy: TableCopy | undefined = undefined;
   private readonly questions: RangeQuestion[] = [];
 
@@ -347,7 +383,7 @@ export class RangeBacklog {
     return this.questions.length === 0 && this.copy === undefined;
   }
 
-  /** Adds questions, in their order, before all others. */
+  /** Adds questions to the front of the backlog, and keeps their order. */
   add(questions: readonly RangeQuestion[]): void {
     for (const question of questions.toReversed()) {
       this.questions.push(question);

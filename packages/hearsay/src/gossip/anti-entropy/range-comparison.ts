@@ -2,18 +2,20 @@
  * Range comparison: two stores compare sums of fingerprints over ranges of key hashes
  * (_positions_). The four strategies differ in how they narrow down a mismatch.
  *
- *     full       no sums: all entries, in several messages
- *     checksum   one sum of all entries; on a mismatch, like `full`
- *     merkle     the sums of the children, down the tree: as many rounds as it has levels
- *     ranges     the sums of `branching` parts of equal counts; of a part with `listed` entries or fewer, their versions
+ *     full       sends all entries in several messages, without sums
+ *     checksum   sends one sum of all entries, and continues like `full` on a mismatch
+ *     merkle     sends the sums of a tree node's children, in as many rounds as there are levels
+ *     ranges     sends the sums of `branching` parts with equal counts, and lists the versions
+ *                of a part that has at most `listed` entries
  *
  *     sum ──▶  ◀── sums of parts  …  ◀── versions   entries, ask ──▶   ◀── entries
  *
  * Every node can answer every strategy, because each message names its strategy. Parts that do not
- * fit the answer follow later: their sum is repeated, and the other side continues from there.
+ * fit in the answer follow later: their sum is repeated, and the other side continues from there.
  *
- * Nodes that read the compact encoding split `ranges` into parts of equal width, whose bounds need
- * no bytes. They can also keep what does not fit in a `RangeBacklog`, for further messages.
+ * Nodes that support the compact encoding split `ranges` into parts of equal width, whose bounds
+ * need not be sent. They can also keep the questions that do not fit in a `RangeBacklog`, for
+ * further messages.
  * @see Demers et al. 1987, section 1.3; DeCandia et al. 2007 (Dynamo), section 4.7; Meyer 2022,
  * Range-based set reconciliation
  * @module
@@ -43,21 +45,21 @@ export type RangeStrategy = (typeof RANGE_STRATEGIES)[number];
 
 /** Options of the comparison by ranges. */
 export interface RangeOptions {
-  /** Children of a node of the Merkle tree, as a power of two: 1..8. */
+  /** The base-2 logarithm of the number of children of a node in the Merkle tree, from 1 to 8. */
   readonly fanOutBits: number;
-  /** Parts into which a range is split: 2..256. */
+  /** The number of parts into which a range is split, from 2 to 256. */
   readonly branching: number;
-  /** Entries of a range whose versions are listed instead of summed: 1..4096. */
+  /** A range with at most this many entries is listed instead of summed: 1 to 4096. */
   readonly listed: number;
 }
 
 /** The numbers of sums, versions and entries in a message. */
 export interface WordCounts {
-  /** Sums, and stamps of version vectors. */
+  /** The number of sums, and of stamps of version vectors. */
   readonly sums: number;
-  /** Versions that are sent. */
+  /** The number of versions that the message lists. */
   readonly listed: number;
-  /** Versions whose entries are requested. */
+  /** The number of versions whose entries the message requests. */
   readonly asked: number;
   readonly entries: number;
 }
@@ -69,8 +71,9 @@ export interface WordCounts {
 const MAX_LISTED = 16_384;
 
 /**
- * A narrow range usually has one difference, which fewer parts and a shorter list find with fewer
- * bytes. Wide ranges follow the options, so that small stores need few round trips.
+ * The settings for narrow ranges. A narrow range usually has only one difference, which fewer parts
+ * and a shorter list can find with fewer bytes. Wide ranges use the options, so that small stores
+ * need few round trips.
  */
 const NARROW = { width: POSITIONS / 256, branching: 8, listed: 12 } as const;
 
@@ -88,7 +91,10 @@ export interface RangeReply {
   readonly brought: number;
 }
 
-/** The peer would block its event loop if it checked one list of such a range. */
+/**
+ * Returns whether a range is so wide that checking a single list of its versions would block the
+ * peer's event loop.
+ */
 function isWide({ from, last }: Range): boolean {
   return last - from >= POSITIONS / 16;
 }
@@ -112,7 +118,8 @@ export class RangeComparison<E> {
     const answer = this.#answer(strategy, gives, wants, turn);
     if (strategy !== "full") answer.sum(ALL_POSITIONS);
     else {
-      // Where a round ends for lack of room, the next is likely to begin elsewhere.
+      // Start at a random position, so that if a round runs out of budget, the next round is likely
+      // to start elsewhere.
       const from = this.#store.tree.leafEnd(turn.rng.below(ALL_POSITIONS.last + 1)) - 1;
       const around = [
         { from: from + 1, last: ALL_POSITIONS.last },
@@ -144,7 +151,8 @@ export class RangeComparison<E> {
   }
 
   /**
-   * Like `answer`, but also reports the progress. Without `takes`, this side requests no entries.
+   * Like `answer`, but also reports the progress. If `takes` is false, this side requests no
+   * entries.
    * @throws DecodeError
    */
   reply(bytes: Uint8Array, turn: StoreTurn, takes = true): RangeReply {
@@ -152,8 +160,9 @@ export class RangeComparison<E> {
   }
 
   /**
-   * Like `reply`, to a peer that reads the compact encoding. The message includes its tag. With a
-   * `backlog`, the questions that find no room stay there for `proceed`.
+   * Like `reply`, but for a peer that supports the compact encoding. The message includes its tag.
+   * If a `backlog` is given, the questions whose answers do not fit stay in the backlog for
+   * `proceed`.
    * @throws DecodeError
    * @internal
    */
@@ -172,7 +181,8 @@ export class RangeComparison<E> {
   }
 
   /**
-   * Merges the entries of a message, and adds its questions to the backlog. Returns the number of entries.
+   * Merges the entries of a message, and adds its questions to the backlog. Returns the number of
+   * entries.
    * @throws DecodeError
    * @internal
    */
@@ -186,7 +196,7 @@ export class RangeComparison<E> {
     return heard.entries.length;
   }
 
-  /** The next message, with the answers to as many questions as fit. @internal */
+  /** Returns the next message, which answers as many questions of the backlog as fit. @internal */
   proceed(backlog: RangeBacklog, turn: StoreTurn): Uint8Array {
     return this.#write(this.#answerBacklog(backlog, turn), true);
   }
@@ -260,7 +270,7 @@ export class RangeComparison<E> {
 
   #continueCopy(copy: TableCopy, backlog: RangeBacklog, answer: RangeAnswer<E>): void {
     const { order, tree } = this.#store;
-    // One list for each message, because checking a list can scan its whole range.
+    // Check only one list per message, because checking a list can scan its whole range.
     const listed = copy.unchecked.shift();
     if (listed !== undefined) this.#askForMissing(listed, readVersions(listed), answer);
     if (answer.gives && order !== undefined && copy.fill(answer, order, tree)) return;
@@ -286,7 +296,7 @@ export class RangeComparison<E> {
     return answer;
   }
 
-  /** Returns the part of the question that has found no room. */
+  /** Answers a question, and returns the part of the question whose answer did not fit. */
   #answerQuestion(
     question: RangeQuestion,
     splitting: Splitting,
@@ -309,7 +319,10 @@ export class RangeComparison<E> {
     return new RangeAnswer(this.#store, place, gives, wants, turn);
   }
 
-  /** Of ranges that were sent completely: entries that are newer here, or missing there. */
+  /**
+   * For each range that the peer has sent completely, sends back the entries that are newer on this
+   * node or that the peer lacks.
+   */
   #returnWhatTheyLack({ whole, entries }: RangeMessage<E>, answer: RangeAnswer<E>): void {
     if (whole.length === 0) return;
     const theirs = new Set<number>();
@@ -332,8 +345,9 @@ export class RangeComparison<E> {
   }
 
   /**
-   * A requested item was replaced after it was listed. Comparing the same range again would never end
-   * while both sides keep writing, so the range shrinks until it has only the replacement.
+   * Handles a requested item that was replaced after it was listed. Comparing the same range again
+   * would never end while both sides keep writing, so the range is narrowed until it contains only
+   * the replacement.
    */
   #giveReplacement(range: Range, answer: RangeAnswer<E>): void {
     const parts = this.#equalParts(range, 1);
@@ -341,11 +355,14 @@ export class RangeComparison<E> {
     else if (answer.giveWhere(range, () => true) <= range.last) answer.sum(range);
   }
 
-  /** The other side has listed its versions: this one asks for those that it lacks, and gives those that are not in the list. */
+  /**
+   * Answers a list of the peer's versions: requests the versions that this side lacks, and sends
+   * the entries that are not in the list.
+   */
   #compareVersions(listed: RangeQuestion, answer: RangeAnswer<E>): RangeQuestion | undefined {
     const theirs = readVersions(listed);
-    // Requests come first: a sent entry may be older than that of the other side, and must not
-    // return.
+    // Add the requests before the entries, because an entry that is sent may be older than the
+    // peer's entry, and must not be sent back.
     if (listed.type === "have" && !this.#askForMissing(listed, theirs, answer)) return undefined;
     if (!answer.gives) return undefined;
     const { last, versions, sent = [] } = listed;
@@ -353,7 +370,10 @@ export class RangeComparison<E> {
     return from > last ? undefined : { type: "rest", from, last, versions, sent };
   }
 
-  /** Returns false if the range must be compared again instead. */
+  /**
+   * Requests the listed versions that this side lacks. Returns false if the range must be compared
+   * again instead.
+   */
   #askForMissing(
     range: Range,
     theirs: ReadonlyMap<number, Fingerprint>,
@@ -366,7 +386,7 @@ export class RangeComparison<E> {
     return missing !== undefined;
   }
 
-  /** Two sums differ; the parts will show where. */
+  /** Splits a range whose sums differ, to locate the difference. */
   #split(range: Range, splitting: Splitting, answer: RangeAnswer<E>): void {
     const parts = this.#partsOf(range, splitting);
     if (parts.length === 0) answer.list(range);
@@ -374,7 +394,11 @@ export class RangeComparison<E> {
     else for (const part of isWide(range) ? parts : [range]) answer.list(part);
   }
 
-  /** Changes reach a new replica before its first copy. The replica lists them, because sums would not begin a `TableCopy`. */
+  /**
+   * Returns whether this store is nearly empty and waits for a large initial sync. A new replica
+   * can receive changes before that sync. It then lists their versions, because sums would not make
+   * the peer start a `TableCopy`.
+   */
   #awaitsCopy(): boolean {
     const { expectedItems = 0, tree } = this.#store;
     return expectedItems > LARGE_STORE_ITEMS && tree.size <= FEW_ITEMS;
@@ -385,7 +409,10 @@ export class RangeComparison<E> {
     return splitting === "merkle" ? this.#children(range) : this.#equalParts(range);
   }
 
-  /** Parts that end at multiples of a power of two; none of a range that is listed. Positions are hashes, so their counts are similar. */
+  /**
+   * Splits a range at multiples of a power of two. The parts have similar counts, because positions
+   * are hashes. Returns no parts if the range is small enough to be listed.
+   */
   #alignedParts({ from, last }: Range): Range[] {
     const { branching, listed } = last - from < NARROW.width ? NARROW : this.#options;
     if (from >= last || this.#store.tree.sum(from, last + 1).count <= listed) return [];
@@ -398,7 +425,7 @@ export class RangeComparison<E> {
     return parts;
   }
 
-  /** Those of a node in the tree; none of a leaf. */
+  /** Returns the ranges of a tree node's children, or no ranges for a leaf. */
   #children({ from, last }: Range): Range[] {
     const { leafWidth } = this.#store.tree;
     const width = last + 1 - from;
@@ -411,7 +438,10 @@ export class RangeComparison<E> {
     return children;
   }
 
-  /** Parts of equal counts; none of a range that is listed. */
+  /**
+   * Splits a range into parts with equal item counts. Returns no parts if the range is small enough
+   * to be listed.
+   */
   #equalParts(range: Range, listed = this.#options.listed): Range[] {
     const { tree } = this.#store;
     const { branching } = this.#options;
@@ -429,13 +459,13 @@ export class RangeComparison<E> {
       parts.push({ from, last: end - 1 });
       from = end;
     }
-    // Keys with the same position cannot be distinguished by it.
+    // A range whose keys all have the same position cannot be split.
     return parts.length > 1 ? parts : [];
   }
 
   /**
-   * Contents go in one direction first: the side that begins sends, and the other says when to
-   * continue.
+   * Sends the entries of the ranges, or waits for the peer's entries. Entries flow in one direction
+   * first: one side sends them, and the receiving side requests each further message.
    */
   #shipOrWait(ranges: readonly Range[], heard: RangeMessage<E>, answer: RangeAnswer<E>): void {
     if (ranges.length === 0) return;

@@ -1,13 +1,13 @@
 /**
- * Messages about ranges of positions: sums, lists of versions, complete contents.
+ * The messages of a range comparison, which contain sums, lists of versions, and entries.
  *
- *     01 · [strategy, gives, wants, sums, [[from, last, versions] …] have, … ask, [[from, last] …] whole, … rest, entries]
+ *     01 · [strategy, gives, wants, sums, have, ask, whole, rest, entries]
  *
- *     sums    16 bytes each: from, last, high, low     the sender's sum of a range
- *     have    versions of 8 bytes each                 the sender's versions in a range
- *     ask     the same                                 versions whose entries the sender requests
- *     whole                                            ranges whose entries are all in this message
- *     rest                                             ranges that follow in later messages
+ *     sums    from, last, high, low (16 bytes)   the sender's sum of each range
+ *     have    [[from, last, versions] …]         the sender's versions (8 bytes each) in each range
+ *     ask     [[from, last, versions] …]         versions whose entries the sender requests
+ *     whole   [[from, last] …]                   ranges whose entries are all in this message
+ *     rest    [[from, last] …]                   ranges that follow in later messages
  *
  * @module
  */
@@ -29,7 +29,7 @@ import { MAX_BYTES } from "./wire.ts";
 
 export const RANGE_STRATEGIES = ["full", "checksum", "merkle", "ranges"] as const;
 
-/** Positions from `from` to `last`, both included. */
+/** The positions from `from` to `last`, inclusive. */
 export interface Range {
   readonly from: number;
   readonly last: number;
@@ -38,7 +38,7 @@ export interface Range {
 export interface RangeSum extends Range, Fingerprint {}
 
 export interface RangeVersions extends Range {
-  /** Eight bytes each. */
+  /** The concatenated versions, of eight bytes each. */
   readonly versions: Uint8Array | undefined;
 }
 
@@ -59,10 +59,10 @@ export interface RangeMessage<E> {
 export const RANGE_TAG = 1;
 export const ALL_POSITIONS: Range = { from: 0, last: POSITIONS - 1 };
 
-/** Four numbers of 32 bits. */
+/** The size of an encoded sum, which consists of four 32-bit numbers. */
 export const SUM_BYTES = 16;
 export const LISTED_VERSION_BYTES = 8;
-/** Bytes of an encoded range, or of a list's header and bounds. */
+/** The size of an encoded range, or of the header and bounds of a list of versions. */
 export const RANGE_BYTES = 16;
 /**
  * Ranges of one kind in a message, as many as a 16-bit array header of msgpack can count. A message
@@ -76,7 +76,10 @@ const VERSIONS = list(record<RangeVersions>({ ...BOUNDS, versions: bytes(MAX_BYT
 
 const RAW = bytes(MAX_BYTES);
 
-/** Sums side by side: the largest part of most messages. */
+/**
+ * The encoding of the sums as one byte string, without a header for each sum. Sums are the largest
+ * part of most messages.
+ */
 const SUMS: Field<readonly RangeSum[]> = {
   ...NEVER_EMPTY,
   zero: [],
@@ -105,7 +108,10 @@ const SUMS: Field<readonly RangeSum[]> = {
   sizeOf: (sums) => RAW.sizeOf(new Uint8Array(sums.length * SUM_BYTES)),
 };
 
-/** By the encoding of their entries, which many stores can share. */
+/**
+ * A cache of message encodings. The key is the encoding of the entries, which many stores can
+ * share.
+ */
 const MESSAGE_FIELDS = /* @__PURE__ */ new WeakMap<object, object>();
 
 export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeMessage<E>> {
@@ -126,7 +132,9 @@ export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeM
   return field;
 }
 
-/** A version as one number: the 48 of its 64 bits that the compact encoding keeps. */
+/**
+ * Returns a version as one number, made of the 48 of its 64 bits that the compact encoding keeps.
+ */
 export function versionKey(high: number, low: number): number {
   return (high & 0xffff) * POSITIONS + low;
 }

@@ -22,7 +22,10 @@ type ByZone = readonly [near: readonly PeerId[], far: readonly PeerId[]];
 export class ListedReplicas {
   readonly #peers: Peers;
   readonly #directory: DirectoryView | undefined;
-  /** By the directory's list, which is replaced when it changes. */
+  /**
+   * A cache of trees. The key is the directory's list of replicas, which the directory replaces
+   * whenever the replicas change.
+   */
   #trees = new WeakMap<readonly PeerId[], MulticastTree>();
   #byZone = new WeakMap<readonly PeerId[], ByZone>();
 
@@ -46,7 +49,10 @@ export class ListedReplicas {
     return this.#directory?.membersWith("store", store) ?? NONE;
   }
 
-  /** The other live members that run anti-entropy with a directory, suspects included. Each may have any store open. */
+  /**
+   * Returns the other live members that run anti-entropy with a directory, including suspects. Any
+   * of them may have any store open.
+   */
   candidates(): PeerId[] {
     const members = [...(this.#directory?.members ?? NONE)];
     return members.filter((peer) => this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL));
@@ -67,7 +73,7 @@ export class ListedReplicas {
     return tree;
   }
 
-  /** The replicas in the zone of this node, and the others. */
+  /** Returns the replicas in this node's zone, and the replicas in other zones. */
   byZone(store: string): ByZone {
     const all = this.of(store);
     let both = this.#byZone.get(all);
@@ -79,7 +85,7 @@ export class ListedReplicas {
     return both;
   }
 
-  /** Whether the directory says which stores this peer holds. */
+  /** Returns whether the directory lists the stores of this peer. */
   lists(peer: PeerId): boolean {
     const directory = this.#directory;
     if (directory === undefined || !this.#peers.has(peer)) return false;
@@ -131,28 +137,38 @@ export class ListedReplicas {
   }
 }
 
-// The replicas of each store that were declared dead. They may only be partitioned, so a node that has no other replica left names them
-// as lacking its writes. They are forgotten when the store gains a replica. A store that is not open here is _orphaned_ if its last
-// replica was declared dead, and the next search for that store reports the loss.
+// `LostReplicas` remembers the replicas of each store that were declared dead. They may only be
+// partitioned, so a node that has no other replica left reports that they lack its writes. They are
+// forgotten when the store gains a replica. A store that is not open on this node is _orphaned_ if
+// its last replica was declared dead, and the next search for that store reports the loss.
 
-/** A dead replica is remembered for this time. The default of `forgetAfterMs`. */
+/** A dead replica is remembered for this time, which equals the default of `forgetAfterMs`. */
 const MISSED_MS = DAY_MS;
 
 export class LostReplicas {
-  /** By store and name, the earliest first. */
+  /** The time at which each replica was declared dead, by store and replica name, oldest first. */
   private readonly stores = new LazyMap<string, Map<string, Instant>>();
-  /** The same, but only its own return removes a replica: another replica does not bring its writes. */
+  /**
+   * Like `stores`, but a replica is removed only when that same replica returns, because another
+   * replica does not bring back its writes.
+   */
   private readonly absent = new LazyMap<string, Map<string, Instant>>();
-  /** Since when each store is orphaned, the earliest first. */
+  /** The time at which each store became orphaned, oldest first. */
   private readonly orphans = new LazyMap<string, Instant>();
   private failedAt = -Infinity;
 
-  /** A member was declared dead. The directory reports its stores in the same input. */
+  /**
+   * Records that a member was declared dead. The directory reports the member's stores during the
+   * same input.
+   */
   onFailed(now: Instant): void {
     this.failedAt = now;
   }
 
-  /** A member has opened or closed a store, or has joined or left while the store was open. */
+  /**
+   * Handles a member that has opened or closed a store, or that has joined or left while it had the
+   * store open.
+   */
   onReplica(store: string, name: string, isOpen: boolean, now: Instant): void {
     this.absent.get(store)?.delete(name);
     if (isOpen) this.stores.delete(store);
@@ -194,7 +210,7 @@ export class LostReplicas {
     return recent(this.absent.get(store), now).map(([name]) => name);
   }
 
-  /** When the first of `namesOf` was declared dead. */
+  /** Returns the time at which the first replica in `namesOf` was declared dead. */
   since(store: string, now: Instant): Instant | undefined {
     return recent(this.stores.get(store), now)[0]?.[1];
   }

@@ -1,23 +1,24 @@
 /**
  * Initial sync: a store that was just opened _searches_ for a replica with a complete copy, and
  * runs a comparison with that replica. `seek` is the sync request, and `sought` is the response.
- * The replicas form a tree, and each asks its parent first.
+ * The replicas form a tree, and each replica asks its parent first.
  *
- *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its children
- *                          ├─ searching ─▶ waits for a new answer
- *                          └─ silent ────▶ the next ancestor
- *     the root asks the listed replicas, then all other members. If none is complete, the replica with the most writes goes first.
+ *     seek ──▶ the parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answer the children
+ *                          ├─ searching ─▶ wait for a new response
+ *                          └─ silent ────▶ ask the next ancestor
  *
- * So the nodes of a zone that open a store at once ask one node each, and the contents are copied
- * down the tree.
+ * The root asks the listed replicas, and then all other members. If no replica is complete, the
+ * replica with the most writes ends its search first. When the nodes of a zone open a store at the
+ * same time, each node therefore asks only one node, and the contents are copied down the tree.
  *
- * The directory only says whom to ask first: while many nodes join, its multicasts pass through
- * relays that do not know all members yet. Only an answer from every member proves that no member
- * has the contents, so the root waits until a silent member answers or is declared dead. A member
- * that has a snapshot of the store opens it before it answers. An unreadable snapshot is reported
- * to every searching node as a `SearchGap`. A newcomer does not learn of suspects, so a member that
- * suspects a replica confirms nothing until the suspicion ends. An overloaded node may declare a
- * live member dead, so it draws no conclusion until it has recovered.
+ * The directory only determines which members are asked first, because while many nodes join, its
+ * multicasts pass through relays that do not know all members yet. Only a response from every
+ * member proves that no member has the contents, so the root waits until a silent member responds
+ * or is declared dead. A member that has a snapshot of the store opens the store before it
+ * responds. An unreadable snapshot is reported to every searching node as a `SearchGap`. A new
+ * member does not learn about suspected members, so a member that suspects a replica gives no final
+ * response until the suspicion ends. An overloaded node may declare a live member dead, so it does
+ * not end its search until it has recovered.
  * @see docs/protocols/anti-entropy.md#searches
  * @module
  */
@@ -38,7 +39,10 @@ import type { Seek, Sought } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { SearchGap, StoreSearch } from "./store.ts";
 
-/** A replica that is `full` is a source only if no replica is complete. */
+/**
+ * A member's response to a sync request. A replica that is `full` is used as the source only if no
+ * replica is complete.
+ */
 interface Answer {
   readonly state: Sought["state"] | "full";
   readonly rows: number;
@@ -62,8 +66,9 @@ const SHOWN_STATE = {
 } as const;
 
 /**
- * An observation that the contents may be incomplete. `lost`: a node that may have had rows is
- * gone. `silent`: a member was declared dead before it responded. See `SearchGap` for the others.
+ * An observation that suggests that the contents may be incomplete. `lost` means that a node that
+ * may have had rows is gone. `silent` means that a member was declared dead before it responded.
+ * See `SearchGap` for the other values.
  */
 type Evidence = "lost" | "silent" | "unread" | "unreached";
 
@@ -71,73 +76,92 @@ type Evidence = "lost" | "silent" | "unread" | "unreached";
 interface SearchState {
   readonly store: string;
   phase: Phase;
-  /** Tries since the search began, or since contents last arrived. */
+  /** The number of attempts since the search began, or since contents last arrived. */
   tries: number;
   /** Whether a member was declared dead during the search. */
   hasLost: boolean;
   /** Whether a member has answered while it was reading its snapshot. */
   hasMetSnapshot: boolean;
-  /** Whether a comparison has begun in this try. */
+  /** Whether a comparison has begun in this attempt. */
   hasCompared: boolean;
-  /** The observations in their order, from which `suspectedGap` derives the report. */
+  /**
+   * The observations in the order in which they were made. `suspectedGap` derives the reported
+   * reason from them.
+   */
   readonly evidence: Set<Evidence>;
-  /** The gap of the replica that this node copies. */
+  /** The reason why the replica that this node copies may be incomplete. */
   sourceGap: SearchGap | undefined;
   /** The replica with the most writes, if no replica is complete. */
   chosen: PeerId;
-  /** The most rows that a complete replica has said it has. */
+  /** The highest row count that a complete replica has reported. */
   mostRows: number;
   /** The latest answer of each replica. */
   readonly answers: Map<PeerId, Answer>;
-  /** Questions to each replica since its latest answer. */
+  /** The number of requests that were sent to each replica since its latest response. */
   readonly unanswered: Map<PeerId, number>;
-  /** Replicas that get an answer when the phase changes. */
+  /** The replicas that have sent a sync request, and get a new response when the phase changes. */
   readonly askers: Set<PeerId>;
-  /** At a root: the members whose answer is missing. `undefined` while this node waits for one of its ancestors. */
+  /**
+   * If this node acts as a root, the members whose response is missing. It is `undefined` while
+   * this node waits for one of its ancestors.
+   */
   awaited: Set<PeerId> | undefined;
-  /** Those of them that have not been asked in this try, the next one last. */
+  /**
+   * The awaited members that have not been asked in this attempt. The last element is asked next.
+   */
   queue: PeerId[];
-  /** Unlisted members that have not been asked in this pass, and the passes that are over. */
+  /**
+   * The unlisted members that have not been asked in the current pass. `passes` counts the
+   * completed passes.
+   */
   unlisted: PeerId[];
   passes: number;
 }
 
 /**
- * Time between two tries. It grows, so that a node that is too busy to read the answers does not
- * get more of them. From a round trip between continents to one round.
+ * The time between two attempts. It grows from one round trip between continents to one
+ * anti-entropy round, so that a node that is too busy to read the responses does not get even more
+ * of them.
  */
 const TRY_MS = { first: 200, longest: RESPONSE_MS } as const;
 /**
- * In every so many tries, a node asks its parent again, and uses sessions: they find a way round,
- * and show that a process has ended. So does each try while a stream is stalled. Sessions cost
- * connections.
+ * In every third attempt, a node asks its parent again, and uses sessions instead of datagrams. It
+ * also does so in each attempt while a stream is stalled. Sessions can route around a broken link
+ * and reveal that a process has exited, but they need connections.
  */
 const THOROUGH_EVERY = 3;
 /**
- * Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for
- * one more. The answers fit a socket's buffer.
+ * The number of requests that a root sends in its first attempt, in each later attempt, and in
+ * sessions. Each response allows one more request. The limits ensure that the responses fit in a
+ * socket's buffer.
  */
 const ASKED = { first: 8, later: 64, posted: 8 } as const;
-/** After so many tries without progress, about a minute, the store reports which members it waits for. */
+/**
+ * After this many attempts without progress, which take about a minute, the store reports which
+ * members it waits for.
+ */
 const REPORT_AFTER_TRIES = 60;
 /**
- * Without a directory, members that do not hold a store are silent. A search ends after so many
- * tries, 3.2 s, and asks at most so many members in one. These tries reach about 200 members.
+ * The limits of a search without a directory, where members that lack the store do not respond. The
+ * search ends after `tries` attempts (3.2 s), and asks at most `most` members in one attempt. These
+ * attempts reach about 200 members.
  */
 const UNLISTED = { tries: 6, most: 64 } as const;
 /**
- * Children of a node in the tree of a search. 1,000 replicas make five levels, and none sends the
- * map to more than four.
+ * The number of children of a node in the search tree. 1,000 replicas form five levels, and no
+ * replica sends the map to more than four others.
  */
 const CHILDREN = 4;
-/** A store that has inherited a complete copy goes before all other searching stores. */
+/**
+ * The bonus that ranks a store that has inherited a complete copy above all other searching stores.
+ */
 const INHERITED_RANK = 1 << 30;
 
 export class Searches {
   readonly #parts: AntiEntropyParts;
   private readonly states = new LazyMap<string, SearchState>();
   private readonly due = new Deadlines<string>();
-  /** Stores of which this node has a snapshot. */
+  /** The stores of which this node has a snapshot. */
   private readonly saved = new LazySet<string>();
   private isListingSaved = false;
   private busyUntil = 0 as Instant;
@@ -159,14 +183,18 @@ export class Searches {
     return this.has(store) && this.states.get(store)?.phase !== "loading";
   }
 
-  /** Whether this node and the other replicas know each other. The application begins a search when the node knows its members. */
+  /**
+   * Returns whether this node and the other replicas know each other. The phase shows whether the
+   * node knows its members, because the application starts the search only then.
+   */
   knowsReplicas(store: string): boolean {
     return this.states.get(store)?.phase !== "opening" && this.#parts.replicas.isSettled(store);
   }
 
   /**
-   * Whether a comparison could end a search wrongly: here, before all writers send their changes to this node; or at a peer, because the
-   * comparison begins with a part of this node's snapshot and ends after the rest has loaded.
+   * Returns whether a comparison could wrongly end a search. It could end this node's search before
+   * all writers send their changes to this node. It could also end a peer's search, if it starts
+   * with only part of this node's snapshot and finishes after the rest has loaded.
    */
   isTooEarly(store: string): boolean {
     const phase = this.states.get(store)?.phase ?? "asking";
@@ -199,8 +227,8 @@ export class Searches {
   }
 
   /**
-   * Starts the search of a store that has loaded its snapshot. `isUnread` says that the snapshot is
-   * unreadable, and `hasUnreached` that some instances may not be members yet.
+   * Starts the search of a store that has loaded its snapshot. `isUnread` means that the snapshot
+   * is unreadable, and `hasUnreached` means that some instances may not be members yet.
    */
   begin(
     store: string,
@@ -222,7 +250,10 @@ export class Searches {
     for (const state of this.states.values()) this.#start(state, context);
   }
 
-  /** Ends the search if a comparison, or the application, has ended it for the store. */
+  /**
+   * Ends the search if the store is no longer searching, because of a comparison or the
+   * application. Otherwise checks whether the search can be concluded.
+   */
   review(store: string, context: InputContext): void {
     const state = this.states.get(store);
     const search = this.#searchOf(store);
@@ -231,7 +262,7 @@ export class Searches {
     this.#end(state, state.sourceGap, context);
   }
 
-  /** The store may have merged the last part of its snapshot. */
+  /** Checks whether a loading store has merged the last part of its snapshot. */
   loaded(store: string, context: InputContext): void {
     if (this.states.get(store)?.phase === "loading") this.review(store, context);
   }
@@ -262,7 +293,8 @@ export class Searches {
     const answer: Answer = { state: isFull ? "full" : said, rows };
     if (isFull || (said !== "complete" && gap === "lost")) state.evidence.add("lost");
     if (said === "searching" && gap === "unread") state.evidence.add("unread");
-    // For a node that comes later, the replica's copy is all that the cluster has.
+    // Inherit the replica's `SearchGap` only if this node has evidence of its own, or has had to
+    // wait. For a node that starts later, the replica's copy is all the data that the cluster has.
     const before = state.answers.get(peer)?.state;
     const hasWaited = state.hasMetSnapshot || before === "searching" || before === "opening";
     const sharesGap = state.evidence.size > 0 || hasWaited;
@@ -286,7 +318,10 @@ export class Searches {
     }
   }
 
-  /** A member has opened or closed a store, or has joined or left while the store was open. */
+  /**
+   * Handles a member that has opened or closed a store, or that has joined or left while it had the
+   * store open.
+   */
   onReplica(store: string, peer: PeerId, isOpen: boolean): void {
     const state = this.states.get(store);
     if (state === undefined) return;
@@ -301,16 +336,17 @@ export class Searches {
     state.queue = state.queue.filter((other) => other !== peer);
   }
 
-  /** This node is overloaded. */
+  /** Records that this node is overloaded until the given time. */
   onBusy(until: Instant): void {
     this.busyUntil = until;
   }
 
-  /** A member has left, or with `hasFailed` was declared dead. */
+  /** Handles a member that has left or, if `hasFailed` is set, was declared dead. */
   onGone(peer: PeerId, hasFailed: boolean, context: InputContext): void {
     for (const [store, state] of this.states) {
       state.hasLost ||= hasFailed;
-      // It has never said whether it has the contents, and may only be paused or partitioned.
+      // A member that has never reported whether it has the contents may only be paused or
+      // partitioned.
       const wasAwaited = state.unanswered.has(peer) || state.phase !== "asking";
       if (hasFailed && wasAwaited && !state.answers.has(peer)) state.evidence.add("silent");
       if (hasFailed && isOpeningSnapshot(state, peer)) state.evidence.add("lost");
@@ -320,7 +356,7 @@ export class Searches {
     }
   }
 
-  /** The process of a member has exited. */
+  /** Handles a member whose process has exited. */
   onEnded(peer: PeerId, context: InputContext): void {
     const { replicas } = this.#parts;
     for (const [store, state] of this.states) {
@@ -370,7 +406,10 @@ export class Searches {
     this.#conclude(state, search, context);
   }
 
-  /** Returns false if this node has no ancestor that answers. It then acts as a root. */
+  /**
+   * Asks the nearest responsive ancestor. Returns false if there is no such ancestor, in which case
+   * this node acts as a root.
+   */
   #asksAncestor(state: SearchState, isThorough: boolean, context: InputContext): boolean {
     const { name, peers, replicas } = this.#parts;
     const [near] = replicas.byZone(state.store);
@@ -387,7 +426,10 @@ export class Searches {
     return false;
   }
 
-  /** Asks those of these members that have not confirmed yet that they lack the contents. */
+  /**
+   * Sends sync requests to those of the given members that have not yet confirmed that they lack
+   * the contents.
+   */
   #askAll(state: SearchState, members: readonly PeerId[], context: InputContext): void {
     const { replicas } = this.#parts;
     const isReceiving = this.#searchOf(state.store)?.isReceiving(context.now) === true;
@@ -403,7 +445,10 @@ export class Searches {
     }
   }
 
-  /** Unlisted members get a comparison instead of a question: each in turn, and more in each try. */
+  /**
+   * Starts comparisons with unlisted members, instead of sending them sync requests. The members
+   * are taken in rotation, and their number grows with each attempt.
+   */
   #compareUnlisted(state: SearchState, context: InputContext): void {
     const { unlisted, compare } = this.#parts;
     if (state.unlisted.length === 0)
@@ -421,7 +466,11 @@ export class Searches {
     this.#send(peer, request, context, isPosted);
   }
 
-  /** If all members lack the store or search too, none has more than its snapshot and its first writes. The one with the most goes first. */
+  /**
+   * Concludes the search if every member lacks the store or is searching too. No replica then has
+   * more than its snapshot and its first writes, and the replica with the most writes ends its
+   * search first.
+   */
   #conclude(state: SearchState, search: StoreSearch, context: InputContext): void {
     const { replicas, unlisted } = this.#parts;
     const { store } = state;
@@ -489,7 +538,8 @@ export class Searches {
   }
 
   #ownAnswer(store: string): Sought {
-    // A snapshot counts as one row until it is read, so that the asker notices if this node exits meanwhile.
+    // A snapshot counts as one row until it is read, so that the requester notices the loss if this
+    // node exits in the meantime.
     const unread = Number(this.saved.has(store));
     if (this.#parts.stores.get(store) === undefined) {
       const state = unread > 0 || this.isListingSaved ? "opening" : "closed";
@@ -504,11 +554,15 @@ export class Searches {
     return { type: "sought", store, state, rows, gap };
   }
 
-  /** In a datagram, unless the session is asked for or goes round a broken link. */
+  /**
+   * Sends a message as a datagram. The session is used instead if `isPosted` is set, or if the
+   * session is relayed around a broken link.
+   */
   #send(peer: PeerId, body: Seek | Sought, context: InputContext, isPosted = false): void {
     const { stores, turn } = this.#parts;
     const { effects } = context;
-    // The cluster time of a node starts with its first store.
+    // The clock is sent only if the store is open, because the cluster time of a node starts with
+    // its first store.
     const clock = stores.get(body.store) && clockReadingOf(turn(body.store, context));
     const message = { ...body, clock };
     if (isPosted || effects.isRelayed?.(peer) === true) effects.post(peer, message);
@@ -526,43 +580,60 @@ function lacksContents({ answers, unanswered }: SearchState, peer: PeerId): bool
   );
 }
 
-/** Whether a member, which may not be listed yet, has announced contents that it is still reading. */
+/**
+ * Whether a member, which may not be listed yet, has announced contents that it is still reading.
+ */
 function isOpeningSnapshot({ answers }: SearchState, peer: PeerId): boolean {
   const answer = answers.get(peer);
   return answer?.state === "opening" && answer.rows > 0;
 }
 
-/** The rows of a store, and until it has taken up its snapshot, also the writes that are gone from that snapshot. */
+/**
+ * Returns the rank of a store: the number of its rows and, until the store has applied its
+ * snapshot, also the writes that the snapshot has seen but no longer contains.
+ */
 function writesOf(search: StoreSearch | undefined): number {
   const rank = search?.isOn() === true && search.hasInherited?.() === true ? INHERITED_RANK : 0;
   return (search?.rows() ?? 0) + (search?.history?.() ?? 0) + rank;
 }
 
-/** The gap of a copy from a replica that has named this gap. */
+/** Returns the `SearchGap` that a copy inherits from a source that has reported `gap`. */
 function inherited(gap: string): SearchGap | undefined {
   if (gap === "") return undefined;
   return gap === "unreached" || gap === "unread" ? gap : "lost";
 }
 
-/** A member that has gone may have transferred the contents to a member that has already answered. */
+/**
+ * Discards all responses, because a member that is gone may have transferred the contents to a
+ * member that has already responded.
+ */
 function askAgain(state: SearchState): void {
   [state.awaited, state.queue] = [undefined, []];
   state.answers.clear();
 }
 
-/** The process of a listed replica is gone. Unless it has answered that it has nothing, its contents may be lost. */
+/**
+ * Records that the process of a listed replica is gone. Its contents may be lost, unless it has
+ * responded that it has no rows.
+ */
 function noteLoss(state: SearchState, peer: PeerId): void {
   const answer = state.answers.get(peer);
   if (answer === undefined || answer.rows > 0) state.evidence.add("lost");
 }
 
-/** Why the contents may be incomplete. A loss outranks other evidence; otherwise the first counts. */
+/**
+ * Returns the reason why the contents may be incomplete. A loss takes precedence over other
+ * evidence. Otherwise, the first observation is used.
+ */
 function suspectedGap({ evidence }: SearchState): SearchGap | undefined {
   const [first] = evidence;
   return evidence.has("lost") || first === "silent" ? "lost" : first;
 }
 
-/** What a search lacks that ends without a complete replica. */
+/**
+ * Returns the reason why the contents may be incomplete, for a search that ends without a complete
+ * replica.
+ */
 function gapOf(state: SearchState, search: StoreSearch): SearchGap | undefined {
   return state.mostRows > search.rows() ? "lost" : suspectedGap(state);
 }
@@ -590,8 +661,9 @@ function newSearchState(store: string): SearchState {
 }
 
 /**
- * The parent of this node, its grandparent and so on, in a heap of the replicas. Each ancestor ranks before its descendants at every
- * node, so two nodes that know different replicas never wait for each other. Each store has another order.
+ * Returns the parent of this node, its grandparent and so on, in a heap of the replicas. All nodes
+ * rank an ancestor before its descendants, so two nodes never wait for each other, even if they
+ * know different replicas. Each store has a different order.
  */
 function ancestorsOf(
   store: string,

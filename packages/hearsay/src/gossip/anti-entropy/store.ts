@@ -1,17 +1,17 @@
 /**
  * The interfaces between the anti-entropy machine and the stores that it replicates.
  *
- *     application ── mutate ──▶ ┌───────┐ ──▶ delta ── pushed at once ─▶ some peers ── merge ──▶ their store
+ *     application ── mutate ──▶ ┌───────┐ ── delta, pushed immediately ──▶ some peers merge it
  *                               │ store │
- *     comparison ◀── reads ──── └───────┘ ◀── merge ── delta ── what was missing, every interval ── one peer
+ *     comparison ◀── reads ──── └───────┘ ◀── merge ── missing data ────── one peer per interval
  *
  *     begin ──▶ message ──▶ answer ──▶ message ──▶ … ──▶ no answer
  *
  * A _store_ is replicated data with a merge operation. A _comparison_ finds the differences between
  * two stores by exchanging messages. Each answer depends only on the message and the store, so
  * nodes keep no state about a comparison, and an interrupted comparison needs no cleanup. Only
- * large comparisons of maps keep state, to have several messages in flight. Their messages and
- * deltas are opaque bytes to the machine.
+ * large comparisons of maps keep state, so that they can have several messages in flight. The
+ * machine treats all comparison messages and deltas as opaque bytes.
  *
  * For a custom store, implement `DigestStore` with digest, delta and merge, and compare with
  * `ByDigest`.
@@ -36,11 +36,14 @@ import type { ClusterTime } from "./cluster-time.ts";
 export interface StoreTurn {
   readonly now: Instant;
   /**
-   * The wall clock, in ms since 1970, as the application has set it; accurate enough to compare
-   * with other clocks.
+   * The wall clock in ms since 1970, as the application has set it. It is accurate enough to be
+   * compared with the clocks of other nodes.
    */
   readonly wallMs: number;
-  /** @internal Corrects `wallMs`. @default the wall clock is right */
+  /**
+   * @internal The cluster time, which corrects `wallMs`.
+   * @default the wall clock is used as it is
+   */
   readonly time?: ClusterTime | undefined;
   readonly rng: Rng;
   /** The maximum size in bytes of the requested message or delta. */
@@ -50,18 +53,22 @@ export interface StoreTurn {
    * @default no limit
    */
   readonly maxRows?: number;
-  /** @internal Messages of the comparison so far. @default 0 */
+  /** @internal The number of earlier messages in the comparison. @default 0 */
   readonly step?: number;
-  /** Bytes of a message that fits a packet; larger ones need a connection. */
+  /**
+   * The maximum size in bytes of a message that fits in a packet. Larger messages need a
+   * connection.
+   */
   readonly packetBytes: number;
   /** Sends an event to the application, for example about changes. */
   notify<E extends NodeEvent>(event: E): void;
   /** Counts skipped work or discarded input, under a stable reason name. */
   drop(reason: string): void;
   /**
-   * Pushes a delta to some peers immediately, as after a mutation. Examples are the delta of a
-   * reactivated death certificate, and that of several mutations together. `wanted` is the number
-   * of copies that the mutations wait for. `isOneOfMany` says that many deltas are being sent now.
+   * Pushes a delta to some peers immediately, as is done after a mutation. Examples are the delta
+   * of a reactivated death certificate, and the combined delta of several mutations. `wanted`
+   * describes the copies that the mutations wait for. `isOneOfMany` means that the delta is part of
+   * a burst of deltas.
    */
   spread(delta: Uint8Array, wanted?: StoreCopies["wanted"], isOneOfMany?: boolean): void;
 }
@@ -78,7 +85,7 @@ export interface Store {
    * Merges a delta from another node. Deltas may arrive any number of times and in any order.
    * Returns whether anything has changed. The store must emit its own change events, and count
    * refused parts with `turn.drop`.
-   * @throws DecodeError when the bytes are no delta
+   * @throws DecodeError if the bytes are not a valid delta
    */
   merge(delta: Uint8Array, turn: StoreTurn): boolean;
   /** Returns the whole state as plain data. */
@@ -89,14 +96,20 @@ export interface Store {
   close?(): void;
   /** Does a bounded amount of periodic work before comparisons, such as removing old data. */
   tend?(turn: StoreTurn): void;
-  /** Whether `tend` has left work. It is then called again after a millisecond. @internal */
+  /**
+   * Whether `tend` has maintenance work left. If so, `tend` is called again after a millisecond.
+   * @internal
+   */
   readonly isTending?: boolean;
   /**
-   * Reports activity on a stream that carries a comparison. `isOpen` says that such a stream is
-   * still open, and `hasCome` that a part of a message has arrived on it.
+   * Reports activity on a stream that carries a comparison. `isOpen` means that such a stream is
+   * still open, and `hasCome` means that part of a message has arrived on the stream.
    */
   streamed?(isOpen: boolean, hasCome: boolean, now: Instant): void;
-  /** For mutations that wait until other nodes have them. @default none waits */
+  /**
+   * Support for mutations that wait until other nodes have them.
+   * @default no mutation waits
+   */
   readonly copies?: StoreCopies;
 }
 
@@ -104,21 +117,28 @@ export interface Store {
 export interface WantedCopies {
   /** The id of the change in confirmations. */
   readonly ticket: number;
-  /** How many other nodes must confirm it. */
+  /** The number of other nodes that must confirm the change. */
   readonly copies: number;
-  /** Whether it waits for all replicas, too. It needs `StoreOffering.everywhere`. @default false */
+  /**
+   * Whether the change also waits for all replicas. This requires `StoreOffering.everywhere`.
+   * @default false
+   */
   readonly isForAll?: boolean;
   /** @deprecated It has no effect: a closing store uses the command `handOver`. */
   readonly isLast?: boolean;
 }
 
 /**
- * Mutations that wait for copies on other nodes. A peer that supports offers confirms immediately.
+ * The interface of a store whose mutations wait for copies on other nodes. A peer that supports
+ * offers confirms immediately.
  *
  *     mutate ── offer: delta, ticket ──▶ peer      ◀── confirmed: ticket, holder ──
  */
 export interface StoreCopies {
-  /** What the last mutation waits for; `undefined` if it does not wait. */
+  /**
+   * The replication that the last mutation waits for, or `undefined` if that mutation does not
+   * wait.
+   */
   readonly wanted: WantedCopies | undefined;
   /**
    * Whether this node is about to shut down or to close the store. The node then declines offers.
@@ -133,12 +153,12 @@ export interface StoreCopies {
   readonly offering?: StoreOffering;
   /**
    * Returns the name of this node if the store contains every write of the delta, or later writes.
-   * @throws DecodeError when the bytes are no delta
+   * @throws DecodeError if the bytes are not a valid delta
    */
   confirm(delta: Uint8Array, now: Instant): string | undefined;
   /**
    * Combines local deltas into fewer deltas with the same effect.
-   * @default each is sent by itself
+   * @default each delta is sent separately
    * @internal
    */
   join?(deltas: readonly Uint8Array[]): readonly Uint8Array[];
@@ -150,17 +170,18 @@ export interface StoreCopies {
 export interface StoreOffering {
   /** Whether a mutation still waits for copies with this ticket. */
   awaits(ticket: number): boolean;
-  /** The change with this ticket, or the change that has replaced it. */
+  /** Returns the delta of the change with this ticket, or of the change that has replaced it. */
   delta(ticket: number): Uint8Array;
   /**
-   * All members have received the offer, but too few have confirmed it. `ending` is the number of
-   * members that have the change but are about to shut down. `isAnswered` says that all members
-   * have answered. As long as the store waits, members that join or open the store get the offer.
+   * Called when all members have received the offer, but too few have confirmed it. `ending` is the
+   * number of members that have the change but are about to shut down. `isAnswered` means that all
+   * members have answered. As long as the store waits, the offer is also sent to members that join
+   * or that open the store.
    */
   unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
   /**
-   * Every responsive replica has the change with this ticket. `copies` is their number, and
-   * `unconfirmed` names the other replicas.
+   * Called when every responsive replica has the change with this ticket. `copies` is the number of
+   * these replicas, and `unconfirmed` names the other replicas.
    */
   everywhere?(
     ticket: number,
@@ -172,7 +193,9 @@ export interface StoreOffering {
 
 /** A summary of a store in a few bytes, so that one fingerprint can cover many stores. */
 export interface StoreSummary {
-  /** Equal on two nodes if a comparison would change neither store. */
+  /**
+   * Returns a fingerprint that is equal on two nodes if a comparison would change neither store.
+   */
   fingerprint(): Fingerprint;
   /** Whether the store needs a comparison even if the fingerprints are equal. */
   isDue(): boolean;
@@ -181,8 +204,12 @@ export interface StoreSummary {
 }
 
 /**
- * Why a search has ended with contents that may be incomplete: the store is `full`, a replica was `lost`, the node has `unreached`
- * seeds or listed instances, or a member's snapshot is `unread`.
+ * The reason why a search has ended with contents that may be incomplete:
+ *
+ * - `full`: the store is full.
+ * - `lost`: a replica was lost.
+ * - `unreached`: the node has not reached some seeds or listed instances.
+ * - `unread`: a member could not read its snapshot.
  */
 export type SearchGap = "full" | "lost" | "unreached" | "unread";
 
@@ -200,15 +227,20 @@ export interface StoreSearch {
   isStalled(now: Instant): boolean;
   /** Whether the store is full. */
   isFull(): boolean;
-  /** How much data the store has on its own, including its snapshot. */
+  /** The number of rows that the store itself has, including its snapshot. */
   rows(): number;
   /**
-   * Further writes that the store's snapshot has seen. They add to the store's rank, so that an old
-   * snapshot does not outrank a newer snapshot with deletions.
+   * The number of further writes that the store's snapshot has seen but no longer contains. They
+   * add to the store's rank, so that an old snapshot does not outrank a newer snapshot with
+   * deletions.
    * @default 0
    */
   history?(): number;
-  /** Whether a replica that had ended its own search has handed all its contents to this store. @internal */
+  /**
+   * Whether a replica that had finished its own search has handed all of its contents over to this
+   * store.
+   * @internal
+   */
   hasInherited?(): boolean;
   /**
    * The number of nodes that a comparison has shown to be searching too, with no additional
@@ -216,13 +248,13 @@ export interface StoreSearch {
    */
   others(): number;
   /**
-   * Ends the search. Without a `gap`, no other member has more contents. `lostRows` is the number
-   * of additional rows that a departed replica had. With a `gap`, the method is also called after a
-   * comparison has ended the search.
+   * Ends the search. If `gap` is omitted, no other member has more contents. `lostRows` is the
+   * number of additional rows that a departed replica had. If there is a `gap`, the method is
+   * called even after a comparison has already ended the search.
    */
   end(turn: StoreTurn, lostRows?: number, gap?: SearchGap): void;
   /**
-   * Why the contents may be incomplete after the search.
+   * Returns the reason why the contents may be incomplete after the search.
    * @default none
    */
   gap?(): SearchGap | undefined;
@@ -236,7 +268,7 @@ export interface StoreSearch {
 export interface StoreUnreplicatedWrites {
   /** Increases whenever the store becomes responsible for more contents, for example by a write. */
   readonly version: number;
-  /** When this node last wrote to the store. */
+  /** The time at which this node last wrote to the store. */
   readonly wroteAt: number;
   /** The name of the replica that the store was last compared with. */
   readonly partner: string | undefined;
@@ -248,14 +280,18 @@ export interface StoreUnreplicatedWrites {
   accept(now: Instant): void;
 }
 
-/** A store that hands its contents over before it closes, and takes over those of other replicas. @internal */
+/**
+ * The interface of a store that hands its contents over before it closes, and takes over the
+ * contents of other closing replicas.
+ * @internal
+ */
 export interface StoreSuccession {
   readonly unreplicated: StoreUnreplicatedWrites;
   /** Whether the store has contents to hand over. */
   isNeeded(): boolean;
   /** Whether the store's snapshot is still being read or merged. */
   isLoading(): boolean;
-  /** Whether a mutation has asked for a hand-over, in place of the command. */
+  /** Whether a mutation, rather than the command `handOver`, has requested a hand-over. */
   isRequested(): boolean;
   /** Called when the store's hand-over has ended. */
   ended(turn: StoreTurn): void;
@@ -273,27 +309,28 @@ export interface StoreSuccession {
 }
 
 /**
- * How two stores find their differences. A comparison is stateless, because its store keeps all
- * state.
+ * The method by which two stores find their differences. A comparison is stateless, because its
+ * store keeps all state.
  */
 export interface Comparison {
-  /** The first message. */
+  /** Returns the first message of a comparison. */
   begin(turn: StoreTurn): Uint8Array;
   /**
-   * The first message to a peer with these capabilities, in place of `begin`; `undefined` to send none now.
-   * @default what `begin` returns, to every peer
+   * Replaces `begin`. Returns the first message for a peer with these capabilities, or `undefined`
+   * to send no message this time.
+   * @default every peer gets the result of `begin`
    */
   beginWith?(peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined;
   /**
    * Merges the contents of the message, and returns the answer, or `undefined` to end the
    * comparison.
-   * @throws DecodeError when the bytes are no message
+   * @throws DecodeError if the bytes are not a valid message
    */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
   /**
    * Replaces `answer` for a message on a connection, where messages keep their order. Returns up to
-   * `count` answers. The comparison continues even if there are none, and ends with `undefined`.
-   * @throws DecodeError when the bytes are no message
+   * `count` answers. An empty array continues the comparison, and `undefined` ends it.
+   * @throws DecodeError if the bytes are not a valid message
    * @internal
    */
   answerOrdered?(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined;
@@ -306,7 +343,8 @@ export interface Comparison {
   readonly search?: StoreSearch;
   /**
    * The store's hand-over.
-   * @default the store closes without a successor, and is no successor for other replicas
+   * @default the store closes without a successor, and does not become the successor of other
+   * replicas
    * @internal
    */
   readonly succession?: StoreSuccession;
@@ -323,14 +361,14 @@ export interface DigestStore extends Store {
    */
   digest(turn: StoreTurn): Uint8Array;
   /**
-   * Returns what a node with this digest lacks, in at most `turn.maxBytes`, or `undefined` if that
-   * node lacks nothing.
-   * @throws DecodeError when the bytes are no digest
+   * Returns the data that a node with this digest lacks, in at most `turn.maxBytes` bytes, or
+   * `undefined` if that node lacks nothing.
+   * @throws DecodeError if the bytes are not a valid digest
    */
   delta(theirs: Uint8Array, turn: StoreTurn): DeltaPart | undefined;
   /**
    * Whether a node with this digest has something that this store lacks.
-   * @throws DecodeError when the bytes are no digest
+   * @throws DecodeError if the bytes are not a valid digest
    */
   isBehind(theirs: Uint8Array, turn: StoreTurn): boolean;
 }
@@ -371,7 +409,7 @@ export interface StoreSpec {
   readonly store: string;
   /** The kind of store, which the creator of the machine defines. */
   readonly kind: string;
-  /** Options of this kind. */
+  /** The options for this kind of store. */
   readonly options?: Saved;
 }
 
@@ -405,19 +443,26 @@ export type AntiEntropyCommand =
       readonly type: "reconcile";
       readonly id: number;
       readonly store: string;
-      /** @default 1 */
+      /**
+       * The number of peers to compare with.
+       * @default 1
+       */
       readonly peers?: number;
       /**
        * The peer to compare with.
-       * @default they are chosen at random
+       * @default the peers are chosen at random
        */
       readonly peer?: PeerId;
-      /** Only fetches the rows of this replica, in a session: see `StoreSuccession.pull`. @internal */
+      /**
+       * The name of a replica whose rows are fetched in a session, instead of running a comparison
+       * in both directions. See `StoreSuccession.pull`.
+       * @internal
+       */
       readonly pullFrom?: string;
     }
   /**
-   * Starts a store's search for its contents, which continues until the store has them. Outcome:
-   * `reconciling`.
+   * Starts a store's search for its contents, which continues until the store has the contents.
+   * Outcome: `reconciling`.
    */
   | {
       readonly type: "search";
@@ -429,8 +474,10 @@ export type AntiEntropyCommand =
       readonly isUnread?: boolean;
     }
   /**
-   * Names the stores of which this node has a snapshot; `undefined` while the list is being read. If another node searches for one
-   * that is not open here, `storeSought` follows, and that search waits until this node opens the store or withdraws its snapshot.
+   * Lists the stores of which this node has a snapshot. `stores` is `undefined` while the list is
+   * being read. If another node searches for a listed store that is not open on this node,
+   * `storeSought` is emitted, and that search waits until this node opens the store or withdraws
+   * its snapshot.
    */
   | { readonly type: "saved"; readonly stores: readonly string[] | undefined }
   /** Adds a store to the list of the command `saved`, or removes it from that list. */
@@ -447,11 +494,15 @@ export type AntiEntropyCommand =
       readonly silentMs: number;
       readonly copyingMs: number;
     }
-  /** Asks all members for the names of their stores. `storeUnknown` names them, and `storesListed` follows. */
+  /**
+   * Asks all members for the names of their stores. A `storeUnknown` event reports each store that
+   * is not open on this node, and `storesListed` follows at the end.
+   */
   | { readonly type: "list" }
   /**
    * Sets the wall clock, as mutations also do. Send this command periodically, and whenever the
-   * clock was changed. For `busyMs`, searches treat the node as overloaded.
+   * clock has been changed. Searches treat the node as overloaded for the next `busyMs`
+   * milliseconds.
    */
   | { readonly type: "clock"; readonly wallMs: number; readonly busyMs?: number };
 
@@ -471,12 +522,12 @@ export type AntiEntropyEvent =
       readonly type: "reconciling";
       readonly id: number;
       readonly store: string;
-      /** Peers with which a comparison was started. */
+      /** The number of peers with which a comparison was started. */
       readonly peers: number;
     }
-  /** The directory has the names of the stores of all members that answer. */
+  /** The directory has received the store names of all responsive members. */
   | { readonly type: "storesListed" }
-  /** A peer mentions or opens a store that is not open here. */
+  /** A peer has mentioned or opened a store that is not open on this node. */
   | { readonly type: "storeUnknown"; readonly store: string }
   /** A peer searches for a store of which this node has only a snapshot. */
   | { readonly type: "storeSought"; readonly store: string }

@@ -2,14 +2,16 @@
  * The protocols that carry a topic's messages to all nodes. The default delivery, `tree`, uses none
  * of them: see `cluster/topics/protocol/`.
  *
- *     flood    Flood             links of the overlay        all nodes that are connected now
- *     rumor    RumorMongering    datagrams                   nearly all nodes
- *     mail     DirectMail        datagrams from the origin   all members that they reach
+ *     delivery   protocol         sent over                   reaches
+ *     flood      Flood            links of the overlay        all nodes that are connected now
+ *     rumor      RumorMongering   datagrams                   nearly all nodes
+ *     mail       DirectMail       datagrams from the origin   all members that the origin can reach
  *
- *     overlay  randomLinks   chosen from the whole membership (some hundred nodes)
- *              hyparview     partial views that maintain themselves (thousands)
+ *     overlay       links
+ *     randomLinks   chosen from the whole membership (for a few hundred nodes)
+ *     hyparview     partial views that maintain themselves (for thousands of nodes)
  *
- * Messages go only to peers that understand them.
+ * Messages are sent only to peers that support their protocol.
  * @module
  */
 import { DirectMail, MAIL_CHANNEL } from "../../../gossip/direct-mail/index.ts";
@@ -41,8 +43,8 @@ export interface NeighbourView {
   /** Always `eager`, because a flood sends the payload over every link. */
   readonly push: "eager" | "lazy";
   /**
-   * Bytes that are queued in this process for the neighbour. The number grows if the neighbour is
-   * paused or slow.
+   * The number of bytes that are queued in this process for the neighbour. The number grows if the
+   * neighbour is paused or slow.
    */
   readonly backlogBytes: number;
 }
@@ -59,8 +61,8 @@ export interface OverlayView {
 }
 
 /**
- * What a packet spends on a publication beside its payload, at most: names, a topic, numbers. A
- * node's name and a topic take up to 128 each.
+ * The most bytes that a packet needs for a publication in addition to its payload: names, the topic
+ * and numbers. A node name and a topic take up to 128 bytes each.
  */
 const PACKET_MARGIN_BYTES = 320;
 
@@ -109,12 +111,17 @@ export class BroadcastTenants {
     ];
   }
 
-  /** Whether this node has a link, and the other members have had time to open theirs. */
+  /**
+   * Whether this node has an overlay link, and the other members have had time to open their links.
+   */
   get canFlood(): boolean {
     return this.overlay.hasStarted && this.#neighbours.length > 0;
   }
 
-  /** When more of this node's own rumors leave; `undefined` if all have been sent once, or no member reads rumors. */
+  /**
+   * Returns the time at which this node sends its next unsent rumors. Returns `undefined` if each
+   * of its rumors has been sent once, or if no member supports rumors.
+   */
   rumorsLeaveAt(rng: Rng): Instant | undefined {
     const isDue = this.#rumors.hasUnsent && this.#rumorReaders.sample(1, NO_PEER, rng).length > 0;
     return isDue ? this.#rumors.deadline : undefined;
@@ -131,7 +138,7 @@ export class BroadcastTenants {
       : this.#datagramBytes - PACKET_MARGIN_BYTES;
   }
 
-  /** @param backlogOf returns how many bytes wait on the link to a peer */
+  /** @param backlogOf returns the number of bytes that are queued on the link to a peer */
   view(backlogOf: (peer: PeerId) => number): OverlayView {
     const links = this.#links;
     const neighbours = this.#neighbours.map((peer): NeighbourView => {

@@ -59,7 +59,10 @@ export interface TopicsOptions {
   readonly mail?: Partial<MailConfig>;
 }
 
-/** The protocol's own table checks the contents, when the size of a packet is known. */
+/**
+ * Declares an option that holds the options of one protocol. The protocol's own table validates the
+ * contents later, when the packet size is known.
+ */
 function nested(): OptionRow<undefined> {
   return option.unchecked("an object", undefined);
 }
@@ -79,26 +82,32 @@ export const TOPICS_OPTIONS: OptionTable<TopicsOptions> = optionTable<TopicsOpti
   { group: "topics", isQualified: true },
 );
 
-/** For links with a delay of milliseconds: announcements are batched, and a graft follows quickly. */
+/**
+ * Plumtree's settings for links with a latency of milliseconds: announcements are batched, and a
+ * missing message is requested (grafted) quickly.
+ */
 export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
   announceEveryMs: 50,
   graftAfterMs: ROUND_TRIP_MS,
 };
 
 /**
- * Without swaps, a cluster can stay split into two overlays with full views. Once a minute costs
- * little.
+ * Enables HyParView's swaps, because without them a cluster can stay split into two overlays whose
+ * views are full. One swap per minute is cheap.
  */
 export const SWAPPING: Partial<HyParViewConfig> = { swapMs: MINUTE_MS };
 
-/** The checked options of each protocol. */
+/** The validated options of each protocol. */
 export type DeliveryConfigs = Required<
   Omit<TopicsOptions, "order" | "ordered" | "plumtree" | "repair">
 > & {
   readonly pubSub: PubSubConfig;
 };
 
-/** Messages in the log of streams: four seconds at 4,000 a second. */
+/**
+ * The default number of messages in the log that all streams share. This is four seconds of traffic
+ * at 4,000 messages per second.
+ */
 const LOGGED_MESSAGES = 16_384;
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -121,7 +130,7 @@ export function deliveryConfigs(options: TopicsOptions, packetBytes: number): De
 }
 
 /**
- * Checks what can be checked before a node is made.
+ * Validates the parts of the `topics` option that can be validated before a node is created.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkTopics(topics: TopicsOptions | false): TopicsOptions | undefined {

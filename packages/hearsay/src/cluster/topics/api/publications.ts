@@ -1,13 +1,15 @@
 /**
- * The publications of a node, from `topic.publish` to a protocol.
+ * Passes the publications of a node from `topic.publish` to the protocol that delivers them.
  *
- *     publish ──▶ queue ──▶ `tree`: packed into runs ──▶ PubSub
- *                       └─▶ `flood`, `rumor`, `mail` ──▶ their protocol; a run without payloads
- *                                                        names them, so that a loss is noticed
+ *     publish ──▶ queue ──▶ `tree`: packed into batches ──▶ PubSub
+ *                       └─▶ `flood`, `rumor`, `mail` ──▶ their protocol
  *
- * The queue applies back-pressure and keeps the order of each topic. A publication waits in it for
- * the node's first attempt to join, for room at the receivers, and if it is a flood, for the
- * overlay. A topic that waits delays no other topic.
+ * PubSub also announces the messages of `flood`, `rumor` and `mail` in a batch without payloads, so
+ * that subscribers can detect a loss.
+ *
+ * The queue applies back-pressure and keeps the order of each topic. A publication waits in the
+ * queue for the node's first attempt to join, and for capacity at the receivers. A flooded
+ * publication also waits for the overlay. A blocked topic does not delay other topics.
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";
@@ -43,20 +45,26 @@ import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/s
 interface RunningTopics extends RunningMachine {
   readonly epoch: number;
   readonly directory: Directory;
-  /** `undefined` if the node has no topics. */
+  /** The broadcast protocols, or `undefined` if the node has no topics. */
   readonly broadcast: BroadcastTenants | undefined;
   readonly pubSub: PubSub | undefined;
 }
 
 export type TopicsHost = SubsystemHost<RunningTopics, Skipped>;
 
-/** How long floods wait for the overlay. After that, they go to the neighbours that there are. */
+/**
+ * How long flooded publications wait for the overlay. After this time, they are sent to whichever
+ * neighbours are connected.
+ */
 const LINK_WAIT_MS = 2 * RESPONSE_MS;
-/** How often congested links are checked. Most links report when they drain, but not all. */
+/**
+ * The interval at which congested links are polled, because some links do not report when they have
+ * drained.
+ */
 const POLL_MS = 200;
 /**
- * A longer burst is sent in parts, so that subscribers can begin while this node publishes the
- * rest. Half of what a socket reads at once.
+ * The maximum size of a batch. A longer burst is split, so that subscribers can start to process it
+ * while this node publishes the rest. The size is half of what a socket reads at once.
  */
 const RUN_BYTES: number = 32 << 10;
 
@@ -74,7 +82,10 @@ interface Queued extends Waiter<void> {
   readonly delivery: Delivery;
 }
 
-/** The messages of one burst, which the machine handles as one. */
+/**
+ * The batch that is being filled with the messages of one burst. The state machine handles a batch
+ * as a single input.
+ */
 interface OpenRun {
   readonly topic: string;
   readonly epoch: number;
@@ -82,7 +93,9 @@ interface OpenRun {
   readonly askAfterMs: number | undefined;
   readonly trace: string | undefined;
   count: number;
-  /** Packed bytes in the buffer; 0 for a run that only names its messages. */
+  /**
+   * The number of packed bytes in the buffer. It is 0 for a batch that only announces its messages.
+   */
   bytes: number;
 }
 
@@ -99,7 +112,10 @@ export class Publications {
   readonly #queued = new LazyMap<string, number>();
   #queuedBytes = 0;
   #awaitsJoin = false;
-  /** A subscriber that gets a publication may publish, or cause a link to open. */
+  /**
+   * Guards `release` against reentrancy: a subscriber that receives a publication may publish, or
+   * cause a link to open.
+   */
   #isReleasing = false;
   #hasLinkWaitEnded = false;
   #cancelLinkWait: (() => void) | undefined;
@@ -108,21 +124,27 @@ export class Publications {
   #run: OpenRun | undefined;
   #buffer: Uint8Array | undefined;
   #isBurstOpen = false;
-  /** Publications in streams. */
+  /** The number of messages that this node has published with the delivery `tree`. */
   #number = 0;
 
-  /** Publications by flood, rumor and mail, and how many of them the neighbours have confirmed. */
+  /**
+   * The number of messages published by flood, rumor and mail. `#confirmed` counts how many of them
+   * the neighbours have confirmed.
+   */
   #broadcast = 0;
   #confirmed = 0;
-  /** Members that have not confirmed yet. */
+  /** The members that have not confirmed a flush yet. */
   readonly #awaited: string[] = [];
-  /** Resolved when a topic's queue empties, the directory settles, or a hand-over ends. */
+  /**
+   * Waiters that are woken when a topic's queue becomes empty, the directory settles, or a
+   * hand-over completes.
+   */
   readonly #progress = new Waiters();
   readonly #handOvers = new LazySet<number>();
   #ticket = 0;
   #isClosed = false;
 
-  /** @param deliver gives a message to the subscribers at this node */
+  /** @param deliver delivers a message to the subscribers on this node */
   constructor(
     self: string,
     ports: Ports,
@@ -152,7 +174,8 @@ export class Publications {
   }
 
   /**
-   * Publishes at once, or resolves when there is room. The payload is copied.
+   * Publishes a copy of the payload. If the message must be queued, returns a promise that resolves
+   * when the message has left the queue.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   publish(
@@ -168,7 +191,7 @@ export class Publications {
       this.#hasPublished = true;
       this.command({ type: "wake" });
     }
-    // Tracing must not make a message too large.
+    // The trace context is omitted if it would make the message too large.
     const fits = activeTrace !== undefined && payload.length + utf8Size(activeTrace) <= limit;
     const trace = fits ? activeTrace : undefined;
     const command = { type: "publish", topic, payload, askAfterMs, trace } as const;
@@ -185,18 +208,21 @@ export class Publications {
     });
   }
 
-  /** Sends a command to `PubSub`, if the node runs. */
+  /** Sends a command to `PubSub`, if the node is running. */
   command(command: PubSubCommand): void {
     const node = this.#host.running as TopicNode | undefined;
     node?.driver.command(node.pubSub.name, command);
   }
 
-  /** Names an own message in its stream, after it has left by flood, rumor or mail. */
+  /**
+   * Announces a message in its stream, after this node has sent the message by flood, rumor or
+   * mail.
+   */
   name({ topic, epoch, number }: Delivered): void {
     this.#pack(topic, epoch, number, undefined, undefined);
   }
 
-  /** Publishes queued messages as far as there is room. */
+  /** Publishes the queued messages for which there is capacity. */
   release(): void {
     const node = this.#host.running as TopicNode | undefined;
     if (this.#queue.length === 0 || this.#isReleasing || node === undefined) return;
@@ -234,7 +260,10 @@ export class Publications {
     this.#progress.resolve();
   }
 
-  /** Resolves when the receivers have the publications of a topic, or of all, or are gone. It has no timeout. */
+  /**
+   * Flushes the publications of one topic, or of all topics. Resolves when each receiver has them
+   * or is gone. There is no timeout.
+   */
   async handOn(topic: string | undefined): Promise<void> {
     if (!this.#hasPublished) return;
     await this.#until(() => !this.#isQueued(topic));
@@ -257,7 +286,10 @@ export class Publications {
     return this.#queued.size > 0 && (topic === undefined || this.#queued.has(topic));
   }
 
-  /** If there is no room, `release` runs when that may have changed. */
+  /**
+   * Returns whether a message can be sent now. If it cannot, `release` is called when that may have
+   * changed.
+   */
   #hasRoom({ machine, pubSub, broadcast }: TopicNode, topic: string, delivery: Delivery): boolean {
     const { clock, rng } = this.#ports;
     const joined = this.#host.firstJoin();
@@ -294,7 +326,7 @@ export class Publications {
   #send({ driver, epoch }: TopicNode, command: PublishCommand, delivery: Delivery): void {
     if (delivery !== "tree") {
       this.#broadcast++;
-      // Each of these deliveries has the name of its tenant.
+      // The name of each of these deliveries is also the name of the tenant that implements it.
       return driver.command(delivery, ownedCopyOf(command));
     }
     const { topic, payload, askAfterMs, trace } = command;
@@ -313,8 +345,8 @@ export class Publications {
   }
 
   /**
-   * Adds a message to the open run, which is sent at the end of the current tick. That adds no
-   * delay, because sockets write only then.
+   * Adds a message to the open batch, which is sent at the end of the current tick. Batching adds
+   * no delay, because sockets also write only at the end of the tick.
    */
   #pack(
     topic: string,
@@ -325,7 +357,8 @@ export class Publications {
     trace?: string,
   ): void {
     const size = payload === undefined ? 0 : packedSize(payload.length);
-    // A loop, because sending a run can call a handler that publishes.
+    // This is a loop because sending a batch can call a handler that publishes, and so opens a new
+    // batch.
     for (let open = this.#run; open !== undefined; open = this.#run) {
       const isAlike =
         open.topic === topic && open.askAfterMs === askAfterMs && open.trace === trace;
@@ -363,7 +396,7 @@ export class Publications {
     this.#sendRun(false);
   };
 
-  /** @param sharesFrame another run follows at once, and may use the same frame */
+  /** @param sharesFrame whether another batch follows immediately, and may share the frame */
   #sendRun(sharesFrame: boolean): void {
     if (this.#run === undefined) return;
     const { topic, epoch, number, count, askAfterMs, trace, bytes } = this.#run;
@@ -390,7 +423,7 @@ export class Publications {
     if (!node.directory.isComplete) await this.#until(() => node.directory.isComplete);
     if (this.#host.running === undefined) return;
     this.command({ type: "drain", topic });
-    // A multicast skips a paused member, so the direct receivers are awaited first.
+    // A multicast skips a paused member, so flush the sessions of the direct receivers first.
     const receivers = node.pubSub.receivers(topic);
     const unflushed = receivers.size === 0 ? [] : node.machine.unflushed();
     await this.#flush(unflushed.filter((name) => receivers.has(name)));
@@ -405,7 +438,8 @@ export class Publications {
     const published = this.#broadcast;
     if (published === this.#confirmed) return;
     const { clock, rng } = this.#ports;
-    // The last publications of a burst leave when the machine wakes next, and rumors one packet in each cycle.
+    // Wait until everything is sent. The last publications of a burst are sent when the state
+    // machine next wakes, and rumors are sent at one packet per cycle.
     for (
       let at: Instant | undefined = clock.now();
       at !== undefined;
@@ -420,7 +454,10 @@ export class Publications {
     this.#confirmed = Math.max(this.#confirmed, published);
   }
 
-  /** Links are reset at shutdown, and the operating system then drops what it has not sent. */
+  /**
+   * Waits until the members have acknowledged what was sent to them. This is necessary because
+   * links are reset at shutdown, and the operating system then discards unsent data.
+   */
   async #flush(members: readonly string[]): Promise<void> {
     const flushes = members.map(async (member) => {
       this.#awaited.push(member);
@@ -430,19 +467,22 @@ export class Publications {
     await Promise.all(flushes);
   }
 
-  /** Also resolves when the node stops. */
+  /** Resolves when the condition is met, or when the node stops. */
   async #until(isMet: () => boolean): Promise<void> {
     while (!this.#isClosed && !isMet()) await this.#progress.wait();
   }
 }
 
-/** Calls back when the code that runs now has ended. */
+/** Calls the callback after the currently running code has finished. */
 export function soon(clock: Clock, callback: () => void): void {
   if (clock.soon === undefined) clock.wake(clock.now(), callback);
   else clock.soon(callback);
 }
 
-/** A copy of the command whose payload the application cannot change. */
+/**
+ * Returns the command with a copy of its payload, so that the application cannot change the
+ * payload.
+ */
 function ownedCopyOf(command: PublishCommand): PublishCommand {
   return { ...command, payload: PAYLOADS.copyOf(command.payload) };
 }

@@ -1,5 +1,6 @@
 /**
- * The topics of a node: those that its application has opened, and known ones of others.
+ * The topics of a node: the topics that its application has opened, and the topics that it knows
+ * from other nodes.
  * @module
  */
 import type { Delivered, PublishRefused } from "../../../gossip/broadcast/index.ts";
@@ -43,10 +44,10 @@ import type { Tracing } from "../../../runtime/options/tracing.ts";
  */
 const MAX_LISTED_TOPICS = 1024;
 
-/** How long `ready()` waits on a lone node before the node says why. */
+/** How long `ready()` waits on a node without other members before a warning explains the wait. */
 const LONE_WARNING_MS = 10_000;
 
-/** A topic, whatever its type. */
+/** A topic with any message type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
 interface Options extends Pick<CheckedNetworkOptions, "name" | "discovery"> {
@@ -65,19 +66,27 @@ export class Topics implements Subsystem, TopicOwner {
   readonly tracing: Options["tracing"];
   readonly undecodable: TopicOwner["undecodable"];
   readonly #defaultOrder: "none" | "sender";
-  /** With discovery, the first members that a node meets may be other newcomers only. */
+  /**
+   * The readiness of the node. Topics wait for it because, with discovery, the first members that a
+   * node meets may all be starting nodes too.
+   */
   readonly #readiness: Readiness;
   readonly #hasDiscovery: boolean;
   readonly #open = new Map<string, OpenTopic>();
-  /** Counts of received messages on topics that are not open here. */
+  /** The number of received messages for each topic that is not open on this node. */
   readonly #unopenedCounts = new LazyMap<string, number>();
-  /** The callers of `ready`, by topic. */
+  /** The pending `ready` calls of each topic. */
   readonly #unready = new LazyMap<string, Waiters>();
-  /** Topics that may have begun or ceased to want messages in the code that runs now. */
+  /**
+   * The topics whose subscription may have changed in the current tick, and has not been declared
+   * yet.
+   */
   readonly #undeclared = new LazySet<string>();
   /** Closed topics whose last publications wait for an asynchronous schema. */
   readonly #closing = new LazySet<OpenTopic>();
-  /** Why nothing more can be opened: the node was stopped. */
+  /**
+   * The error with which the node was stopped. Topics that are opened afterwards end immediately.
+   */
   #ended: Error | undefined;
   #cancelLoneWarning: (() => void) | undefined;
 
@@ -113,7 +122,7 @@ export class Topics implements Subsystem, TopicOwner {
     checkTopicName(name);
     if (typeof options !== "object" || options === null)
       throw optionError("topic", "options in an object", options);
-    // Its type is what the application said when it opened it first.
+    // The message type is the type that the application gave when it first opened the topic.
     const known = this.#open.get(name) as Topic<T> | undefined;
     if (known !== undefined) {
       checkSameOptions(name, known.options, options);
@@ -129,7 +138,7 @@ export class Topics implements Subsystem, TopicOwner {
     return topic;
   }
 
-  /** Open topics, and known ones of others. */
+  /** Describes the open topics, and the topics that this node knows from other nodes. */
   views(): TopicView[] {
     const others = new Map(this.#unopenedCounts);
     for (const name of this.host.running?.directory.names("topic") ?? []) {
@@ -157,7 +166,8 @@ export class Topics implements Subsystem, TopicOwner {
         this.#onBroadcast(event as Delivered);
         return true;
       case "publishRefused": {
-        // `publish()` has checked the sizes. Other refusals come from the user's own protocols.
+        // `publish()` has already checked the size, so any other refusal comes from a user-defined
+        // protocol.
         const { reason, topic } = event as PublishRefused;
         if (reason !== "tooMuchMail") return false;
         const message = `a message on topic ${topic} was dropped, because too many wait for direct mail: publish more slowly, or use the delivery "tree"`;
@@ -188,7 +198,10 @@ export class Topics implements Subsystem, TopicOwner {
     }
   }
 
-  /** Resolves when the receivers have what this node has published, or are gone. It has no timeout. */
+  /**
+   * Flushes everything that this node has published. Resolves when each receiver has the messages
+   * or is gone. There is no timeout.
+   */
   handOn(): Promise<void> {
     const topics = [...this.#open.values(), ...this.#closing];
     const validating = topics.flatMap((topic) => topic.validating ?? []);
@@ -226,7 +239,10 @@ export class Topics implements Subsystem, TopicOwner {
     return ready;
   }
 
-  /** Programs may use `ready()` to wait for a second instance, so a lone node only explains the wait. */
+  /**
+   * Warns if this node stays the only member. The wait does not fail, because a program may use
+   * `ready()` to wait for a second instance.
+   */
   #warnIfAlone(): void {
     if (this.host.running === undefined) return;
     this.#cancelLoneWarning ??= this.after(LONE_WARNING_MS, () => {
@@ -248,7 +264,7 @@ export class Topics implements Subsystem, TopicOwner {
     const topic = this.#open.get(name) as OpenTopic;
     const { published, waiting } = topic.view();
     this.#open.delete(name);
-    // At once: if the topic is opened again, that is a new subscription.
+    // Unsubscribe immediately, so that reopening the topic starts a new subscription.
     this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
     const { validating } = topic;
     if (validating === undefined) {
@@ -258,7 +274,10 @@ export class Topics implements Subsystem, TopicOwner {
     return validating.then(() => (this.#closing.delete(topic), this.#handOn(name)));
   }
 
-  /** Until the node is ready, its members may be other starting nodes, and it knows none of the subscribers. */
+  /**
+   * Flushes one topic, or all topics. With discovery, it flushes again when the node is ready,
+   * because until then the node may know only other starting nodes and none of the subscribers.
+   */
   #handOn(name: string | undefined): Promise<void> {
     const handOn = (): Promise<void> => this.publications.handOn(name);
     const readiness = this.#readiness;
@@ -267,7 +286,7 @@ export class Topics implements Subsystem, TopicOwner {
     return Promise.all([handOn(), readiness.ready({}).then(handOn, noop)]).then(noop);
   }
 
-  /** A message that goes to all nodes. */
+  /** Handles a message that was broadcast to all nodes by flood, rumor or mail. */
   #onBroadcast(event: Delivered): void {
     const { topic: name, origin, epoch, number, hops } = event;
     const topic = this.#open.get(name);
@@ -296,7 +315,10 @@ export class Topics implements Subsystem, TopicOwner {
     node?.driver.command(node.broadcast.overlay.name, { type: "flood" });
   }
 
-  /** Deferred, so that a node which opens a topic and publishes at once never subscribes. */
+  /**
+   * Declares the changed subscriptions. The call is deferred, so that a node that opens a topic and
+   * publishes immediately never subscribes.
+   */
   #declare(): void {
     const names = [...this.#undeclared];
     this.#undeclared.clear();

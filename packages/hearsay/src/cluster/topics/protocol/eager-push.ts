@@ -1,8 +1,10 @@
 /**
- * Plumtree's eager edges: the peers to which this node sends a stream, each from its own position in the log.
+ * Plumtree's eager edges: the peers to which this node sends the messages of a stream. Each peer
+ * has its own position in the log.
  *
- * New messages, repairs and history all go this way, as fast as the session takes them. The edges begin as the branches of the
- * multicast tree, so no first message has to flood. A graft adds one, and a prune removes it.
+ * New messages, retransmissions and history are all sent over these edges, as fast as the session
+ * accepts them. The initial edges are the branches of the multicast tree, so the first message does
+ * not have to be flooded. A graft adds an edge, and a prune removes a grafted edge.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -26,7 +28,7 @@ export class EagerPush {
   readonly #streams: TopicStreams;
   readonly #queues: TopicSendQueues;
   readonly #silent: SilentRelays;
-  /** Counts the changes of the members that trees avoid as relays. */
+  /** A counter that increases whenever the set of members to avoid as relays changes. */
   private version = 0;
 
   constructor(streams: TopicStreams, queues: TopicSendQueues, silent: SilentRelays) {
@@ -35,7 +37,7 @@ export class EagerPush {
     this.#queues = queues;
   }
 
-  /** The receivers of a stream in the multicast tree. */
+  /** Returns this node's children in the multicast tree of a stream. */
   branchesOf(stream: TopicStream): readonly Branch[] {
     const reach = stream.isOwn ? EVERY_ZONE : Math.max(stream.treeReach, stream.graftReach);
     if (reach === 0) return [];
@@ -43,18 +45,27 @@ export class EagerPush {
     return tree.branches(reach, (peer) => this.#silent.has(peer));
   }
 
-  /** Other members must be avoided as relays from now on. */
+  /**
+   * Marks the edges of all streams as outdated, because the set of members to avoid as relays has
+   * changed.
+   */
   invalidate(): void {
     this.version++;
   }
 
-  /** Call it before a stream grows. The new run tells each receiver its reach. */
+  /**
+   * Recomputes the edges of a stream if they are outdated. Call this before appending a batch,
+   * because the batch carries the new reach to each receiver.
+   */
   refresh(stream: TopicStream): void {
     if (stream.feedsVersion === this.version || !stream.feeds.some(isRelay)) return;
     this.reshape(stream, stream.head + 1);
   }
 
-  /** The next in line for the part of each branch. */
+  /**
+   * Returns the substitute of each relay: the member that takes over the relay's subtree if the
+   * relay does not forward.
+   */
   substitutesOf(stream: TopicStream): Branch[] {
     const tree = this.#streams.treeOf(this.#streams.topicOf(stream));
     const relays = this.branchesOf(stream).filter(isRelay);
@@ -62,10 +73,10 @@ export class EagerPush {
   }
 
   /**
-   * Follows a change of the subscribers or of this node's reach.
-   * @param from where new edges begin
-   * @param isSubscriber whether a grafted edge stays
-   * @returns the edges that are new, or have another reach
+   * Recomputes the edges of a stream after the subscribers or this node's reach have changed.
+   * @param from the position at which new edges start
+   * @param isSubscriber returns whether the grafted edge to a peer is kept
+   * @returns the edges that are new, or whose reach has changed
    */
   reshape(
     stream: TopicStream,
@@ -89,7 +100,10 @@ export class EagerPush {
     return changed;
   }
 
-  /** Sends each peer what it lacks, as far as there is room. Peers that get the same share one encoding. */
+  /**
+   * Sends each peer the batches that it lacks, as long as its session has capacity. Peers that get
+   * the same message share one encoding of it.
+   */
   pump(stream: TopicStream, context: PubSubContext, ignoresRoom = false): void {
     let latest: RunMessage | undefined;
     for (const feed of stream.feeds)
@@ -97,8 +111,9 @@ export class EagerPush {
   }
 
   /**
-   * Announces the run at `position` instead of sending it, because the receivers may have fetched it
-   * elsewhere. A receiver with data in flight still gets the run: it would not graft a second time.
+   * Announces the batch at `position` instead of sending it, because the receivers may have fetched
+   * it elsewhere. A receiver with data in flight is still sent the batch, because it would not
+   * graft a second time.
    */
   offer(stream: TopicStream, position: number, context: PubSubContext): void {
     for (const feed of stream.feeds) {
@@ -108,7 +123,7 @@ export class EagerPush {
     }
   }
 
-  /** Sends a peer what it is due to get, and then announces the stream's head. */
+  /** Sends a peer its pending batches, and then announces the head of the stream. */
   announce(stream: TopicStream, peer: PeerId, waitMs: number, context: PubSubContext): void {
     const feed = feedOf(stream, peer);
     if (feed !== undefined) this.#send(stream, feed, context, false, undefined);
@@ -137,7 +152,10 @@ export class EagerPush {
     stream.feeds = stream.feeds.filter((feed) => feed.isTree || feed.peer !== peer);
   }
 
-  /** Returns the last run that it has sent, or else `shared`. */
+  /**
+   * Sends the pending batches of one edge. Returns the last batch message that was sent, or
+   * `shared` if none was sent.
+   */
   #send(
     stream: TopicStream,
     feed: StreamFeed,

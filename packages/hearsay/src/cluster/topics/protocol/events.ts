@@ -4,10 +4,13 @@
  */
 import type { Traced } from "../../../core/codec/index.ts";
 
-/** Messages of one publisher on one topic, with numbers that follow each other. */
+/** Consecutively numbered messages of one publisher on one topic. */
 export interface TopicMessages {
   readonly topic: string;
-  /** Of the first one, among all that its publisher has sent this way. */
+  /**
+   * The sequence number of the first message. A publisher counts across all of its topics that use
+   * the same delivery.
+   */
   readonly number: number;
   readonly count: number;
 }
@@ -15,41 +18,52 @@ export interface TopicMessages {
 /** A process that publishes. */
 export interface TopicOrigin {
   readonly origin: string;
-  /** Seconds since 1970 at its boot. */
+  /** The boot time of the process, in seconds since 1970. */
   readonly epoch: number;
 }
 
 export type PubSubCommand =
   | { readonly type: "subscribe"; readonly topic: string; readonly isSubscribed: boolean }
-  /** Asks the directory for the subscribers, ahead of a first publication. */
+  /** Asks the directory for the subscribers, before the first publication. */
   | { readonly type: "wake" }
   | PublishRun
-  /** A message has come another way: by flood, rumor or mail. */
+  /** Reports that a message has arrived outside its stream: by flood, rumor or mail. */
   | ({ readonly type: "arrived"; readonly topic: string; readonly number: number } & TopicOrigin)
-  /** Posts all own messages that wait for room, of one topic or of all: the node or the topic is about to end. */
+  /**
+   * Sends all of this node's messages that wait for capacity, on one topic or on all topics,
+   * because the topic or the node is about to close.
+   */
   | { readonly type: "drain"; readonly topic: string | undefined }
-  /** Asks the subscribers whether they have taken these messages. `streamsHandedOver` answers. */
+  /**
+   * Asks the subscribers to confirm that they have this node's messages. The event
+   * `streamsHandedOver` reports completion.
+   */
   | { readonly type: "handOver"; readonly topic: string | undefined; readonly ticket: number };
 
 export interface PublishRun extends TopicMessages, Traced {
   readonly type: "publish";
   readonly epoch: number;
-  /** Packed by `packPayload`. `undefined` for messages that travel another way: subscribers only learn that they are due. */
+  /**
+   * The payloads, packed by `packPayload`. They are `undefined` for messages that are sent by
+   * flood, rumor or mail: the batch only tells subscribers to expect those messages.
+   */
   readonly payloads: Uint8Array | undefined;
   readonly askAfterMs: number | undefined;
 }
 
-/** Messages have come, each for the first time and in the order of their publisher. */
+/**
+ * Reports a received batch. Each message is reported once, in the order in which it was published.
+ */
 export interface RunReceived extends TopicMessages, TopicOrigin, Traced {
   readonly type: "runReceived";
-  /** For `unpackPayloads`. */
+  /** The packed payloads, which `unpackPayloads` reads. */
   readonly payloads: Uint8Array;
   readonly hops: number;
-  /** How long ago they were published, at least. */
+  /** A lower bound on the time since the messages were published. */
   readonly ageMs: number;
 }
 
-/** `count` messages with numbers from `from` to `to` will not come. */
+/** Reports that `count` messages with numbers between `from` and `to` will never arrive. */
 export interface MessagesLost extends TopicOrigin {
   readonly type: "messagesLost";
   readonly topic: string;
@@ -58,7 +72,10 @@ export interface MessagesLost extends TopicOrigin {
   readonly to: number;
 }
 
-/** `isReady` or `isComplete` may have become true; `mustWait` may have become false. */
+/**
+ * Reports that `isReady` or `isComplete` may have become true (`subscriptionsSettled`), or that
+ * `mustWait` may have become false (`subscribersFree`).
+ */
 export interface PubSubProgress {
   readonly type: "subscriptionsSettled" | "subscribersFree";
 }

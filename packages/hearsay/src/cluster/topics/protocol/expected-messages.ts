@@ -1,6 +1,7 @@
 /**
- * Messages that travel by flood, rumor or mail, which repair nothing. Their publisher's stream names them, so a subscriber finds
- * out which of them never came.
+ * Detects the loss of messages that are sent by flood, rumor or mail, which do not retransmit. The
+ * publisher announces these messages in its stream, so a subscriber can find out which of them
+ * never arrived.
  * @module
  */
 import { CONVERGENCE_MS, Fifo, later, LazySet, NEVER } from "../../../core/kernel/index.ts";
@@ -9,8 +10,8 @@ import type { MessagesLost, TopicOrigin } from "./events.ts";
 import type { PubSubContext } from "./wire.ts";
 
 /**
- * How long such a message may take. A rumor has died out by then, also among thousands of nodes. 25
- * cycles of a rumor at its default interval.
+ * How long a subscriber waits for an announced message. This is 25 rumor cycles at the default
+ * interval, after which a rumor has died out even among thousands of nodes.
  */
 const EXPECTED_MS = CONVERGENCE_MS;
 /**
@@ -39,7 +40,7 @@ export class ExpectedMessages {
     return this.runs.first?.dueAt ?? NEVER;
   }
 
-  /** @param isDue whether this node has subscribed in time for them */
+  /** @param isDue whether this node subscribed early enough to be guaranteed these messages */
   onNamed(source: Source, number: number, count: number, isDue: boolean, now: Instant): void {
     const before = this.awaited.size;
     for (let i = 0; i < count; i++) {

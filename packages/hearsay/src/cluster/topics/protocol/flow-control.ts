@@ -1,12 +1,12 @@
 /**
  * Flow control at a publisher: its messages stay available until each responsive subscriber has
- * them, and `publish` waits while too many are outstanding.
+ * them, and `publish` waits while too many messages are outstanding.
  *
- *     log ── evicted, but a subscriber may lack the run ──▶ held ── sent, or confirmed ──▶ dropped
+ *     log ── evicted, but a subscriber may lack the batch ──▶ held ── sent or confirmed ──▶ dropped
  *
- * A direct receiver lacks what it was not sent yet. Behind a relay the publisher cannot see that,
- * so it asks with a multicast, which bypasses paused members. A stream that takes longer than a repair
- * to pass through the log needs no multicast.
+ * The publisher knows which batches it has not yet sent to a direct receiver. It cannot see what
+ * the subscribers behind a relay lack, so it asks them with a multicast, which bypasses paused
+ * members. No multicast is needed if a batch stays in the log for longer than a repair takes.
  * @module
  */
 import { CONVERGENCE_MS } from "../../../core/kernel/index.ts";
@@ -43,7 +43,10 @@ export class FlowControl implements RunHolder {
     this.#directory = directory;
   }
 
-  /** A publisher waits for a slow subscriber. It waits for a stuck one only if no other reads. */
+  /**
+   * Returns whether a publication must wait. A publisher always waits for a slow subscriber, but
+   * waits for a stuck subscriber only if no other subscriber is reading.
+   */
   mustWait(topic: string): boolean {
     if (this.#streams.holdsTooMuch && this.#mayHold(topic)) return true;
     const stream = this.#streams.topic(topic)?.own;
@@ -74,7 +77,7 @@ export class FlowControl implements RunHolder {
     return false;
   }
 
-  /** Whether a further message on this topic could have to be held. */
+  /** Returns whether another message on this topic might have to be held. */
   #mayHold(topic: string): boolean {
     const subscribers = this.#directory.membersWith("topic", topic);
     if (subscribers.length > 0 && !isFlatGroup(subscribers, this.#directory)) return true;

@@ -1,11 +1,14 @@
 /**
- * The gaps in streams, and the choice of the node that is asked to fill each (Plumtree's graft).
+ * Tracks the gaps in streams, and chooses the node that is asked to fill each gap (Plumtree's
+ * graft).
  *
- *     announced ──the tree brings nothing in time──▶ graft ──silence, or its log lacks it──▶ the next source, at last the publisher
+ *     announced ── the tree delivers nothing in time ──▶ graft a source
+ *     graft ────── no answer, or not in its log ───────▶ graft the next source, the publisher last
  *
- * When every source has said that it lacks the messages, the one that lacks the fewest is asked
- * again, and the rest is given up. When a gap has lost all its sources, other subscribers are asked.
- * It is given up whole if they lack it too, and no new source announces the stream in time.
+ * When every source has answered that it lacks the first missing messages, the source that lacks
+ * the fewest is asked again, and the messages that it lacks are given up. When a gap has lost all
+ * of its sources, other subscribers are asked. The whole gap is given up if they lack the messages
+ * too, and no new source announces the stream in time.
  * @module
  */
 import {
@@ -28,8 +31,8 @@ import { RUN_MESSAGE } from "./wire.ts";
 import type { GapEnd, PubSubContext, StreamHead } from "./wire.ts";
 
 /**
- * A source that has sent nothing for this time is passed over, if there is another. A dial between
- * continents fits.
+ * A source that has sent nothing for this time is skipped, if there is another source. The time is
+ * long enough to open a connection between continents.
  */
 const NEXT_SOURCE_MS = RESPONSE_MS;
 /**
@@ -38,27 +41,33 @@ const NEXT_SOURCE_MS = RESPONSE_MS;
  */
 const MAX_STREAM_SOURCES = 4;
 /**
- * How long a gap without sources waits for one after its publisher has ended. The announcement of
- * another subscriber has time to come round the ring.
+ * How long a gap without sources waits for a new source after its publisher has exited. The time
+ * allows the announcement of another subscriber to travel around the ring.
  */
 const PUBLISHER_ENDED_MS = CONVERGENCE_MS;
 /**
- * The same if the publisher may only be cut off. A short partition loses nothing, and the loss of a
- * machine is still reported.
+ * How long a gap without sources waits for a new source if its publisher may only be partitioned. A
+ * short partition then loses no messages, and the loss of a machine is still reported.
  */
 const PUBLISHER_UNREACHABLE_MS = OUTAGE_MS;
 
 interface Source {
   readonly peer: PeerId;
-  /** The last position that it is known to have reached, and the last that it has said is gone. */
+  /**
+   * The last position that the source is known to have reached. `floor` is the last position that
+   * the source has reported as gone from its log.
+   */
   readonly head: number;
   readonly floor: number;
-  /** Whether it was passed over for its silence. */
+  /** Whether the source was skipped because it did not answer in time. */
   readonly isLate: boolean;
 }
 
 interface Gap {
-  /** The highest position that was announced, and the number and time of its message. */
+  /**
+   * The highest position that was announced. `number` and `publishedAt` describe the message at
+   * that position.
+   */
   head: number;
   number: number;
   publishedAt: number;
@@ -67,16 +76,22 @@ interface Gap {
   waitMs: number;
   /** The nodes that are ahead of this one, in the order in which they are asked. */
   sources: readonly Source[];
-  /** The source whose answer is open. */
+  /** The source that was asked and has not completed its answer, or `NO_PEER`. */
   asked: PeerId;
-  /** When an open request was last withdrawn. Its answer may be in flight for a round trip. */
+  /**
+   * The time at which a pending request was last cancelled. Its answer may still be in flight for
+   * one round trip.
+   */
   prunedAt: number;
-  /** Since when `sources` has been empty. */
+  /** The time at which `sources` became empty. */
   sourcelessAt: Instant;
-  /** Since when the next request has been postponed. */
+  /** The time at which the next request was first postponed. */
   postponedAt: Instant;
   hasPublisherEnded: boolean;
-  /** Whether other subscribers were asked unannounced since the stream last went on. */
+  /**
+   * Whether subscribers that had not announced the stream were asked since the stream last
+   * advanced.
+   */
   hasAskedAround: boolean;
 }
 
@@ -102,7 +117,10 @@ export class Grafts {
     return this.gaps.has(id);
   }
 
-  /** `peer` has the stream up to `head`. It is asked after `waitMs`, unless the stream goes on meanwhile. */
+  /**
+   * Records that `peer` has the stream up to `head`. The peer is asked for the missing messages
+   * after `waitMs`, unless the stream advances in the meantime.
+   */
   onAnnounced(
     stream: TopicStream,
     { head, number, ageMs }: StreamHead,
@@ -123,7 +141,8 @@ export class Grafts {
     const floor = known?.floor ?? 0;
     const source = { peer, head: Math.max(head, known?.head ?? 0), floor, isLate: false };
     const others = gap.sources.filter((other) => other !== known);
-    // A source with a wait of 0 goes first: it is the parent, or knows that the tree is broken.
+    // A source with a wait of 0 is asked first, because it is this node's parent or knows that the
+    // tree is broken.
     gap.sources = waitMs === 0 ? [source, ...others] : [...others, source];
     if (others.length >= MAX_STREAM_SOURCES) this.#dropSpare(gap, peer);
     gap.sourcelessAt = NEVER;
@@ -132,18 +151,21 @@ export class Grafts {
     this.#checkWithin(id, gap.asked === NO_PEER ? delayMs : NEXT_SOURCE_MS, now);
   }
 
-  /** The position up to which a stream is taken, or is known to be history, which is no loss. */
+  /**
+   * Returns the position up to which a stream has been received or is known to be history. Missing
+   * history does not count as a loss.
+   */
   historyOf({ name, head }: TopicStream): number {
     return Math.max(head, this.gaps.get(name.id)?.history ?? 0);
   }
 
-  /** The end of the gap of a stream that has one. */
+  /** Returns the end of a stream's gap. The stream must have a gap. */
   endOf(id: number, now: Instant): GapEnd {
     const { head: position, number, publishedAt } = this.gaps.get(id) as Gap;
     return { position, number, ageMs: now - publishedAt };
   }
 
-  /** The stream has gone on. */
+  /** Updates the gap of a stream after the head of the stream has advanced. */
   onProgress({ name: { id }, head }: TopicStream, now: Instant): void {
     const gap = this.gaps.size === 0 ? undefined : this.gaps.get(id);
     if (gap === undefined) return;
@@ -154,7 +176,10 @@ export class Grafts {
     this.timers.set(id, later(now, gap.asked === NO_PEER ? gap.waitMs : NEXT_SOURCE_MS));
   }
 
-  /** A source lacks the messages up to `position`. Returns whether they must be given up: no other source has more of them. */
+  /**
+   * Records that a source lacks the messages up to `position`. Returns whether these messages must
+   * be given up, because no other source has more of them.
+   */
   onLacking(stream: TopicStream, peer: PeerId, end: GapEnd, context: PubSubContext): boolean {
     const { position, number, ageMs } = end;
     this.onAnnounced(stream, { head: position, number, ageMs }, peer, 0, context.now);
@@ -163,7 +188,8 @@ export class Grafts {
     const wasKnown = known.floor > stream.head;
     updateSource(gap, peer, { floor: position });
     if (gap.asked !== peer && gap.asked !== NO_PEER) return false;
-    // It was chosen because it lacks the fewest, and its log may move on as fast as that of others.
+    // The source was chosen because it lacks the fewest messages. Do not ask the other sources
+    // again, because their logs may evict messages just as fast.
     if (wasKnown && gap.asked === peer) return true;
     gap.asked = NO_PEER;
     const next = this.#nextSource(stream, gap);
@@ -172,7 +198,10 @@ export class Grafts {
     return next === peer;
   }
 
-  /** The peer will not answer about the stream with the id `only`. Without `only`, that holds for all streams. */
+  /**
+   * Removes a peer as a source of the stream with the id `only`, or of all streams if `only` is
+   * omitted.
+   */
   onSourceLost(peer: PeerId, now: Instant, only?: number): void {
     for (const id of only === undefined ? this.gaps.keys() : [only]) {
       const gap = this.gaps.get(id);
@@ -185,8 +214,8 @@ export class Grafts {
   }
 
   /**
-   * A process has ended or left. The peer stays a source, and is asked again: it may still answer,
-   * or be a new process that has the stream.
+   * Handles a process that has exited or left. The peer remains a source and is asked again,
+   * because it may still answer, or may have restarted as a new process that has the stream.
    */
   onEnded(peer: PeerId, now: Instant): void {
     if (!this.#peers.has(peer)) return;
@@ -200,7 +229,7 @@ export class Grafts {
     }
   }
 
-  /** Ends the grafted edge of a stream, if it has one. */
+  /** Removes the grafted edge of a stream, if the stream has one. */
   prune(stream: TopicStream, { now, effects }: PubSubContext): void {
     const { grafted, name } = stream;
     if (grafted === NO_PEER) return;
@@ -208,7 +237,8 @@ export class Grafts {
     stream.grafted = NO_PEER;
     const gap = this.gaps.get(name.id);
     if (gap?.asked !== grafted) return;
-    // Its answer may never come now, and nothing else need follow.
+    // The answer to the pending request may never arrive after the prune, and no further message is
+    // certain to follow, so schedule a check.
     gap.asked = NO_PEER;
     gap.prunedAt = now;
     this.#checkWithin(name.id, NEXT_SOURCE_MS, now);
@@ -237,7 +267,10 @@ export class Grafts {
     if (later(now, ms) < this.timers.get(id)) this.timers.set(id, later(now, ms));
   }
 
-  /** Forgets the source that is least ahead. One that lacks the start of the gap stays, or it would be asked again. */
+  /**
+   * Forgets the source with the lowest head. A source that lacks the start of the gap is kept,
+   * because it would otherwise be asked again.
+   */
   #dropSpare(gap: Gap, newest: PeerId): void {
     const redundant = gap.sources.filter(({ peer, floor }) => {
       return peer !== newest && peer !== gap.asked && floor === 0;
@@ -246,12 +279,15 @@ export class Grafts {
     if (dropped !== undefined) dropSource(gap, dropped.peer);
   }
 
-  /** Only of a member does this node learn when it ends. */
+  /**
+   * Returns whether the peer is a member. This node is notified only when a member exits, not when
+   * any other peer does.
+   */
   #isMember(peer: PeerId): boolean {
     return this.#peers.has(peer) && this.#directory.member(this.#peers.nameOf(peer)) === peer;
   }
 
-  /** Returns `false` if the gap has been without a source for too long. */
+  /** Asks the next source. Returns `false` if the gap has had no source for too long. */
   #askNext(stream: TopicStream, gap: Gap, context: PubSubContext): boolean {
     if (this.#isMember(gap.asked)) updateSource(gap, gap.asked, { isLate: true });
     else dropSource(gap, gap.asked);
@@ -274,7 +310,10 @@ export class Grafts {
     return gap.hasPublisherEnded ? undefined : this.#directory.member(name.origin);
   }
 
-  /** Takes the next subscribers as sources: the ring brings no announcement past a member that has ended unnoticed. */
+  /**
+   * Adds the next subscribers on the ring as sources, because no announcement travels past a member
+   * whose crash has not been detected yet.
+   */
   #askAround(stream: TopicStream, gap: Gap): void {
     if (gap.hasAskedAround) return;
     gap.hasAskedAround = true;
@@ -282,7 +321,10 @@ export class Grafts {
     gap.sources = others.map((peer) => ({ peer, head: stream.head + 1, floor: 0, isLate: false }));
   }
 
-  /** The source to ask next. `NO_PEER` if there is none, or none better than the one that has not answered yet. */
+  /**
+   * Returns the source to ask next. Returns `NO_PEER` if there is no source, or if no source is
+   * better than the source whose answer is pending.
+   */
   #nextSource(stream: TopicStream, gap: Gap): PeerId {
     const sources = gap.sources.filter(({ peer }) => this.#peers.has(peer));
     const fresh = sources.find(({ floor, isLate }) => floor <= stream.head && !isLate);
@@ -307,8 +349,9 @@ export class Grafts {
 }
 
 /**
- * A request waits for the runs that were arriving when it became due, because they may fill the gap.
- * Later runs do not count, so other streams cannot postpone the request forever.
+ * Returns whether a request is postponed. A request waits for the batches that were arriving when
+ * it became due, because they may fill the gap. Later batches do not count, so other streams cannot
+ * postpone the request forever.
  */
 function postpones(gap: Gap, { now, effects }: PubSubContext): boolean {
   const dueAt = earlier(gap.postponedAt, now);

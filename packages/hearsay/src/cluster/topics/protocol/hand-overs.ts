@@ -1,10 +1,12 @@
 /**
- * The hand-over of a publisher's streams, before it closes a topic or ends.
+ * The hand-over of a publisher's streams, before the publisher closes a topic or shuts down.
  *
- * A session's acknowledgement does not show that a subscriber has taken a run. It may have dropped
- * it behind a gap, or have closed the topic before it passed the run on. So a multicast goes down the
- * tree of each stream for which that is possible. A subscriber acknowledges when it has the whole stream,
- * and fetches what it lacks while the publisher is still there. Flow control uses the same multicast.
+ * A session's acknowledgement does not prove that a subscriber has accepted a batch. The subscriber
+ * may have dropped the batch because it followed a gap, or may have closed the topic before it
+ * forwarded the batch. The publisher therefore sends a multicast down the tree of each stream in
+ * which this can happen. A subscriber fetches the missing messages while the publisher is still
+ * running, and acknowledges the multicast when it has the whole stream. Flow control uses the same
+ * multicast.
  * @module
  */
 import { LazyMap, NO_PEER, OUTAGE_MS } from "../../../core/kernel/index.ts";
@@ -19,8 +21,8 @@ import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext, StreamEnd } from "./wire.ts";
 
 /**
- * A stream that has not grown for this time gets no multicast. Its gaps have long been filled, and a
- * node with many quiet topics ends at once.
+ * A stream that has not grown for this time gets no multicast, because its gaps were filled long
+ * ago. A node with many idle topics can therefore shut down immediately.
  */
 const QUIET_STREAM_MS = OUTAGE_MS;
 
@@ -31,18 +33,18 @@ export class StreamHandOvers {
   readonly multicasts: AckedMulticasts<StreamEnd, never, PubSubContext>;
   readonly #streams: TopicStreams;
   readonly #grafts: Grafts;
-  /** By the id of the stream. */
+  /** The waiting multicasts, by stream id. */
   private readonly awaited = new LazyMap<number, AwaitedHeads>();
-  /** How many multicasts of each command are under way. */
+  /** The number of multicasts in flight for each `handOver` command, by ticket. */
   private readonly tickets = new LazyMap<number, number>();
-  /** The head that each multicast of `confirm` asks about, by the id of its stream. */
+  /** The head that each multicast of `confirm` asks about, by stream id. */
   private readonly confirming = new LazyMap<number, number>();
 
   constructor(streams: TopicStreams, grafts: Grafts, peers: Peers, directory: DirectoryView) {
     this.#grafts = grafts;
     this.#streams = streams;
     this.multicasts = new AckedMulticasts(peers, {
-      // Also a node that has closed the topic passes the multicast on.
+      // A node forwards the multicast even if it has closed the topic.
       treeOf: ({ stream }) => {
         return groupTree(directory, "topic", stream.topic);
       },
@@ -57,7 +59,10 @@ export class StreamHandOvers {
     });
   }
 
-  /** `streamsHandedOver` follows when the subscribers that answer have these streams. */
+  /**
+   * Starts a hand-over. `streamsHandedOver` is emitted when all responsive subscribers have these
+   * streams.
+   */
   begin(ticket: number, own: readonly TopicStream[], context: PubSubContext): void {
     const ends = own
       .filter((stream) => stream.wasAnnounced || stream.feeds.some(isRelay))
@@ -69,12 +74,15 @@ export class StreamHandOvers {
     this.#countDown(ticket, context);
   }
 
-  /** Raises `stream.confirmed` to the current head, once the subscribers that answer have it. */
+  /**
+   * Raises `stream.confirmed` to the current head, once all responsive subscribers have reached
+   * that head.
+   */
   confirm(stream: TopicStream, context: PubSubContext): void {
     const { id } = stream.name;
     if (this.confirming.has(id)) return;
     this.confirming.set(id, stream.head);
-    // Negated, to tell it from a ticket.
+    // The stream id is negated to distinguish it from a ticket.
     const source = { peer: NO_PEER, id: -id, reach: EVERY_ZONE };
     this.onMulticast(source, streamEndOf(stream, context.now), context);
   }
@@ -86,7 +94,10 @@ export class StreamHandOvers {
     this.review(id, context);
   }
 
-  /** A stream may have grown, or be wanted no longer. */
+  /**
+   * Finishes the multicasts that no longer have to wait, because their stream has grown or is no
+   * longer needed.
+   */
   review(id: number, context: PubSubContext): void {
     const awaited = this.awaited.size === 0 ? undefined : this.awaited.get(id);
     if (awaited === undefined) return;

@@ -1,12 +1,15 @@
 /**
- * Plumtree's lazy edges: peers that only get announcements of a stream's head, and graft if the
- * tree does not bring it.
+ * Plumtree's lazy edges: peers that only get announcements of a stream's head, and that graft if
+ * the tree does not deliver the messages. There are two kinds:
  *
- *     the substitute of each relay      while the stream grows    takes over the part of a paused relay
- *     the next subscriber on the ring   when the stream pauses    makes all agree, also if the publisher has crashed while sending
+ * - The substitute of each relay gets announcements while the stream grows, so that it can take
+ *   over the subtree of a paused relay.
+ * - The next subscriber on the ring (the successor) gets an announcement when the stream pauses, so
+ *   that all subscribers get the same messages even if the publisher has crashed while sending.
  *
- * Where the publisher sends to each subscriber, they announce a stream to the next only when it is
- * gone. So the subscribers of a small topic need no connections among each other.
+ * If the publisher sends to each subscriber directly, a subscriber announces the stream to its
+ * successor only when the publisher is gone. The subscribers of a small topic therefore need no
+ * connections to each other.
  * @module
  */
 import { earlier, later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
@@ -20,8 +23,8 @@ import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./wire.ts";
 
 /**
- * A stream that has not grown between two checks has paused. A shorter time repairs sooner, and
- * announces more often.
+ * The interval between checks. A stream that has not grown between two checks counts as paused. A
+ * shorter interval repairs losses sooner, but sends more announcements.
  */
 const CHECK_MS = 100;
 /**
@@ -41,9 +44,12 @@ export class LazyPush {
   readonly #eager: EagerPush;
   readonly #silent: SilentRelays;
   readonly #config: LazyPushConfig;
-  /** Ids of streams that have grown since their last announcement to substitutes. */
+  /** The ids of the streams that have grown since they were last announced to substitutes. */
   private readonly grown = new LazySet<number>();
-  /** The same for successors, each with its head at the latest check. */
+  /**
+   * The streams that have grown since they were last announced to the successor, each with its head
+   * at the latest check.
+   */
   private readonly watched = new LazyMap<number, { head: number; checks: number }>();
   private announceAt: Instant = NEVER;
   private checkAt: Instant = NEVER;
@@ -66,12 +72,12 @@ export class LazyPush {
     return earlier(this.announceAt, this.checkAt);
   }
 
-  /** How long others wait for the tree to bring this stream. */
+  /** Returns how long other nodes wait for the tree to deliver this stream before they graft. */
   waitOf({ askAfterMs }: TopicStream): number {
     return askAfterMs === 0 ? this.#config.graftAfterMs : askAfterMs;
   }
 
-  /** The stream has grown, or has other edges. */
+  /** Schedules the announcements of a stream that has grown or whose edges have changed. */
   note(stream: TopicStream, { now, effects }: PubSubContext): void {
     const { id } = stream.name;
     if (stream.feeds.some(isRelay)) {
@@ -81,7 +87,7 @@ export class LazyPush {
     if (stream.isOwn || this.watched.has(id)) return;
     if (this.#streams.topicOf(stream).successor === undefined) return;
     this.watched.set(id, { head: -1, checks: 0 });
-    // Keeps the link, so that the end of the publisher's process is noticed at once.
+    // Keep the link to the publisher open, so that the exit of its process is noticed immediately.
     const publisher = this.#directPublisher(stream);
     if (publisher !== undefined) effects.expect(publisher, true);
     if (this.checkAt === NEVER) this.checkAt = later(now, CHECK_MS);
@@ -101,7 +107,10 @@ export class LazyPush {
     this.#eager.announce(stream, successor, waitMs, context);
   }
 
-  /** A process has ended, and may have sent its last messages only to some. */
+  /**
+   * Announces the streams of a process that has exited, because its last messages may have reached
+   * only some subscribers.
+   */
   onPublisherGone(name: string, context: PubSubContext): void {
     for (const stream of this.#streams.all) {
       if (stream.name.origin === name) this.toSuccessor(stream, 1, context);
@@ -119,7 +128,10 @@ export class LazyPush {
     this.announceAt = NEVER;
   }
 
-  /** The publisher of a stream, if it lives and sends to all subscribers itself. */
+  /**
+   * Returns the publisher of a stream, if the publisher is alive and sends to all subscribers
+   * directly.
+   */
   #directPublisher(stream: TopicStream): PeerId | undefined {
     const isDirect = stream.head > stream.floor && runAt(stream, stream.head).hops === 1;
     return isDirect && stream.treeReach === 0 && this.#streams.topicOf(stream).isFlat
@@ -140,7 +152,7 @@ export class LazyPush {
         context.effects.expect(publisher, false);
         continue;
       }
-      // The pause counts as waiting.
+      // The length of the pause is deducted from the time that the successor waits.
       this.toSuccessor(
         stream,
         Math.max(1, this.waitOf(stream) - (hasPaused ? CHECK_MS : 0)),

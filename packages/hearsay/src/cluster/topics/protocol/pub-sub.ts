@@ -1,12 +1,12 @@
 /**
- * Publish and subscribe: what a process publishes on a topic is a stream, and goes to the members
- * that subscribe to the topic.
+ * Publish and subscribe. The messages that one process publishes on one topic form a _stream_,
+ * which is sent to the members that subscribe to the topic.
  *
- *     few subscribers    the publisher sends to each
- *     many               Plumtree among them: eager edges in `eager-push.ts`, lazy ones in `lazy-push.ts`, and `grafts.ts`
+ *     few subscribers    the publisher sends to each subscriber directly
+ *     many subscribers   Plumtree among the subscribers: eager-push.ts, lazy-push.ts and grafts.ts
  *
- * A subscriber gets each message of a stream once and in order. Messages that no log has any more
- * are reported as lost.
+ * A subscriber gets each message of a stream once and in order. Messages that are no longer in any
+ * node's log are reported as lost.
  * @see docs/protocols/publish-subscribe.md; Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast
  * Trees
  * @module
@@ -85,7 +85,10 @@ export interface PubSubOptions {
 
 type Effects = PubSubContext["effects"];
 
-/** Bytes of a batch from which a relay that is late announces the batch instead of sending it. */
+/**
+ * A relay that receives a batch of at least this size late announces the batch instead of sending
+ * it.
+ */
 const LARGE_RUN_BYTES: number = 16 << 10;
 
 const FREE: PubSubProgress = { type: "subscribersFree" };
@@ -111,10 +114,16 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   private readonly retention: StreamRetention;
   private readonly expected = new ExpectedMessages();
 
-  /** Changes of one instant are applied together. */
+  /**
+   * The time at which the pending subscriber changes are applied. Changes of the same instant are
+   * applied together.
+   */
   private reshapeAt: Instant = NEVER;
   private readonly unsettled = new LazySet<string>();
-  /** Topics whose subscribers have changed, with those that have come or begun anew. */
+  /**
+   * The topics whose subscribers have changed, each with the subscribers that are new or have
+   * restarted.
+   */
   private readonly changed = new LazyMap<string, Set<PeerId>>();
 
   constructor({ name, peers, directory, config }: PubSubOptions) {
@@ -148,12 +157,14 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     );
   }
 
-  /** Back-pressure: whether a publication on this topic must wait for `subscribersFree`. */
+  /** Returns whether back-pressure makes a publication on this topic wait for `subscribersFree`. */
   mustWait(topic: string): boolean {
     return this.#flow.mustWait(topic);
   }
 
-  /** The members to which this node sends its own messages, of one topic or of all. */
+  /**
+   * Returns the members to which this node sends its own messages, on one topic or on all topics.
+   */
   receivers(topic: string | undefined): Set<string> {
     const feeds = this.#ownStreams(topic).flatMap((stream) => stream.feeds);
     const live = feeds.filter(({ peer }) => this.#peers.has(peer));
@@ -207,7 +218,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       this.grafts.onEnded(input.peer, now);
       this.#onProcessGone(input.peer, context);
     }
-    // A process that has just subscribed does not refuse connections.
+    // A process that has just subscribed accepts connections, so retry without waiting.
     const hasOpened = input.type === "changed" && input.isOpen;
     if (hasOpened && this.queues.stateOf(input.peer) === "down") this.#release(input.peer, context);
   }
@@ -225,7 +236,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     return { now, effects };
   }
 
-  /** Enforces the limits on memory, after an input has sent what it could. */
+  /**
+   * Enforces the memory limits. It is called at the end of an input, after all possible messages
+   * have been sent.
+   */
   #trim(context: PubSubContext): void {
     const { streams, retention } = this;
     const wasBlocked = streams.holdsTooMuch;
@@ -269,7 +283,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const { now } = context;
     const streams = this.streams;
     let stream = streams.topic(topic)?.own;
-    // Numbers begin anew with an epoch, and their subscribers know them by it.
+    // A new epoch starts a new stream, because message numbers restart with each epoch and
+    // subscribers tell them apart by the epoch.
     if (stream?.name.epoch !== epoch) {
       const id = rng.below(0x100_0000) * 0x100_0000 + rng.below(0x100_0000);
       stream = streams.add({ id, topic, origin: this.#self, epoch }, true);
@@ -371,7 +386,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.expected.timeout(context);
   }
 
-  /** The members to avoid as relays have changed. Idle streams follow with their next message. */
+  /**
+   * Recomputes the edges after the set of members to avoid as relays has changed. An idle stream is
+   * updated with its next message.
+   */
   #reroute(context: PubSubContext): void {
     const { streams, eager, lazy } = this;
     eager.invalidate();
@@ -386,7 +404,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
   }
 
-  /** Each stream that has waited for this peer goes on. */
+  /** Resumes the streams that have waited for this peer. */
   #release(peer: PeerId, context: PubSubContext): void {
     this.silent.probe(peer, context);
     this.queues.release(peer, (id) => {
@@ -397,8 +415,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     context.effects.notify(FREE);
   }
 
-  // A subscriber accepts only the next run of a stream. A run after a gap is dropped, and its sender
-  // goes back to the gap (go-back-N). So nothing is held back, and nothing arrives twice or out of order.
+  // Handles a message about a stream. A subscriber accepts only the next batch of the stream. It
+  // drops a batch that follows a gap, and the sender retransmits from the start of the gap
+  // (go-back-N). The subscriber therefore buffers nothing, and no message is delivered twice or out
+  // of order.
 
   #receive(message: SubscriberMessage, peer: PeerId, context: PubSubContext): void {
     const { streams, lazy, grafts } = this;
@@ -410,7 +430,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const known = streams.get(name.id);
     const topic = streams.topic(known?.name.topic ?? name.topic);
     if (known?.isOwn === true) return;
-    // The sender does not know yet that the topic is closed here.
+    // The sender does not know yet that the topic is closed on this node.
     if (topic?.isSubscribed !== true) return context.effects.drop("notSubscribed");
     const stream = known ?? streams.add(name, false);
     if (known === undefined) this.publishers.onAdded(stream);
@@ -420,20 +440,27 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       if (message.head >= stream.head) this.#follow(stream, message, peer, false, context);
       grafts.onAnnounced(stream, message, peer, message.waitMs, context.now);
     } else {
-      // The sender of a multicast may lack the messages too.
+      // Prefer the publisher as the source, because the sender of a multicast may lack the messages
+      // too.
       const source = directory.member(name.origin) ?? peer;
       grafts.onAnnounced(stream, message, source, lazy.waitOf(stream), context.now);
     }
   }
 
-  /** No node is known to have a gap. History is not skipped, because it may still be announced. */
+  /**
+   * Handles a gap whose messages no node is known to have. A gap that contains only history is not
+   * skipped, because the history may still be announced.
+   */
   #onSourceless(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
     const { streams, grafts } = this;
     if (isDue(streams.topicOf(stream), end, context.now)) this.#skip(stream, end, context);
     else grafts.forget(stream.name.id);
   }
 
-  /** Goes on behind a gap that cannot be filled, and reports what was due in it. */
+  /**
+   * Continues after a gap that cannot be filled, and reports its messages as lost unless they are
+   * history.
+   */
   #skip(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
     const { streams, eager, lazy, grafts } = this;
     const count = end.position - grafts.historyOf(stream);
@@ -483,7 +510,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     eager.pump(stream, context);
     grafts.onProgress(stream, now);
     lazy.note(stream, context);
-    // No tree has brought it, so the next subscriber may lack it too.
+    // The batch did not arrive through the tree, so the next subscriber on the ring may lack it
+    // too.
     if (!message.isTree && stream.treeReach + stream.graftReach === 0 && ageMs > 0) {
       lazy.toSuccessor(stream, 0, context);
     }
@@ -512,7 +540,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     });
   }
 
-  /** Whether the members behind this node have had time to graft, and a second copy would be costly. */
+  /**
+   * Returns whether a batch is so late that the members behind this node have had time to graft,
+   * and so large that a second copy would be expensive.
+   */
   #isLargeAndLate(
     stream: TopicStream,
     { payloads }: RunMessage,
@@ -525,7 +556,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     return wasRequested || (effects.transferMs?.(peer) ?? 0) >= this.lazy.waitOf(stream);
   }
 
-  /** If two edges deliver the same run, the tree's edge stays, unless it lags. */
+  /**
+   * Handles a duplicate batch. If two edges deliver the same batch, the tree edge is kept unless it
+   * lags behind the grafted edge.
+   */
   #onRepeated(
     stream: TopicStream,
     message: RunMessage,
@@ -558,8 +592,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   /**
-   * Adopts the reach that an edge without a gap assigns to this node.
-   * @param hasRun a run follows at once, so new receivers need no announcement
+   * Adopts the reach that an edge assigns to this node. The edge must not have skipped any
+   * position.
+   * @param hasRun whether a batch follows immediately, so that new receivers need no announcement
    */
   #follow(
     stream: TopicStream,
@@ -583,10 +618,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     lazy.note(stream, context);
   }
 
-  // The edges of each stream follow the subscribers. A new subscriber gets an announcement of each
-  // stream, and then requests the history.
-
-  /** Of one topic, or of all. */
+  /** Returns the streams that this node publishes, on one topic or on all topics. */
   #ownStreams(topic: string | undefined): TopicStream[] {
     const { streams } = this;
     const topics = topic === undefined ? [...streams.topics] : [streams.topic(topic)];
@@ -628,9 +660,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   /**
-   * Follows the changes that wait.
-   * @param isSurvey this node is learning the subscribers for the first time. It may exit as soon
-   * as it knows them, so they get what it has published meanwhile without asking.
+   * Applies the pending subscriber changes to the edges of each stream. A new subscriber gets an
+   * announcement of each stream, and then requests the history.
+   * @param isSurvey whether this node is learning the subscribers for the first time. The node may
+   * exit as soon as it knows them, so it sends them its earlier messages without waiting for a
+   * request.
    */
   #reshape(context: PubSubContext, isSurvey: boolean = !this.#directory.isComplete): void {
     for (const [name, newcomers] of this.changed) {
@@ -641,7 +675,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.reshapeAt = NEVER;
   }
 
-  /** `undefined` for a topic that this node has no part in. */
+  /**
+   * Records that the subscribers of a topic have changed, and returns the set that collects its new
+   * subscribers. Returns `undefined` if this node does not use the topic.
+   */
   #note(name: string, now: Instant): Set<PeerId> | undefined {
     const topic = this.streams.topic(name);
     if (topic === undefined) return undefined;
@@ -695,13 +732,17 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     streams.tidy(topic);
   }
 
-  /** Its head stays, so that nothing comes twice if the topic is opened again. */
+  /**
+   * Stops receiving and forwarding a stream. Its head is kept, so that no message is delivered
+   * twice if the topic is opened again.
+   */
   #leave(stream: TopicStream, context: PubSubContext): void {
     const { grafts } = this;
     grafts.prune(stream, context);
     grafts.forget(stream.name.id);
     stream.treeReach = stream.graftReach = 0;
-    // Those that have grafted this node would wait for it.
+    // Notify the peers that have grafted this node, because they would otherwise keep waiting for
+    // it.
     for (const { peer, isTree, next } of stream.feeds) {
       if (!isTree && next <= stream.head) context.effects.post(peer, notKept(stream.name.id));
     }
@@ -709,7 +750,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 }
 
-/** Whether a message is a loss if it does not come. */
+/**
+ * Returns whether a message counts as lost if it does not arrive, because it was published after
+ * the subscription became ready.
+ */
 function isDue({ readyAt }: TopicRow, { ageMs }: GapEnd, now: Instant): boolean {
   return now - ageMs >= readyAt;
 }

@@ -1,8 +1,9 @@
 /**
  * What a subscriber knows about each publishing process, apart from its streams.
  *
- * A process numbers its messages across all topics. So one number, the highest that was delivered
- * in any forgotten stream, prevents duplicates in all forgotten streams of that process.
+ * A process numbers its messages across all topics. A single _watermark_, the highest number that
+ * was delivered in any forgotten stream, therefore prevents duplicates in all forgotten streams of
+ * that process.
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
@@ -26,9 +27,9 @@ export class StreamPublishers {
   readonly #directory: DirectoryView;
   /** The latest epoch of each member that has published. */
   private readonly epochs = new LazyMap<string, number>();
-  /** The least recently raised comes first. */
+  /** The watermark of each process. The watermark that was raised least recently comes first. */
   private readonly watermarks = new LazyMap<string, Watermark>();
-  /** When the latest message of any evicted watermark was published. */
+  /** The latest publication time among all evicted watermarks. */
   private horizon = -Infinity;
 
   constructor(directory: DirectoryView) {
@@ -43,7 +44,7 @@ export class StreamPublishers {
     this.epochs.delete(member);
   }
 
-  /** The stream is new to this node, or was forgotten. */
+  /** Registers a stream that is new to this node, or that this node had forgotten. */
   onAdded(stream: TopicStream): void {
     const { name } = stream;
     if (this.isLive(name)) this.epochs.set(name.origin, name.epoch);
@@ -65,7 +66,7 @@ export class StreamPublishers {
 
   /** Whether this node may have delivered a message before it forgot the stream. */
   mayRepeat(stream: TopicStream, number: number, ageMs: number, now: Instant): boolean {
-    // Doubled, because each hop understates an age.
+    // The age is doubled, because each hop understates it.
     return number <= stream.watermark || now - 2 * ageMs < this.horizon;
   }
 }

@@ -4,8 +4,9 @@
  *
  *     idle ── no longer recent ──▶ kept while it is needed ──▶ forgotten
  *
- * A subscriber needs the streams of its open topics. A publisher needs its streams that have a
- * subscriber, even an unreachable one. So traffic on other topics never displaces a needed stream.
+ * A subscriber needs the streams of its open topics. A publisher needs each of its streams that has
+ * a subscriber, even if the subscriber is unreachable. Traffic on other topics therefore never
+ * displaces a needed stream.
  * @see docs/protocols/publish-subscribe.md
  * @module
  */
@@ -43,7 +44,10 @@ export class StreamRetention {
   readonly #publishers: StreamPublishers;
   readonly #directory: DirectoryView;
   readonly #limits: RetentionLimits;
-  /** Reviewed in rotation, twice as fast as the queue can grow. */
+  /**
+   * The idle streams that are still needed. They are reviewed in rotation, twice as fast as the
+   * queue can grow.
+   */
   private readonly kept = new Fifo<TopicStream>();
   private keptOwn = 0;
   private readonly absentTopics = new LazySet<string>();
@@ -66,7 +70,10 @@ export class StreamRetention {
     return this.#streams.idle.size > this.#limits.idle;
   }
 
-  /** A member that subscribed to these topics was declared dead, but may only be partitioned. */
+  /**
+   * Records that a subscriber of these topics was declared dead. It may only be partitioned, and
+   * return later.
+   */
   onSubscriberFailed(topics: readonly string[]): void {
     const { absentTopics } = this;
     for (const topic of topics) {
@@ -83,7 +90,7 @@ export class StreamRetention {
   sweep(giveUp: (stream: TopicStream) => void): void {
     const { idle } = this.#streams;
     const knowsAll = this.#directory.isComplete && this.#directory.unheard.length === 0;
-    // In batches, because a set is slow to find its first entry after deletions.
+    // Evict many streams at once, because a `Set` is slow to find its first entry after deletions.
     const goal = this.#limits.idle - (this.#limits.idle >> 6);
     for (const stream of idle) {
       if (idle.size <= goal) return;
@@ -110,7 +117,10 @@ export class StreamRetention {
     this.#streams.forget(stream);
   }
 
-  /** Streams with subscribers have no limit here: the directory has an entry for each of them. */
+  /**
+   * Returns whether a publisher needs a stream. Streams with subscribers need no limit here,
+   * because the directory already has an entry for each of them.
+   */
   #publisherNeeds({ name: { topic } }: TopicStream, knowsAll: boolean): boolean {
     if (this.#directory.membersWith("topic", topic).length > 0) return true;
     return this.absentTopics.has(topic) || (!knowsAll && this.keptOwn < this.#limits.kept);
@@ -121,8 +131,9 @@ export class StreamRetention {
     const share = (this.kept.size - this.keptOwn) / this.#limits.kept;
     if (!isSubscribed || share >= 1) return false;
     if (this.#grafts.has(stream.name.id) || this.#publishers.isLive(stream.name)) return true;
-    // The last quarter is reserved for live publishers. History that was never delivered is not
-    // kept, or each generation of processes would inherit the streams of all earlier ones.
+    // The last quarter of the limit is reserved for live publishers. History that was never
+    // delivered is not kept, because each generation of processes would otherwise inherit the
+    // streams of all earlier generations.
     return share < 0.75 && (stream.delivered > 0 || stream.floorAt >= readyAt);
   }
 }

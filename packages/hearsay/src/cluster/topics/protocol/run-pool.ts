@@ -1,9 +1,9 @@
 /**
- * The memory of the log. A new run reuses the record and the page of an evicted run.
+ * The memory pool of the log. A new batch reuses the record and the page of an evicted batch.
  *
- * A run stays in the log long enough to survive two minor garbage collections. If each run were
- * allocated, the collector would copy it twice and then need a full collection to free it. Those
- * pauses set the tail latency of a busy topic.
+ * A batch stays in the log long enough to survive two minor garbage collections. If each batch were
+ * allocated separately, the collector would copy it twice and then need a full collection to free
+ * it. Those pauses would determine the tail latency of a busy topic.
  * @see docs/protocols/publish-subscribe.md#the-memory-of-the-log
  * @module
  */
@@ -11,11 +11,20 @@ import type { KeptRun, Run, RunPage, TopicStream } from "./stream.ts";
 
 /** Pages grow with the log up to this size, so that a short log takes little memory. */
 const PAGE_BYTES = 256 << 10;
-/** A run takes at most this fraction of a shared page, which bounds the unused end of the page. */
+/**
+ * A batch takes at most 1 / `PAGE_PARTS` of a shared page, which limits the unused space at the end
+ * of the page.
+ */
 const PAGE_PARTS = 8;
-/** One run can evict several smaller runs, whose records serve the next runs. */
+/**
+ * The number of spare records that are kept. One batch can evict several smaller batches, whose
+ * records are reused for the following batches.
+ */
 const SPARE_RUNS = 64;
-/** Pages differ in size, so two can become empty while one fills. */
+/**
+ * The number of spare pages that are kept. Pages differ in size, so two pages can become empty
+ * while one page fills.
+ */
 const SPARE_PAGES = 2;
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
@@ -23,11 +32,11 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 export class RunPool {
   private readonly spareRuns: Mutable<KeptRun>[] = [];
   private readonly sparePages: RunPage[] = [];
-  /** The page that takes the next payloads. */
+  /** The page to which the next payloads are written. */
   private page: RunPage | undefined = undefined;
   private storedBytes = 0;
 
-  /** Copies a run into the pool. */
+  /** Copies a batch into the pool. */
   keep(stream: TopicStream, run: Run): KeptRun {
     const { position, count, number, hops, publishedAt, cameAt, payloads } = run;
     const kept = this.spareRuns.pop() ?? ({} as Mutable<KeptRun>);
@@ -45,7 +54,7 @@ export class RunPool {
     return kept;
   }
 
-  /** Frees the payloads of a run. */
+  /** Frees the payloads of a batch. */
   release(run: KeptRun): void {
     const { page } = run;
     if (page === undefined) return;
@@ -56,7 +65,10 @@ export class RunPool {
     if (page !== this.page && this.sparePages.length < SPARE_PAGES) this.sparePages.push(page);
   }
 
-  /** Takes back the record of a released run, to which nothing refers any more. */
+  /**
+   * Returns the record of a released batch to the pool. There must be no remaining reference to the
+   * record.
+   */
   recycle(run: KeptRun): void {
     if (this.spareRuns.length < SPARE_RUNS) this.spareRuns.push(run);
   }
@@ -84,7 +96,10 @@ export class RunPool {
   }
 }
 
-/** Large payloads are not copied. Subscribers may have views of them, so they are never overwritten. */
+/**
+ * Returns whether payloads are too large to be copied into a shared page. Subscribers may have
+ * views of such payloads, so they are never overwritten.
+ */
 function isLarge(length: number): boolean {
   return length * PAGE_PARTS > PAGE_BYTES;
 }

@@ -1,36 +1,50 @@
 /**
- * Back-pressure for topics: whether the session to a peer has room, and which streams wait for it.
+ * Back-pressure for topics: tracks whether the session to a peer has capacity, and which streams
+ * wait for that session.
  *
- * Waiting messages stay in the log: a slow peer costs one position for each stream, and no copy.
+ * Waiting messages stay in the log, so a slow peer costs only one position for each stream, and no
+ * copy of the messages.
  * @module
  */
 import { Deadlines, later, LazyMap, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import type { PubSubContext, PubSubMessage } from "./wire.ts";
 
-/** Unacknowledged bytes of topics for one peer, from which on streams wait: two of the steps in which a session acknowledges. */
+/**
+ * Streams wait when this many bytes of topic messages to one peer are unacknowledged. The value is
+ * twice the number of bytes after which a session sends an acknowledgement.
+ */
 export const SEND_QUEUE_BYTES: number = 256 << 10;
 /**
- * Publishers wait so long for a subscriber that reads nothing, while others read. A short pause
- * loses nothing, and a hung member stalls a topic only once.
+ * How long publishers wait for a subscriber that reads nothing while other subscribers do read. A
+ * short pause then loses no messages, and a hung member stalls a topic only once.
  */
 const SLOW_TIMEOUT_MS = RESPONSE_MS;
 /**
- * A subscriber whose address refuses connections is tried again after this time, until it is known
- * to be dead. No busy loop of dials.
+ * A subscriber whose address refuses connections is retried after this time, until it is declared
+ * dead. The delay prevents a busy loop of connection attempts.
  */
 const RETRY_MS = 1000;
-/** What a session counts for each message beside its bytes: its `BOOKKEEPING_BYTES`. */
+/**
+ * The overhead that a session counts for each message in addition to its bytes. It equals the
+ * session's `BOOKKEEPING_BYTES`.
+ */
 const MESSAGE_BYTES = 128;
 
-/** `slow` and `stuck` are full, for less or more than `SLOW_TIMEOUT_MS`. */
+/**
+ * The state of a send queue. A full queue is `slow` at first, and becomes `stuck` after
+ * `SLOW_TIMEOUT_MS`.
+ */
 export type SendQueueState = "free" | "slow" | "stuck" | "down";
 
 interface TopicSendQueue {
   state: SendQueueState;
-  /** Ids of streams. */
+  /** The ids of the streams that wait for this queue. */
   readonly waiting: Set<number>;
-  /** Bytes posted during the input `input`: a session reports only afterwards that it is full. */
+  /**
+   * The bytes that were posted during the input with the number `input`. They are counted here
+   * because a session reports that it is full only after the input.
+   */
   bytes: number;
   input: number;
 }
@@ -57,7 +71,10 @@ export class TopicSendQueues {
     return this.queues.get(peer)?.state ?? "free";
   }
 
-  /** If not, the stream waits for `release`. */
+  /**
+   * Returns whether the peer's queue has capacity. If it does not, the stream is registered to be
+   * resumed by `release`.
+   */
   hasRoom(peer: PeerId, stream: number): boolean {
     const queue = this.queues.get(peer);
     if (queue === undefined) return this.#peers.has(peer);
@@ -66,7 +83,7 @@ export class TopicSendQueues {
     return false;
   }
 
-  /** Posts to a member, with or without room. */
+  /** Posts a message to a member, even if its queue is full. */
   post(peer: PeerId, message: PubSubMessage, bytes: number, { effects }: PubSubContext): void {
     const queue = this.#queueOf(peer);
     queue.bytes = (queue.input === this.input ? queue.bytes : 0) + MESSAGE_BYTES + bytes;
@@ -81,7 +98,10 @@ export class TopicSendQueues {
     this.timers.set(peer, later(now, SLOW_TIMEOUT_MS));
   }
 
-  /** The session has ended, and these streams may have lost messages with it. */
+  /**
+   * Handles the end of a session. Messages of the given streams may have been lost with the
+   * session.
+   */
   onDown(peer: PeerId, isReachable: boolean, streams: Iterable<number>, now: Instant): void {
     const queue = this.queues.get(peer);
     if (queue === undefined) return;
@@ -90,7 +110,9 @@ export class TopicSendQueues {
     this.timers.set(peer, later(now, isReachable ? 0 : RETRY_MS));
   }
 
-  /** The queue has room again. Resumes the waiting streams in turn, while the room lasts. */
+  /**
+   * Marks a queue as free, and resumes its waiting streams in turn until the queue is full again.
+   */
   release(peer: PeerId, resume: (stream: number) => void): void {
     const queue = this.queues.get(peer);
     if (queue === undefined) return;
@@ -103,7 +125,10 @@ export class TopicSendQueues {
     }
   }
 
-  /** The next peer whose timer is due: it is `stuck` now, or `down` and to be released. */
+  /**
+   * Returns the next peer whose timer is due. Its queue has either just become `stuck`, or is
+   * `down` and must be released.
+   */
   takeDue(now: Instant): PeerId | undefined {
     const peer = this.timers.next === NEVER ? undefined : this.timers.takeDue(now);
     const queue = peer === undefined ? undefined : this.queues.get(peer);

@@ -20,7 +20,7 @@ export class SilentRelays {
 
   constructor(queues: TopicSendQueues, graftAfterMs: number) {
     this.#queues = queues;
-    // A dial or a delayed acknowledgement adds up to two round trips.
+    // Opening a connection or a delayed acknowledgement adds up to two round trips.
     this.#limitMs = graftAfterMs + 2 * ROUND_TRIP_MS;
   }
 
@@ -52,7 +52,7 @@ export class SilentRelays {
   timeout(context: PubSubContext): boolean {
     const { now, effects } = context;
     const before = this.silent.size;
-    // After a pause of this process, acknowledgements may still wait to be read.
+    // If this process was paused, acknowledgements may have arrived that it has not read yet.
     const minWaitMs = now - this.deadline > ROUND_TRIP_MS ? ROUND_TRIP_MS : 0;
     for (let peer; (peer = this.timers.takeDue(now)) !== undefined;) {
       const isDown = this.#queues.stateOf(peer) === "down";

@@ -1,8 +1,9 @@
 /**
- * A stream at one node: what one process publishes on one topic.
+ * One node's state of a stream. A stream consists of the messages that one process publishes on one
+ * topic.
  *
  *     1 ………… floor │ floor + 1 ………… head │ head + 1
- *     gone         │ in the log          │ the only position that is taken next
+ *     gone         │ in the log          │ the only position that is accepted next
  *
  * @module
  */
@@ -11,7 +12,7 @@ import { NO_PEER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { StreamEnd, StreamName } from "./wire.ts";
 
-/** Messages that were published together. A run is never split or joined. */
+/** A batch of messages that were published together. A batch is never split or joined. */
 export interface Run extends Traced {
   readonly position: number;
   readonly count: number;
@@ -22,7 +23,10 @@ export interface Run extends Traced {
   readonly payloads: Uint8Array | undefined;
 }
 
-/** A run in the log. `RunPool` reuses the record, so keep no reference beyond the current input. */
+/**
+ * A batch in the log. `RunPool` reuses the record, so do not keep a reference beyond the current
+ * input.
+ */
 export interface KeptRun extends Omit<Run, "payloads"> {
   readonly stream: TopicStream;
   readonly page: RunPage | undefined;
@@ -30,18 +34,18 @@ export interface KeptRun extends Omit<Run, "payloads"> {
   readonly length: number;
 }
 
-/** A buffer with the payloads of several runs. */
+/** A buffer with the payloads of several batches. */
 export interface RunPage {
   readonly bytes: Uint8Array;
   used: number;
-  /** How many runs in the log use the page. */
+  /** The number of batches in the log that use the page. */
   runs: number;
 }
 
 /** A peer to which this node sends the stream. */
 export interface StreamFeed {
   readonly peer: PeerId;
-  /** The position that it gets next. */
+  /** The next position to send to the peer. */
   next: number;
   reach: number;
   isTree: boolean;
@@ -52,22 +56,31 @@ export interface TopicStream {
   readonly isOwn: boolean;
   head: number;
   floor: number;
-  /** Of the message at `floor`. */
+  /**
+   * The publisher's number of the message at `floor`. `floorAt` is the time at which that message
+   * was published.
+   */
   floorNumber: number;
   floorAt: number;
-  /** The log, from `firstRun` on. */
+  /** The batches of this stream that are in the log, starting at the index `firstRun`. */
   runs: (KeptRun | undefined)[];
   firstRun: number;
-  /** The publisher's option; 0 if it has none. */
+  /** The publisher's `askAfterMs` option, or 0 if the publisher has not set it. */
   askAfterMs: number;
-  /** How far this node passes the stream on for its parent in the tree, and for the peer that it has grafted. */
+  /**
+   * The part of the ring to which this node forwards the stream on behalf of its parent in the
+   * tree. `graftReach` is the part that the grafted peer has assigned.
+   */
   treeReach: number;
   graftReach: number;
   grafted: PeerId;
   feeds: StreamFeed[];
   /** The version of `EagerPush` for which `feeds` were computed. */
   feedsVersion: number;
-  /** Whether a peer was told of positions that it was not sent, and may have a gap. */
+  /**
+   * Whether positions were announced to a peer without being sent to it, so that the peer may have
+   * a gap.
+   */
   wasAnnounced: boolean;
   /** At the publisher: all responsive subscribers have the stream up to this position. */
   confirmed: number;
@@ -103,7 +116,10 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
   };
 }
 
-/** The run with this position, which is above `floor` and at most `head`. */
+/**
+ * Returns the batch that contains a position. The position must be above `floor` and at most
+ * `head`.
+ */
 export function runAt({ runs, firstRun }: TopicStream, position: number): KeptRun {
   let high = runs.length - 1;
   const last = runs[high] as KeptRun;
@@ -116,7 +132,7 @@ export function runAt({ runs, firstRun }: TopicStream, position: number): KeptRu
   return runs[high] as KeptRun;
 }
 
-/** Returns a view that is valid until the run is evicted. */
+/** Returns a view of a batch's payloads, which is valid until the batch is evicted. */
 export function payloadsOf({ page, offset, length }: KeptRun): Uint8Array | undefined {
   return page?.bytes.subarray(offset, offset + length);
 }
@@ -128,7 +144,7 @@ export function headNumber(stream: TopicStream): number {
   return number + count - 1;
 }
 
-/** For a stream with at least one position. */
+/** Describes the head of a stream. The stream must have at least one position. */
 export function streamEndOf(stream: TopicStream, now: Instant): StreamEnd {
   const { head, floor, floorAt } = stream;
   const publishedAt = floor === head ? floorAt : runAt(stream, head).publishedAt;
@@ -136,8 +152,9 @@ export function streamEndOf(stream: TopicStream, now: Instant): StreamEnd {
 }
 
 /**
- * A message that was published after a topic was opened must not seem older, also if this clock
- * runs faster than the subscriber's. A tenth less, and rounded down.
+ * Returns the age of a message, reduced by a tenth and rounded down. A message that was published
+ * after a subscriber opened the topic must not appear older than the subscription, even if this
+ * node's clock runs faster than the subscriber's clock.
  */
 export function ageOf(publishedAt: number, now: Instant): number {
   const ms = Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);

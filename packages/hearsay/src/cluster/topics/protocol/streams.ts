@@ -1,7 +1,7 @@
 /**
- * The topics and streams of a node, and the one log that they share: the oldest run of any stream
- * is evicted first. `flow-control.ts` can hold the node's own runs for longer, and `retention.ts`
- * decides how long a stream without runs is remembered.
+ * The topics and streams of a node, and the single log that they share. The oldest batch of any
+ * stream is evicted first. `flow-control.ts` can hold the node's own batches for longer, and
+ * `retention.ts` decides how long a stream without batches is remembered.
  * @module
  */
 import { Fifo, LazyMap, NEVER } from "../../../core/kernel/index.ts";
@@ -14,7 +14,7 @@ import { newStream } from "./stream.ts";
 import type { KeptRun, Run, TopicStream } from "./stream.ts";
 import type { GapEnd, PubSubContext, StreamName } from "./wire.ts";
 
-/** What a run costs in memory beside its payloads. An estimate. */
+/** An estimate of the memory that a batch takes in addition to its payloads. */
 const RUN_OVERHEAD_BYTES = 256;
 
 export interface LogLimits {
@@ -25,18 +25,27 @@ export interface LogLimits {
 export interface TopicRow {
   readonly name: string;
   isSubscribed: boolean;
-  /** Since when a message that does not come is a loss; `NEVER` until the subscription is settled. */
+  /**
+   * A message that was published at or after this time counts as lost if it does not arrive. The
+   * value is `NEVER` until the subscription is settled.
+   */
   readyAt: Instant;
   /** The next subscriber on the ring, to which all streams were last announced. */
   successor: PeerId | undefined;
-  /** Whether the subscribers are so few, and in one zone, that a publisher there sends to each. */
+  /**
+   * Whether the subscribers are so few, and all in one zone, that a publisher in that zone sends to
+   * each of them directly.
+   */
   isFlat: boolean;
   streams: Set<TopicStream> | undefined;
   own: TopicStream | undefined;
 }
 
 export interface RunHolder {
-  /** Whether a run of this node must stay available although the log has no room for it. */
+  /**
+   * Returns whether a batch that this node has published must stay available although the log is
+   * full.
+   */
   mustHold(run: KeptRun, context: PubSubContext): boolean;
 }
 
@@ -47,15 +56,18 @@ export class TopicStreams {
   private readonly rows = new Map<string, TopicRow>();
   private readonly streams = new Map<number, TopicStream>();
   private readonly pool = new RunPool();
-  /** Includes runs that a skipped gap has already removed from their streams. */
+  /**
+   * The batches of all streams, oldest first. The queue can include batches that `skip` has already
+   * removed from their streams.
+   */
   private readonly log = new Fifo<KeptRun>();
   private count = 0;
   private bytes = 0;
-  /** Own runs that have left the log, the oldest first. */
+  /** This node's own batches that have left the log but are still held, oldest first. */
   private readonly held = new Fifo<KeptRun>();
   private heldCount = 0;
   private heldBytes = 0;
-  /** Streams that have recently lost their last run, or never had one, the oldest first. */
+  /** The streams that have recently lost their last batch, or never had a batch, oldest first. */
   readonly idle: Set<TopicStream> = new Set();
 
   constructor(directory: DirectoryView, limits: LogLimits) {
@@ -71,12 +83,15 @@ export class TopicStreams {
     return this.streams.values();
   }
 
-  /** Whether the held runs would fill a second log. */
+  /** Whether the held batches would fill a second log. */
   get holdsTooMuch(): boolean {
     return this.heldCount >= this.#limits.maxCount || this.heldBytes >= this.#limits.maxBytes;
   }
 
-  /** Whether a run of this size stays in the log while several more arrive. */
+  /**
+   * Returns whether a batch of this size stays in the log while several more batches of that size
+   * arrive.
+   */
   keepsForLong(bytes: number): boolean {
     return 4 * bytes <= this.#limits.maxBytes;
   }
@@ -93,7 +108,7 @@ export class TopicStreams {
     return this.streams.get(id);
   }
 
-  /** The tree over the other subscribers. */
+  /** Returns the multicast tree over the other subscribers of a topic. */
   treeOf({ name }: TopicRow): MulticastTree {
     let tree = this.#trees.get(name);
     if (tree === undefined) {
@@ -103,7 +118,7 @@ export class TopicStreams {
     return tree;
   }
 
-  /** The subscribers of the topic, or their zones, have changed. */
+  /** Discards the cached tree of a topic, because its subscribers or their zones have changed. */
   forgetTree(name: string): void {
     this.#trees.delete(name);
   }
@@ -122,7 +137,7 @@ export class TopicStreams {
     return topic;
   }
 
-  /** Forgets a topic of which nothing is left. */
+  /** Forgets a topic if this node neither subscribes to it nor has any of its streams. */
   tidy({ name, isSubscribed, streams }: TopicRow): void {
     if (isSubscribed || (streams?.size ?? 0) > 0) return;
     this.rows.delete(name);
@@ -151,7 +166,10 @@ export class TopicStreams {
     this.bytes += sizeOf(kept);
   }
 
-  /** Skips a gap. A log has no holes, so the runs before the gap are evicted too. */
+  /**
+   * Skips a gap. The batches before the gap are evicted too, because the log of a stream cannot
+   * have holes.
+   */
   skip(stream: TopicStream, { position, number, ageMs }: GapEnd, now: Instant): void {
     while (stream.floor < stream.head) {
       const run = this.#dropFirst(stream);
@@ -163,7 +181,7 @@ export class TopicStreams {
     stream.floorAt = now - ageMs;
   }
 
-  /** Enforces the limits. Call it after the latest runs have been sent. */
+  /** Enforces the limits of the log. Call this after the latest batches have been sent. */
   trim(holder: RunHolder, context: PubSubContext): void {
     const { maxCount, maxBytes } = this.#limits;
     for (let run = this.log.first; run !== undefined; run = this.log.first) {
@@ -177,7 +195,8 @@ export class TopicStreams {
     for (let run = this.held.first; run !== undefined; run = this.held.first) {
       const { stream, count } = run;
       const bytes = sizeOf(run);
-      // After publishers have begun to wait, the rest of the log and the runs in progress can still follow.
+      // The limit is three times the size of the log, because the rest of the log and the batches
+      // in progress can still be added after publishers have started to wait.
       const fits =
         this.heldCount - count <= 3 * Math.max(maxCount, MAX_RUN_MESSAGES) &&
         this.heldBytes - bytes <= 3 * Math.max(maxBytes, LONGEST_RUN_BYTES);
@@ -189,7 +208,7 @@ export class TopicStreams {
     }
   }
 
-  /** Forgets a stream that has no runs. */
+  /** Forgets a stream that has no batches. */
   forget(stream: TopicStream): void {
     const topic = this.topicOf(stream);
     this.streams.delete(stream.name.id);
@@ -203,7 +222,7 @@ export class TopicStreams {
     const bytes = sizeOf(run);
     this.count -= count;
     this.bytes -= bytes;
-    // A stream has no holes, so a run behind a held run is held too.
+    // A stream cannot have holes, so a batch that follows a held batch is held too.
     const isHeld = stream.isOwn && (position > stream.floor + 1 || holder.mustHold(run, context));
     if (!isHeld) return void this.#dropFirst(stream);
     this.held.push(run);
@@ -226,7 +245,10 @@ export class TopicStreams {
   }
 }
 
-/** Whether the other subscribers are so few, and in this zone, that a publisher sends to each. */
+/**
+ * Returns whether the other subscribers are so few, and all in this node's zone, that a publisher
+ * sends to each of them directly.
+ */
 export function isFlatGroup(subscribers: readonly PeerId[], directory: DirectoryView): boolean {
   return (
     subscribers.length < MAX_DIRECT &&

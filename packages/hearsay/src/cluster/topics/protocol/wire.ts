@@ -1,14 +1,14 @@
 /**
- * Messages of topics in sessions, each `08 62 kind [fields]`. They share the channel id of Plumtree
- * on the overlay.
+ * The messages that topics send in sessions. Each is encoded as `08 62 kind [fields]`. They share
+ * their channel id with Plumtree on the overlay.
  *
- *     run ──▶       messages of a stream, in its order
- *     have ──▶      the stream has reached this position             Plumtree's IHAVE
- *     ◀── graft     send it from this position on, and go on
- *     gone ──▶      the log has nothing up to this position
- *     ◀── prune     stop: the tree brings it again
- *     wave ──▶      its publisher is about to end at this position
- *     ◀── echo      all below have it
+ *     run ──▶       a batch of messages, in the order of the stream
+ *     have ──▶      the stream has reached this position (Plumtree's IHAVE)
+ *     ◀── graft     send the stream from this position, and keep sending
+ *     gone ──▶      the log no longer has the messages up to this position
+ *     ◀── prune     stop sending, because the tree delivers the stream again
+ *     wave ──▶      the publisher asks for confirmation up to this position
+ *     ◀── echo      all subscribers in the subtree have reached that position
  *
  * @module
  */
@@ -40,18 +40,21 @@ import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
 import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "../../../gossip/broadcast/packed-payloads.ts";
 
-/** What one process publishes on one topic. Positions count its messages from 1. */
+/**
+ * Identifies a stream: the messages that one process publishes on one topic. Positions in a stream
+ * count its messages from 1.
+ */
 export interface StreamName extends TopicOrigin {
   /** A random number of 48 bits. */
   readonly id: number;
   readonly topic: string;
 }
 
-/** What a receiver learns of the edge that a message came on. */
+/** Describes to a receiver the edge on which a message has arrived. */
 export interface Edge {
-  /** Whether it belongs to the multicast tree, and was not grafted. */
+  /** Whether the edge belongs to the multicast tree, as opposed to being grafted. */
   readonly isTree: boolean;
-  /** How far the receiver must pass the stream on. */
+  /** The length of the part of the ring to which the receiver must forward the stream. */
   readonly reach: number;
 }
 
@@ -97,7 +100,10 @@ export interface GapEnd {
   readonly ageMs: number;
 }
 
-/** With the position 0, the sender does not have the stream at all. */
+/**
+ * Reports that messages have left the sender's log. The position 0 means that the sender does not
+ * have the stream at all.
+ */
 export interface GoneMessage extends GapEnd {
   readonly type: "gone";
   readonly stream: StreamName;
@@ -124,13 +130,13 @@ interface StreamAckMessage {
   readonly id: number;
 }
 
-/** What tells a subscriber about a stream. */
+/** The messages that a subscriber receives about a stream. */
 export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamMulticastMessage;
 
 export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamAckMessage;
 
 const CHANNEL = registeredChannel("plumtree");
-/** `MAX_TOPIC_BYTES` of broadcast. */
+/** This value equals `MAX_TOPIC_BYTES` of the broadcast protocols. */
 const TOPIC_BYTES = 128;
 
 const count = int(0, WHOLE_RING);
@@ -191,7 +197,7 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
   channelMessage<StreamAckMessage>(CHANNEL, 70, "streamEcho", { id: count }),
 ];
 
-/** What the parts of `PubSub` get with each input. */
+/** The context that the components of `PubSub` get with each input. */
 export interface PubSubContext {
   readonly now: Instant;
   readonly effects: DirectoryEffects<PubSubMessage> & RouteEffects;
