@@ -137,14 +137,15 @@ export class ListedReplicas {
   }
 }
 
-// `LostReplicas` remembers the replicas of each store that were declared dead. They may only be
-// partitioned, so a node that has no other replica left reports that they lack its writes. They are
-// forgotten when the store gains a replica. A store that is not open on this node is _orphaned_ if
-// its last replica was declared dead, and the next search for that store reports the loss.
-
 /** A dead replica is remembered for this time, which equals the default of `forgetAfterMs`. */
 const MISSED_MS = DAY_MS;
 
+/**
+ * Remembers the replicas of each store that were declared dead. They may only be partitioned, so a
+ * node that has no other replica left reports that they lack its writes. They are forgotten when
+ * the store gains a replica. A store that is not open on this node is _orphaned_ if its last
+ * replica was declared dead, and the next search for that store reports the loss.
+ */
 export class LostReplicas {
   /** The time at which each replica was declared dead, by store and replica name, oldest first. */
   private readonly stores = new LazyMap<string, Map<string, Instant>>();
