@@ -1,7 +1,7 @@
 /**
- * Option tables that warn of unknown names. They do not throw, because 0.3 ignored such names and
- * its programs must keep working. The code that uses a value checks it, because the same values
- * also arrive through methods and scenario files.
+ * Option tables that warn of unknown names. They do not throw, because version 0.3 ignored such
+ * names and programs written for it must keep working. Values are validated by the code that uses
+ * them, because the same values also arrive through methods and scenario files.
  * @module
  */
 import { checkNames, option, optionTable } from "../../hearsay/src/core/kernel/index.ts";
@@ -10,7 +10,7 @@ import type { HearsayError, OptionRows, OptionTable } from "../../hearsay/src/co
 export type OptionNames<T> = OptionTable<Record<keyof T, unknown>>;
 
 /**
- * @param expected the values that each option accepts, for the reference
+ * @param expected the values that each option accepts, as shown in the reference manual
  * @param group the option that contains these options
  * @__NO_SIDE_EFFECTS__
  */
@@ -21,7 +21,7 @@ export function optionNames<T>(expected: Record<keyof T, string>, group?: string
   return warningTable(Object.fromEntries(rows) as OptionRows<Record<keyof T, unknown>>, group);
 }
 
-/** A table of these rows that warns of unknown names. */
+/** Creates an option table from these rows that warns of unknown names. */
 export function warningTable<T extends object>(
   rows: OptionRows<T>,
   group?: string,
@@ -45,7 +45,10 @@ interface Warnings {
   readonly console: { warn(message: string): void };
 }
 
-/** Options pass through several layers, and a campaign passes the same ones for every seed. */
+/**
+ * The options that have already caused a warning. Without this set, warnings would repeat, because
+ * options pass through several layers and a campaign passes the same options for every seed.
+ */
 const warned = new Set<unknown>();
 
 /** Emits a process warning, once for each option. */
@@ -59,12 +62,15 @@ export function warnOnce({ code, message, option: name }: HearsayError, prefix =
   else host.process.emitWarning(warning, { type: "HearsayWarning", code });
 }
 
-/** The options of a table, out of an object that has more. */
+/** Returns only those properties of `options` that the table defines. */
 export function pickOptions<T>({ rows }: OptionNames<T>, options: NoInfer<T> & object): T {
   return Object.fromEntries(Object.entries(options).filter(([name]) => name in rows)) as T;
 }
 
-/** Checks an object literal. An instance of a class that implements the interface has fields of its own. */
+/**
+ * Checks the option names of an object literal. Class instances are not checked, because a class
+ * that implements the interface can have additional fields.
+ */
 export function checkLiteral<T>(table: OptionNames<T>, given: NoInfer<T> & object): void {
   const prototype: unknown = Object.getPrototypeOf(given);
   if (prototype === null || Object.getPrototypeOf(prototype) === null) table.resolve(given);

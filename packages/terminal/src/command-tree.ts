@@ -1,5 +1,5 @@
 /**
- * The commands of a program as plain data, read from the definitions that its help is made from.
+ * Describes the commands of a program as plain data, derived from the same definitions as its help.
  * @module
  */
 import type { Command, Option } from "commander";
@@ -15,17 +15,17 @@ export interface CommandTree {
 }
 
 export interface OptionForm {
-  /** `-V` and `--version`. */
+  /** The option's short and long flags, such as `-V` and `--version`. */
   readonly flags: readonly string[];
   readonly description: string;
-  /** `undefined` for an option without a value. */
+  /** The kind of value that the option takes, or `undefined` if it takes no value. */
   readonly value: ValueForm | undefined;
 }
 
-/** What a value is: one of a list, a place on the disk, or any text. */
+/** The kind of an option's value: a list of choices, a file, a directory, or any string. */
 export type ValueForm = readonly string[] | "file" | "directory" | "text";
 
-/** Options of all commands. */
+/** The help option, which every command has. */
 const HELP: OptionForm = { flags: ["-h", "--help"], description: "display help", value: undefined };
 
 export function treeOf(command: Command): CommandTree {
@@ -48,7 +48,10 @@ function optionForm(option: Option): OptionForm {
   };
 }
 
-/** `true|false` has its values, and a file is called `file` everywhere. */
+/**
+ * Derives the kind of value from an option's placeholder. A placeholder such as `true|false` lists
+ * the choices, and by convention the placeholder for a file is always `file`.
+ */
 function valueForm(placeholder: string | undefined): ValueForm | undefined {
   if (placeholder === undefined) return undefined;
   const name = placeholder.replace("...", "");

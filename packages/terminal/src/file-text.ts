@@ -1,14 +1,15 @@
 /**
- * The text of a file as editors and shells save it: in UTF-8 or UTF-16, with or without a byte-order mark, with the line ends of any
- * system. Windows PowerShell 5 writes UTF-16 for `hearsay keygen > file`.
+ * Decodes text files as editors and shells save them: in UTF-8 or UTF-16, with or without a
+ * byte-order mark, and with the line endings of any operating system. For example, Windows
+ * PowerShell 5 writes UTF-16 for `hearsay keygen > file`.
  * @module
  */
 import { encodingOf } from "./encoding.ts";
 import { UsageError } from "./terminal.ts";
 
 /**
- * @param file its name, for the message
- * @returns the text, with `\n` at the ends of its lines
+ * @param file the name of the file, for the error message
+ * @returns the text, with all line endings converted to `\n`
  * @throws UsageError
  */
 export function fileText(file: string, bytes: Uint8Array): string {

@@ -1,9 +1,10 @@
 /**
- * The commands that `@hearsay/lab` carries out. The agent lists them in its help, whether the package is installed or not.
+ * The commands that `@hearsay/lab` implements. The agent lists them in its help, even if that
+ * package is not installed.
  * @module
  */
 
-/** `usage` is how the list of all commands shows it. */
+/** The lab's commands. `usage` is the synopsis that appears in the list of all commands. */
 export const LAB_COMMANDS = {
   sim: {
     usage: "sim",

@@ -1,6 +1,7 @@
 /**
- * Regular expressions with Unicode properties. V8 expands those of a literal when it loads the file, which delays each command by
- * about a millisecond, although few commands need them.
+ * Lazily compiled regular expressions with Unicode properties. V8 expands the Unicode properties of
+ * a regular expression literal when it loads the file. That would delay every command by about a
+ * millisecond, although few commands need these expressions.
  * @module
  */
 

@@ -5,7 +5,10 @@
 
 import { encodingOf } from "./encoding.ts";
 
-/** A line without its ending; `undefined` for one that is longer than the limit, which is passed over. */
+/**
+ * Yields each line without its line ending. For a line that is longer than `maxChars`, discards the
+ * content and yields `undefined`.
+ */
 export async function* readLines(
   pieces: AsyncIterable<string | Uint8Array>,
   maxChars: number,

@@ -7,12 +7,18 @@ import { isPrintableAscii, lazyPattern } from "./lazy-pattern.ts";
 
 const OBEYED = lazyPattern(String.raw`[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]`, "gu");
 
-/** Texts as they are, all else in JSON. */
+/**
+ * Formats a value for safe printing. A string is printed without quotes, and any other value as
+ * JSON.
+ */
 export function printableValue(value: unknown): string {
   return printable(typeof value === "string" ? value : JSON.stringify(value));
 }
 
-/** A JSON text with the same value, in which the characters that a terminal would obey are escaped. */
+/**
+ * Escapes the characters in a JSON string that a terminal would interpret. The result is JSON with
+ * the same value.
+ */
 export function printableJson(json: string): string {
   if (isPrintableAscii(json)) return json;
   return json.replaceAll(OBEYED(), (character) => {
@@ -20,7 +26,10 @@ export function printableJson(json: string): string {
   });
 }
 
-/** The text with what a terminal would obey shown instead, `\u{1b}` for escape. */
+/**
+ * Replaces the characters that a terminal would interpret with visible escapes, such as `\u{1b}`
+ * for ESC.
+ */
 export function printable(text: string): string {
   if (isPrintableAscii(text)) return text;
   return text.replaceAll(OBEYED(), (character) => {

@@ -1,5 +1,6 @@
 /**
- * The `hearsay` program: finds the command that was asked for, and turns what it throws into an exit status.
+ * The `hearsay` program. It runs the requested command, and converts the command's errors to an
+ * exit status.
  * @module
  */
 import { Command, CommanderError, Option } from "commander";
@@ -12,7 +13,7 @@ import { MIN_COLUMNS, wrapLines } from "./wrapping.ts";
 
 export { Command, Option };
 
-/** An option that takes one of some values. Shells offer them. */
+/** An option that takes one value from a fixed list. Shell completion offers these values. */
 export class ValuedOption extends Option {
   readonly values: readonly string[];
 
@@ -22,7 +23,7 @@ export class ValuedOption extends Option {
   }
 }
 
-/** Where the output is no terminal. The traditional width. */
+/** The traditional terminal width, which is used when the output is not a terminal. */
 const USUAL_COLUMNS = 80;
 
 const UNKNOWN = /^(unknown (?:command|option)) '(.*)'/su;
@@ -31,14 +32,14 @@ const NAME = lazyPattern(
 );
 const PROSE = lazyPattern(String.raw`^\p{L}+\s`);
 
-/** Sets the exit status of a command that has done its work. */
+/** Sets the exit status of a command that has finished without throwing. */
 export type End = (status: number) => void;
 
 /**
- * Runs one command to its end.
- * @param args without the program's own name
+ * Runs one command to completion.
+ * @param args the command-line arguments, without the program's name
  * @param declare adds the commands to the program
- * @returns the exit status; never rejects for what a user did
+ * @returns the exit status. A user's mistake never causes a rejection
  */
 export async function runProgram(
   args: readonly string[],
@@ -78,7 +79,8 @@ function createProgram(terminal: Terminal, report: (message: string) => void): C
     .configureOutput({
       getOutHelpWidth: () => width,
       getErrHelpWidth: () => width,
-      // Commander wraps descriptions and options, and no texts that are added to them.
+      // Commander wraps descriptions and options, but not additional help text, so wrap all output
+      // here.
       writeOut: (text) => void terminal.stdout.write(wrapLines(text, width)),
       writeErr: (text) => void terminal.stderr.write(wrapLines(text, width)),
       outputError: (text) => report(oneLine(text)),
@@ -86,7 +88,10 @@ function createProgram(terminal: Terminal, report: (message: string) => void): C
     });
 }
 
-/** commander's errors may have a second line with a suggestion; otherwise, help is suggested. */
+/**
+ * Formats an error of Commander as one line. The error may have a second line with a suggestion.
+ * For an unknown command or option without a suggestion, the line refers to `--help`.
+ */
 function oneLine(text: string): string {
   const line = text
     .replace(/^error: /u, "")
@@ -98,7 +103,10 @@ function oneLine(text: string): string {
   return line;
 }
 
-/** The name in an unknown `--name=value`. The value, or a word that is too long for a name, may be a secret. */
+/**
+ * Returns the name from an unknown `--name=value`. The value is omitted, and a word that does not
+ * look like a name or is too long is hidden, because either may be a secret.
+ */
 function nameIn(word: string): string {
   const [name = ""] = word.split(/[=:\s]/u);
   return NAME().test(name) && !PROSE().test(word) ? name : "[hidden]";

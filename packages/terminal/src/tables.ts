@@ -1,13 +1,13 @@
 /**
- * Tables as text for people.
+ * Formats tables as human-readable text.
  * @module
  */
 import { displayWidth } from "./display-width.ts";
 
-/** Spaces between columns. Chosen by eye. */
+/** The number of spaces between columns. */
 const GAP = 2;
 
-/** One line a counter; groups are dotted names. */
+/** Formats one counter per line. Counters in nested groups get dotted names. */
 export function statsTable(stats: Readonly<Record<string, unknown>>): string {
   const rows: string[][] = [];
   const add = (prefix: string, value: unknown): void => {
@@ -19,7 +19,10 @@ export function statsTable(stats: Readonly<Record<string, unknown>>): string {
   return columns(["COUNTER", "VALUE"], rows);
 }
 
-/** Each column is as wide as its widest cell, with two spaces behind it. A cell may have several lines. */
+/**
+ * Formats a table. Each column is as wide as its widest cell, and is followed by two spaces. A cell
+ * may have several lines.
+ */
 export function columns(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const table = [head, ...rows].map((row) => row.map((cell) => cell.split("\n")));
   const widths: number[] = [];

@@ -4,7 +4,10 @@
  */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The streams and variables of a process, handed in so that tests can bring their own. */
+/**
+ * The standard streams and environment variables of a process. They are passed as an argument, so
+ * that tests can supply their own.
+ */
 export interface Terminal {
   readonly env: Environment;
   readonly stdin: Input;
@@ -12,26 +15,29 @@ export interface Terminal {
   readonly stderr: Output;
 }
 
-/** Input is text or bytes, in pieces of any size. */
+/** A stream of strings or bytes, in chunks of any size. */
 export interface Input extends AsyncIterable<string | Uint8Array> {
   readonly isTTY?: boolean;
 }
 
 export interface Output {
-  /** `done` is called when the reader has room for more, or when there is no reader any more. */
+  /**
+   * Writes a chunk. `done` is called when the reader can accept more data, or when the reader has
+   * gone.
+   */
   write(text: string | Uint8Array, done?: (error?: Error | null) => void): unknown;
   readonly isTTY?: boolean;
-  /** Of a terminal: how many letters fit into a line. */
+  /** The width in columns, if the output is a terminal. */
   readonly columns?: number | undefined;
 }
 
 /**
- * The exit statuses; the last is what a shell reports for a command that Ctrl-C has ended. It is 128 + SIGINT; 2 is
- * what shells use for wrong usage.
+ * The exit statuses. Shells use 2 for incorrect usage, and report 130 (128 + SIGINT) for a command
+ * that Ctrl-C has interrupted.
  */
 export const EXIT = { ok: 0, failed: 1, usage: 2, found: 3, interrupted: 130 } as const;
 
-/** The same for people, below what a command's help says. */
+/** The explanation of the exit statuses that is printed below a command's help. */
 export const EXIT_HELP = `
 Exit status:
   0  success
@@ -44,46 +50,62 @@ Exit status:
 A flag wins over its environment variable; lists in variables are separated by commas.
 NO_COLOR turns colours off.`;
 
-/** The operation was understood and did not succeed: one line on stderr, exit status 1. */
+/**
+ * The command was valid, but the operation failed. The error is reported as one line on stderr,
+ * with exit status 1.
+ */
 export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly exitStatus: number = EXIT.failed;
 }
 
-/** The command, or a file that it was given, was not understood: one line on stderr, exit status 2. */
+/**
+ * The command line, or a file that it names, is invalid. The error is reported as one line on
+ * stderr, with exit status 2.
+ */
 export class UsageError extends Error {
   override readonly name = "UsageError";
   readonly exitStatus: number = EXIT.usage;
 }
 
 /**
- * Whether an error is one of these two, to be reported by its message alone. Each published package has this module in it,
- * so an error may be of another copy of its class.
+ * Whether an error is a `CommandError` or a `UsageError`, for which only the message is printed.
+ * `instanceof` would not work, because each published package bundles its own copy of these
+ * classes.
  */
 export function isReported(error: unknown): error is CommandError | UsageError {
   return error instanceof Error && "exitStatus" in error && typeof error.exitStatus === "number";
 }
 
-/** `--seeds: expected a whole number, got "x"` */
+/** Creates a usage error such as `--seeds: expected a whole number, got "x"`. */
 export function expected(option: string, rule: string, received: unknown): UsageError {
   return new UsageError(`${option}: expected ${rule}, got ${JSON.stringify(received)}`);
 }
 
-/** Writes, and waits until the reader has room for more; `false` when there is no reader any more. */
+/**
+ * Writes a string, and waits until the reader can accept more data. Resolves with `false` if the
+ * reader has gone.
+ */
 export function written(output: Output, text: string): Promise<boolean> {
   return new Promise((resolve) => {
     output.write(text, (error?: Error | null) => resolve(error === undefined || error === null));
   });
 }
 
-/** Whether to colour what goes to this stream: https://no-color.org, FORCE_COLOR, else a terminal. */
+/**
+ * Whether output to this stream should be coloured. NO_COLOR (https://no-color.org) takes
+ * precedence over FORCE_COLOR. Without either variable, only output to a terminal is coloured.
+ */
 export function hasColour(env: Environment, stream: Output): boolean {
   if (env["NO_COLOR"]) return false;
   if (env["FORCE_COLOR"]) return env["FORCE_COLOR"] !== "0";
   return stream.isTTY === true && env["TERM"] !== "dumb";
 }
 
-/** Whether symbols beyond ASCII will be shown as one column each; terminals follow the locale. */
+/**
+ * Whether the terminal will display each non-ASCII symbol in one column. Terminals choose their
+ * encoding from the locale.
+ */
 export function hasUnicode(
   env: Environment,
   platform: NodeJS.Platform = process.platform,

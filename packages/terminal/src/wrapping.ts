@@ -1,12 +1,18 @@
 /**
- * Help that fits the terminal.
+ * Wraps help text to the width of the terminal.
  * @module
  */
 
-/** A column of text that is narrower than this begins at the left again. Chosen by eye. */
+/**
+ * The minimum width of a wrapped column of text. If a column would be narrower, its continuation
+ * lines start at the left margin.
+ */
 export const MIN_COLUMNS = 24;
 
-/** Breaks long lines at spaces. What follows stands below the last column of its line: behind the last gap of two spaces. */
+/**
+ * Breaks long lines at spaces. Continuation lines are aligned with the last column of the original
+ * line, which starts after the last gap of two or more spaces.
+ */
 export function wrapLines(text: string, width: number): string {
   return text
     .split("\n")

@@ -1,8 +1,8 @@
 /**
  * The conformance suite for transports.
  *
- * The suite knows no test runner: each case is a name and a function that throws when the transport breaks
- * the rule. The names are the rules of `transport.ts`.
+ * The suite does not depend on a test runner: each case is a name and a function that throws when
+ * the transport breaks the rule. The cases are named after the rules in `transport.ts`.
  *
  * @example
  * const subject = {

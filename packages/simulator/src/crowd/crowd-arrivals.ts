@@ -12,12 +12,12 @@ import type {
 import type { CrowdLinks, LinkEnd } from "./crowd-links.ts";
 import type { CrowdPeers } from "./crowd-peers.ts";
 
-/** A message or signal under way to a node. */
+/** A message or signal that is in flight to a node. */
 export interface Arrival {
   arrive(target: ArrivalTarget): void;
 }
 
-/** The network of the crowd, as an arrival sees it. */
+/** The operations of the crowd's network that an `Arrival` uses. */
 export interface ArrivalTarget {
   readonly links: CrowdLinks;
   readonly peers: CrowdPeers;
@@ -26,19 +26,21 @@ export interface ArrivalTarget {
   missed(): void;
   linkUp(node: PeerId, peer: PeerId): void;
   /**
-   * Removes an end of a link. The node gets `linkDown` if the link was up, or if a tenant waits for
-   * it.
+   * Removes one end of a link. The node receives `linkDown` if the link was up, or if a tenant is
+   * waiting for the link.
    */
   linkDown(node: PeerId, end: LinkEnd, reason: StreamFailure | "closed"): void;
-  /** Later informs a node that `left`, the other end of its link, is gone. */
+  /** Notifies a node, after a delay, that `left`, the other end of its link, is gone. */
   broken(node: PeerId, end: LinkEnd, left: LinkEnd): void;
-  /** The same, unless peers notice a death only when they use the link. */
+  /**
+   * Acts like `broken`, but does nothing if peers notice a dead node only when they use the link.
+   */
   peerDied(node: PeerId, end: LinkEnd, left: LinkEnd): void;
-  /** Sends something back. Later messages on this end arrive after it. */
+  /** Schedules a reply. Messages that are sent later from `end` arrive after the reply. */
   reply(arrival: Arrival, end?: LinkEnd): void;
 }
 
-/** A datagram. The same object is sent and received. */
+/** A datagram. The same object serves as the queued event and as the input of the receiver. */
 export class DatagramArrival implements Arrival {
   readonly type = "message";
   readonly carrier = "datagram";
@@ -56,7 +58,9 @@ export class DatagramArrival implements Arrival {
     this.#peers = peers;
   }
 
-  /** Creates the address only for tenants that ask for the origin of a message. */
+  /**
+   * The sender's address. It is a getter, so that the address is created only if a tenant reads it.
+   */
   get from(): Address {
     return this.#peers.addressOf(this.peer);
   }
@@ -67,10 +71,10 @@ export class DatagramArrival implements Arrival {
   }
 }
 
-/** A message on a link. It is lost only together with the link. */
+/** A message on a link. The message is lost only if the link breaks. */
 export class LinkedArrival implements Arrival {
   readonly #from: PeerId;
-  /** The end of the sender. */
+  /** The sender's end of the link. */
   readonly #end: LinkEnd;
   readonly #tenant: number;
   readonly #message: Message;
@@ -90,12 +94,12 @@ export class LinkedArrival implements Arrival {
     }
     target.missed();
     const { other } = end;
-    // The sender's own host answers for the dead process: its port is closed.
+    // The receiving process is dead and its port is closed, so the send resets the link.
     if (other?.died === true && !end.gone) target.broken(this.#from, end, other);
   }
 }
 
-/** A message from a link, created when its receiver is known. */
+/** The input for a message that arrived on a link. It is created on delivery. */
 class LinkedInput {
   readonly type = "message";
   readonly carrier = "link";
@@ -114,7 +118,7 @@ class LinkedInput {
   }
 }
 
-/** A node dials. If the other one is dead, the dial is refused. */
+/** A connection attempt. It is refused if the dialed node is dead. */
 export class Dial implements Arrival {
   readonly #from: PeerId;
   readonly #end: LinkEnd;
@@ -133,7 +137,8 @@ export class Dial implements Arrival {
     const end = target.links.find(to, from) ?? target.links.add(to, from, false);
     end.other = dialer;
     end.isPeerUp = dialer.up;
-    // Two dials cross: the first to arrive makes the link, and the second finds it.
+    // If two nodes dial each other at the same time, the first dial to arrive establishes the link,
+    // and the second dial finds the link already up.
     if (!end.up) {
       end.up = true;
       if (dialer.other === end) dialer.isPeerUp = true;
@@ -143,7 +148,7 @@ export class Dial implements Arrival {
   }
 }
 
-/** The dialed node has accepted. */
+/** The reply that the dialed node has accepted the connection. */
 class DialAccepted implements Arrival {
   readonly #from: PeerId;
   readonly #end: LinkEnd;
@@ -158,7 +163,8 @@ class DialAccepted implements Arrival {
   arrive(target: ArrivalTarget): void {
     const dialer = this.#dialer;
     const end = this.#end;
-    // The dialer has closed the link meanwhile, or is dead: the other side must close it.
+    // If the dialer has died or closed the link in the meantime, the acceptor must close its end
+    // too.
     if (dialer.died) return target.peerDied(this.#from, end, dialer);
     if (dialer.gone) return target.reply(new LinkClosed(this.#from, end, "closed", dialer));
     dialer.other = end;
@@ -170,7 +176,7 @@ class DialAccepted implements Arrival {
   }
 }
 
-/** The other side of a link has closed it, or is dead. */
+/** The notification that the other side of a link has closed the link or has died. */
 export class LinkClosed implements Arrival {
   readonly #to: PeerId;
   readonly #end: LinkEnd;
@@ -178,8 +184,9 @@ export class LinkClosed implements Arrival {
   readonly #left: LinkEnd | undefined;
 
   /**
-   * @param end the end of the node that is informed
-   * @param left the other end, which is gone, if there was one. There may be a newer one by now
+   * @param end the end that belongs to the notified node
+   * @param left the other end, which is gone, or `undefined` if there was none. A newer end may
+   * have replaced it by the time of arrival
    */
   constructor(
     to: PeerId,

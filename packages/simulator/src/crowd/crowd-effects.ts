@@ -1,6 +1,6 @@
 /**
- * The effects of a crowd's tenants: `TenantEffects` for the node that handles an input now. One object
- * serves all nodes.
+ * The implementation of `TenantEffects` for a crowd. One object serves all nodes, and acts for the
+ * node that is currently handling an input.
  * @module
  */
 import { invariant } from "../../../hearsay/src/core/kernel/index.ts";
@@ -17,15 +17,21 @@ import { DatagramArrival } from "./crowd-arrivals.ts";
 import type { CrowdNetwork } from "./crowd-network.ts";
 import type { CrowdPeers } from "./crowd-peers.ts";
 
-/** What these effects need of their crowd. */
+/** The operations that `CrowdEffects` needs from its crowd. */
 export interface CrowdEffectsSurroundings {
-  /** An input for other tenants of the same node, after the present one has returned. */
+  /**
+   * Queues an input for a tenant of the same node. The input is handled after the current tenant
+   * has returned.
+   */
   enqueue(tenant: number, input: TenantInput): void;
   notify(node: PeerId, event: NodeEvent): void;
 }
 
 export class CrowdEffects implements TenantEffects {
-  /** The node that handles an input now, and its number of tenants. */
+  /**
+   * The node that is currently handling an input. The next two fields are the index of the running
+   * tenant and the node's number of tenants.
+   */
   node: PeerId = 0 as PeerId;
   tenant = 0;
   tenants = 0;
@@ -40,7 +46,7 @@ export class CrowdEffects implements TenantEffects {
     this.#around = around;
   }
 
-  /** Counters of drops, by reason. */
+  /** The number of dropped messages for each reason. */
   get drops(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#drops);
   }
@@ -133,7 +139,7 @@ export class CrowdEffects implements TenantEffects {
   }
 }
 
-/** A crowd has no streams of bytes, and no packets with room for updates. */
+/** A crowd has no byte streams, and no packets that could carry piggybacked updates. */
 function unavailable(effect: string): never {
   invariant(false, `a Crowd does not support the effect ${effect}; run this protocol in a World`);
 }

@@ -1,10 +1,10 @@
 /**
- * The ends of the links of a crowd. Each node has a handful of them, which are searched one by one.
+ * The ends of the links in a crowd. Each node has only a few ends, so a lookup is a linear search.
  *
- *     node 7   peers [12, 3, 40]            searched
- *              ends  [  ■, ■,  ■]           each knows the end at the other side, once both sides are up
+ *     node 7   peers [12, 3, 40]     the array that is searched
+ *              ends  [  ■, ■,  ■]    each end refers to the opposite end, once both sides are up
  *
- * A message under way holds the end that sent it, so its receiver needs no search.
+ * A message in flight refers to the end that sent it, so its receiver needs no search.
  * @module
  */
 import type { PeerId } from "../../../hearsay/src/core/kernel/index.ts";
@@ -13,18 +13,24 @@ import type { PeerId } from "../../../hearsay/src/core/kernel/index.ts";
 export class LinkEnd {
   /** The node at the other side. */
   readonly peer: PeerId;
-  /** Whether this side has dialed. It closes the link when no tenant here holds it. */
+  /**
+   * Whether this side dialed. The dialing side closes the link when none of its tenants uses the
+   * link.
+   */
   readonly dialed: boolean;
   up = false;
-  /** Whether the other side is up and takes messages. */
+  /** Whether the other side is up and accepts messages. */
   isPeerUp = false;
-  /** Removed: closed here, or the node has died. */
+  /** Whether this end has been removed, because this side closed the link or its node died. */
   gone = false;
-  /** The node has died, and the other side does not know yet. */
+  /** Whether the node of this end has died. The other side learns of the death later. */
   died = false;
-  /** Tenants that hold it, one bit each. */
+  /** The tenants that use the link, with one bit for each tenant. */
   userBits = 0;
-  /** Arrival time of the last message from here. The next one may not overtake it. */
+  /**
+   * The arrival time of the last message sent from this end. The next message must not overtake
+   * that message.
+   */
   arrivesAt = 0;
   /** The other side's end. */
   other: LinkEnd | undefined = undefined;
@@ -59,9 +65,7 @@ export class CrowdLinks {
     this.#ends[node]?.splice(index, 1);
   }
 
-  /**
-   * Removes all ends of a node that dies, and returns them in the order in which they were made.
-   */
+  /** Removes all ends of a node that dies, and returns them in the order of their creation. */
   removeAll(node: PeerId): readonly LinkEnd[] {
     const ends = this.#ends[node] ?? [];
     for (const end of ends) {

@@ -1,8 +1,9 @@
 /**
- * Hosts a million nodes with one machine, which has the data of all nodes in tables.
+ * Hosts a million nodes with one state machine, which stores the data of all nodes in tables.
  *
- *     tenants     an object for each node      any protocol
- *     machines    one for all                  those with `at`: switching to another node is a number
+ *     option      objects              works with
+ *     tenants     one for each node    any protocol
+ *     machines    one for all nodes    protocols with `at`, which selects a node by its number
  *
  * @module
  */
@@ -14,7 +15,7 @@ import type { PeerId, Peers, PeerSampler, Tenant } from "../../../hearsay/src/co
  * more than the simulation itself.
  */
 export interface CrowdMachine extends Tenant {
-  /** Switches to this node. */
+  /** Selects the node for which the machine acts from now on. */
   at(node: PeerId): void;
   /**
    * Announces the nodes that run next, so that the machine can prefetch their data from memory.
@@ -32,6 +33,6 @@ export interface CrowdMachine extends Tenant {
 /** The argument of the option `machines`. */
 export interface CrowdMachineContext {
   readonly peers: Peers;
-  /** Samples all live nodes except the current node. */
+  /** A sampler over all live nodes except the current node. */
   readonly oracle: PeerSampler;
 }

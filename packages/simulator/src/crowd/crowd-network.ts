@@ -1,12 +1,13 @@
 /**
  * The network of a crowd: latency, loss, and links.
  *
- *     dialer  ── dial ──▶  acceptor: linkUp       refused, if that node is dead
+ *     dialer  ── dial ──▶  acceptor: linkUp       refused, if the acceptor is dead
  *             ◀─ answer ─                         linkUp at the dialer
  *             ═══ messages, in order ═══
- *     the dialer closes when no tenant holds the link; both sides get `linkDown`
+ *     the dialer closes the link when no tenant uses it; both sides receive `linkDown`
  *
- * A link has an end at each node. Two dials that cross make one link, as they do in composition.
+ * A link has one end at each node. If two nodes dial each other at the same time, they get a single
+ * link, as they do in the composition layer of a real node.
  * @module
  */
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -31,7 +32,7 @@ export interface CrowdNetworkOptions {
    * @default 1
    */
   readonly latencyMs?: number | readonly [least: number, most: number];
-  /** Probability that a message sent outside of links is lost, in `0..1`. @default 0 */
+  /** The probability that a message sent outside a link is lost, in `0..1`. @default 0 */
   readonly loss?: number;
   /**
    * When the peers of a dead node notice the broken link: immediately, or when they next send on
@@ -48,16 +49,16 @@ export interface CrowdNetworkOptions {
   readonly onMessage?: (from: PeerId, to: PeerId, message: Message) => void;
 }
 
-/** Counters of messages since the crowd began. */
+/** Counters of the messages since the crowd was created. */
 export interface CrowdCounts {
   readonly sent: number;
   readonly delivered: number;
   readonly lost: number;
-  /** Messages to dead nodes, or on closed links. */
+  /** The number of messages that were sent to a dead node or on a closed link. */
   readonly missed: number;
 }
 
-/** What the network needs of its crowd. */
+/** The operations that the network needs from its crowd. */
 export interface NetworkSurroundings {
   readonly peers: CrowdPeers;
   now(): number;
@@ -120,12 +121,17 @@ export class CrowdNetwork implements ArrivalTarget {
     return this.#around.isAlive(node);
   }
 
-  /** Whether nothing happens to a datagram in a round, except for its arrival. */
+  /**
+   * Whether datagrams are neither lost nor observed, so that in a round their only effect is their
+   * arrival.
+   */
   get isPlain(): boolean {
     return this.#loss === 0 && this.#onMessage === undefined;
   }
 
-  /** Counts a request and its answer that took place without messages. */
+  /**
+   * Counts a request and its response that a machine applied directly, without sending messages.
+   */
   countExchange(): void {
     this.#sent += 2;
     this.#delivered += 2;
@@ -147,18 +153,22 @@ export class CrowdNetwork implements ArrivalTarget {
     this.reply(new LinkedArrival(from, end, tenant, message), end);
   }
 
-  /** Makes the dialer's end and sends the dial. */
+  /** Creates the dialer's end of a link and sends the connection attempt. */
   dial(from: PeerId, to: PeerId): LinkEnd {
     const end = this.links.add(from, to, true);
     this.reply(new Dial(from, end), end);
     return end;
   }
 
-  /** Removes this end and informs the other side, after all messages that were sent on it. */
+  /**
+   * Removes this end and notifies the other side. The notification arrives after all messages that
+   * were sent from this end.
+   */
   close(from: PeerId, end: LinkEnd): void {
     const { peer, other } = end;
     this.links.delete(from, end);
-    // If the dial has not arrived yet, the other node will find this end gone.
+    // If the dial has not arrived yet, no notification is needed: the other node will find that
+    // this end is gone.
     if (other !== undefined) this.reply(new LinkClosed(peer, other, "closed", end), end);
   }
 
@@ -172,7 +182,7 @@ export class CrowdNetwork implements ArrivalTarget {
     }
   }
 
-  // For arrivals.
+  // Delivers a message to a tenant. This method and the following ones implement `ArrivalTarget`.
 
   message(to: PeerId, tenant: number, input: TenantInput): void {
     this.#delivered++;

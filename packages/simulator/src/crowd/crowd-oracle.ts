@@ -1,15 +1,16 @@
 /**
  * A sampler that knows every live node of a crowd. Samples are uniform and cost no messages.
  *
- * Papers assume this for the choice of peers. The samplers of production are compared with it.
+ * Papers assume such a sampler for peer selection. It is the baseline with which the production
+ * samplers are compared.
  * @module
  */
 import type { PeerId, PeerSampler, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 
 /**
- * All live nodes, in one array that the crowd and its oracles share. Until a node dies, each is at
- * the index of its own number, so no search is needed. In a crowd of a million, a search would wait
- * for memory.
+ * All live nodes, in one array that the crowd and its oracles share. Until the first node dies, the
+ * index of each node equals its number, so no lookup is needed. In a crowd of a million nodes, a
+ * lookup would cause a cache miss.
  */
 export class LiveNodes {
   #isWhole = true;
@@ -30,7 +31,7 @@ export class LiveNodes {
 
   has(node: PeerId): boolean {
     if (this.#isWhole) return node >= 0 && node < this.#nodes.length;
-    // Reading index -1 would read a property of that name.
+    // Check the sign first, because index -1 would be looked up as a named property.
     return node >= 0 && (this.#places[node] ?? -1) >= 0;
   }
 
@@ -52,10 +53,16 @@ export class LiveNodes {
   }
 }
 
-/** Up to one in so many nodes, drawing until all differ is cheaper than a shuffle. Our estimate. */
+/**
+ * For a sample of at most 1/`SPARSE` of the nodes, rejection sampling is cheaper than a shuffle.
+ * The value is an estimate.
+ */
 const SPARSE = 8;
 
-/** Samples the live nodes without one: `self`, or the node that handles an input now. */
+/**
+ * Samples all live nodes except `self`, which is either fixed or set by `at` to the node that is
+ * currently handling an input.
+ */
 export class CrowdOracle implements PeerSampler {
   readonly #live: LiveNodes;
   #self: PeerId;
@@ -65,7 +72,7 @@ export class CrowdOracle implements PeerSampler {
     this.#self = self;
   }
 
-  /** Switches to this node. */
+  /** Selects the node for which the oracle samples. */
   at(self: PeerId): void {
     this.#self = self;
   }
@@ -96,8 +103,8 @@ export class CrowdOracle implements PeerSampler {
   }
 
   /**
-   * For a large share of all nodes: a partial shuffle, where drawing until all differ would take
-   * too long.
+   * Samples a large share of all nodes with a partial shuffle, because rejection sampling would
+   * take too long.
    */
   #many(wanted: number, except: PeerId, rng: Rng): PeerId[] {
     const pool = this.#live.all.filter((peer) => peer !== this.#self && peer !== except);

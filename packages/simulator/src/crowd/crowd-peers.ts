@@ -13,12 +13,14 @@ import type {
   Peers,
 } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** Nodes that one crowd can hold: those with an address of 10.0.0.0/8. */
+/**
+ * The maximum number of nodes in one crowd, which is the number of host addresses in 10.0.0.0/8.
+ */
 export const MAX_CROWD: number = (1 << 24) - 2;
 
 /** One bit for each of the 26 channel ids. */
 const ALL_CHANNELS = 0x3ff_ffff as ChannelSet;
-/** memberlist's default. */
+/** The default port of memberlist. */
 const PORT = 7946;
 const ADDRESS = /^10\.(\d+)\.(\d+)\.(\d+):7946$/;
 
@@ -101,14 +103,17 @@ export class CrowdPeers implements Peers {
 
 const DIGIT_0 = 48;
 
-/** The 7 of `n7`. Overlays need it for every peer in every message. */
+/**
+ * Parses the number from a node name, such as 7 from `n7`. Overlays call this function for every
+ * peer in every message.
+ */
 function numberOf(name: string): PeerId {
   let number = 0;
   for (let i = 1; i < name.length; i++) number = 10 * number + (name.charCodeAt(i) - DIGIT_0);
   return number as PeerId;
 }
 
-/** 10.0.0.1:7946 and so on, as in a world. */
+/** Returns 10.0.0.1:7946 for the first node, and so on, as a `World` does. */
 function addressOf(peer: PeerId): Address {
   const n = peer + 1;
   return `10.${(n >>> 16) & 255}.${(n >>> 8) & 255}.${n & 255}:${PORT}` as Address;

@@ -4,9 +4,9 @@
  *     tenants   … | 7: HyParView | 7: Plumtree | 8: HyParView | …
  *     times     … | 7: timer | HyParView's deadline | Plumtree's | 8: timer | …
  *
- * Each is one array for all nodes. A million nodes fit into no cache, so an input costs as much as
- * the memory that it touches. After an input, only the deadline of the tenant that has handled it
- * is read.
+ * Each row is a single array for all nodes. A million nodes do not fit into a CPU cache, so the
+ * cost of an input depends on how much memory it touches. After an input, only the deadline of the
+ * tenant that handled the input is read.
  * @module
  */
 import { invariant, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
@@ -14,19 +14,22 @@ import type { Instant, PeerId, Tenant } from "../../../hearsay/src/core/kernel/i
 import type { CrowdMachine } from "./crowd-machine.ts";
 import type { CrowdOracle } from "./crowd-oracle.ts";
 
-/** The arrays double when they are full. */
+/** The initial capacity in nodes. The arrays double when they are full. */
 const FIRST_NODES = 16;
 
 export class CrowdTenants {
-  /** Tenants of a node; known after the first one was added. */
+  /** The number of tenants per node, or -1 until the first node has been added. */
   #width = -1;
   readonly #tenants: Tenant[] = [];
   /** Machines that act for every node, in place of tenants. */
   readonly #machines: readonly CrowdMachine[] | undefined;
-  /** The samplers of the machines. */
+  /** The sampler that the machines use. */
   readonly #oracle: CrowdOracle;
   #times = new Float64Array(0);
-  /** A result that is used nowhere else. Without it, engines would leave out the reads. */
+  /**
+   * The result of the prefetch reads. Nothing uses it, but without it JavaScript engines would
+   * optimize the reads away.
+   */
   fetched = false;
 
   constructor(machines: readonly CrowdMachine[] | undefined, oracle: CrowdOracle) {
@@ -53,8 +56,8 @@ export class CrowdTenants {
   }
 
   /**
-   * The tenant at an index of a node's list, or `undefined`. A machine is set to that node until
-   * the next call.
+   * Returns the tenant at an index of a node's list, or `undefined`. If the tenant is a machine, it
+   * acts for that node until the next call.
    */
   at(node: number, index: number): Tenant | undefined {
     const machine = this.#machines?.[index];
@@ -66,7 +69,7 @@ export class CrowdTenants {
     return index < this.#width ? this.#tenants[node * this.#width + index] : undefined;
   }
 
-  /** Index of the node's tenant with this name, or -1. */
+  /** Returns the index of the node's tenant with this name, or -1. */
   find(node: number, name: string): number {
     for (let i = 0; i < this.#width; i++) if (this.at(node, i)?.name === name) return i;
     return -1;
@@ -78,12 +81,12 @@ export class CrowdTenants {
     this.#times.fill(NEVER, first, first + this.#width + 1);
   }
 
-  /** Lets machines exchange without messages; see `CrowdMachine`. */
+  /** Allows the machines to apply exchanges directly, without messages; see `CrowdMachine`. */
   exchangeDirectly(reaches: (peer: PeerId) => boolean): void {
     for (const machine of this.#machines ?? []) machine.exchangeDirectly?.(reaches);
   }
 
-  /** Announces the nodes whose turns come next, so that machines can load their memory. */
+  /** Announces the nodes that run next, so that the machines can prefetch their data. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
     if (this.#machines === undefined) return;
     for (const machine of this.#machines) machine.fetch?.(nodes, from, to);
@@ -94,7 +97,10 @@ export class CrowdTenants {
     this.fetched = read > 0;
   }
 
-  /** When the node's timer is due. A timer that comes at another time does nothing. */
+  /**
+   * Returns the time at which the node's timer is due. A timer event at any other time is stale and
+   * is ignored.
+   */
   timerAt(node: number): number {
     return this.#times[node * (this.#width + 1)] as number;
   }

@@ -1,17 +1,18 @@
 /**
- * A crowd: as many nodes as fit into memory, each only with its tenants.
+ * A crowd simulates as many nodes as fit into memory. Each node consists only of its tenants.
  *
- *     World   machines, packets, streams, sockets' buffers      everything of production, some thousand nodes
- *     Crowd   only tenants; messages are passed on as objects   the same tenants, a million nodes
+ *     World   machines, packets, streams, socket buffers   all production code, thousands of nodes
+ *     Crowd   only tenants; messages are plain objects     the same tenants, a million nodes
  *
- *     by events   run(ms)        deadlines and messages at their times, with random latencies
- *     by rounds   round(ms)      every node whose deadline is due, in a new random order; what it sends is
- *                                delivered and answered before the next node's turn: the cycles of papers
+ *     by events   run(ms)     deadlines and messages occur at their times, with random latencies
+ *     by rounds   round(ms)   every node that is due runs, in a new random order. Its messages are
+ *                             delivered and answered before the next node runs, as in the
+ *                             cycle-based simulations of papers
  *
- * Both call the same `handle`. A crowd has messages, links, signals and commands. Tenants that need
- * piggybacked updates or exchanges run in a `World`. All nodes share one random source, so a node
- * costs only its tenants and a few integers. The same seed and the same calls give the same
- * messages, in every engine.
+ * Both modes call the same `handle`. A crowd supports messages, links, signals and commands.
+ * Tenants that need piggybacked updates or exchanges must run in a `World`. All nodes share one
+ * random source, so a node costs only its tenants and a few integers. The same seed and the same
+ * calls produce the same messages in every JavaScript engine.
  * @module
  */
 import type {
@@ -55,7 +56,7 @@ export interface CrowdContext {
   readonly self: PeerId;
   readonly name: string;
   readonly peers: Peers;
-  /** Samples all live nodes except for this one. */
+  /** A sampler over all live nodes except this node. */
   readonly oracle: PeerSampler;
   readonly now: Instant;
   readonly rng: Rng;
@@ -82,8 +83,9 @@ export interface CrowdOptions<
 }
 
 /**
- * Accepts any result, because the compiler could not check the result of a function that refers to
- * the crowd that is being created. The second member gives inline protocols their parameter types.
+ * The type of the option `tenants`. It accepts any result, because the compiler could not check the
+ * result of a function that refers to the crowd that is being created. The second member of the
+ * union gives inline protocols their parameter types.
  */
 type LazyTenants =
   | ((context: CrowdContext) => void)
@@ -108,21 +110,22 @@ const CROWD_OPTIONS = optionNames<CrowdOptions>({
 
 const TIMEOUT: TenantInput = { type: "timeout" };
 /**
- * Inputs that one turn may cause. With more, tenants answer each other without end. Four for each
- * node of the largest crowd.
+ * The maximum number of inputs that one step of a node may cause. Beyond it, the tenants are
+ * assumed to answer each other in an endless loop, and the crowd throws. The value allows four
+ * inputs for each node of the largest crowd.
  */
 const MAX_CAUSED_INPUTS = 1 << 26;
 /**
- * Turns of a round whose memory is loaded together: about as many requests as a processor has open
- * at a time.
+ * The number of nodes in a round whose data is prefetched together. A processor can have about this
+ * many memory requests in flight.
  */
 const PREFETCH_NODES = 16;
 
 /**
  * Runs protocols on up to a million nodes, without hosts or packets.
  *
- * `T` is the union of the protocols. Omit `List` and `Make`: the compiler infers them from `tenants`, which may
- * return different protocols from different branches.
+ * `T` is the union of the protocols. Omit `List` and `Make`: the compiler infers them from
+ * `tenants`, which may return different protocols from different branches.
  */
 export class Crowd<
   T extends Tenant = Tenant,
@@ -138,17 +141,23 @@ export class Crowd<
   readonly #tenantsRng: Rng;
   readonly #orderRng: Rng;
   /**
-   * Events in the queue: for a timer, the number of its node; for everything else, an object that
-   * acts.
+   * The event queue. A timer is represented by the number of its node, and every other event by an
+   * `Arrival`.
    */
   readonly #queue = new EventQueue<number | Arrival>();
-  /** In rounds, messages wait here and take no time. */
+  /** The messages that await delivery in round mode, where they have no latency. */
   #round: Arrival[] | undefined;
-  /** Number of waiting messages. The list is reused, because a turn is too short to create one. */
+  /**
+   * The number of waiting messages in `#round`. That array is reused, because allocating an array
+   * for each step of a node would cost too much.
+   */
   #waiting = 0;
   /** The nodes that are due in a round. */
   #due = new Uint32Array(0);
-  /** Inputs for tenants of the present node, after the present tenant has returned. */
+  /**
+   * The inputs for tenants of the current node, which are handled after the current tenant has
+   * returned.
+   */
   readonly #pending: { readonly tenant: number; readonly input: TenantInput }[] = [];
   readonly #passage = new PassageReporter();
   #handling = false;
@@ -201,7 +210,7 @@ export class Crowd<
     return this.#now;
   }
 
-  /** Counters of the network. */
+  /** The message counters of the network. */
   get counts(): CrowdCounts {
     return this.#network.counts;
   }
@@ -211,7 +220,10 @@ export class Crowd<
     return this.#effects.drops;
   }
 
-  /** Numbers of received messages, due deadlines, and links that came up and went down. */
+  /**
+   * The total number of events: received messages, expired deadlines, and links that came up or
+   * went down.
+   */
   get events(): number {
     return this.#events;
   }
@@ -340,7 +352,7 @@ export class Crowd<
     return due.subarray(0, count);
   }
 
-  /** Delivers all messages that wait within a round, in their order. */
+  /** Delivers all messages that are waiting in a round, in the order in which they were sent. */
   #deliverWaiting(): void {
     const waiting = this.#round as Arrival[];
     for (let i = 0; i < this.#waiting; i++) {
@@ -401,7 +413,10 @@ export class Crowd<
     this.#rearm(node);
   }
 
-  /** One tenant handles an input, then the other tenants of its node handle what it caused. */
+  /**
+   * Lets one tenant handle an input, and then delivers the inputs that this causes for tenants of
+   * the same node.
+   */
   #handle(node: PeerId, tenant: number, input: TenantInput): void {
     invariant(!this.#handling, "a crowd was called from inside an effect");
     const tenants = this.#tenants;
@@ -426,7 +441,7 @@ export class Crowd<
     this.#handling = false;
   }
 
-  /** Sets the node's timer. Rounds need none, because they check every node. */
+  /** Sets the node's timer. Round mode needs no timers, because each round checks every node. */
   #rearm(node: PeerId): void {
     if (this.#round !== undefined) return;
     const tenants = this.#tenants;

@@ -1,5 +1,5 @@
 /**
- * Crowds: a million nodes that have only their tenants.
+ * Crowds simulate up to a million nodes, each of which consists only of its tenants.
  * @module
  */
 export { Crowd } from "./crowd.ts";

@@ -19,7 +19,8 @@ export interface DeploymentOptions {
   /** The time from SIGTERM to SIGKILL. @default "1600ms", as in PM2 */
   readonly grace?: number | string;
   /**
-   * How the new instances of one step start: `"together"` within 20 ms, or `"slowly"`, 0.5 to 2 s apart.
+   * How the new instances of one step start: `"together"` within 20 ms, or `"slowly"`, 0.5 to 2 s
+   * apart.
    * @default "together"
    */
   readonly start?: "together" | "slowly";
@@ -58,7 +59,10 @@ export interface RollOptions {
 
 export type DeploymentSettings = Required<DeploymentOptions> & { readonly grace: number };
 
-/** The limit of a count of instances. Far more than a simulation can run. */
+/**
+ * The maximum number of instances in one operation of a deployment. A larger count is rejected. It
+ * is far more than a simulation can run.
+ */
 export const MAX_INSTANCES = 10_000;
 
 const grace: OptionRow<number> = option.parsed(

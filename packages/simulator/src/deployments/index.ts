@@ -1,5 +1,6 @@
 /**
- * Deployments of a program on a virtual cluster: what supervisors do to its processes.
+ * Deployments of a program on a virtual cluster. They simulate how a supervisor starts, stops and
+ * replaces processes.
  * @module
  */
 export type { DeploymentOptions, RollOptions } from "./deployment-options.ts";

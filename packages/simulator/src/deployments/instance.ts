@@ -4,7 +4,7 @@
  *     start ──▶ the program resolves: ready ──▶ stop ──▶ exit
  *       └────────────────────────────────────────▲
  *
- * `cluster.kill` is an exit too, and `cluster.restart` gives the instance a new process.
+ * `cluster.kill` also counts as an exit, and `cluster.restart` gives the instance a new process.
  * @module
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -17,20 +17,23 @@ import type { DeploymentSettings } from "./deployment-options.ts";
  * `Infinity` until the event happens. `cluster.restart` resets all fields after `startedAt`.
  */
 export interface VirtualInstance {
-  /** The name of its node. */
+  /** The name of the instance's node. */
   readonly name: string;
   readonly address: string;
   readonly startedAt: number;
-  /** When its program resolved. */
+  /** The time at which the instance's program resolved. */
   readonly readyAt: number;
-  /** When the deployment began to stop the process, or the test killed it. */
+  /** The time at which the deployment began to stop the process, or the test killed the process. */
   readonly stoppingAt: number;
   readonly exitedAt: number;
-  /** Whether it was killed before its node had closed. */
+  /** Whether the process was killed before its node had closed. */
   readonly wasKilled: boolean;
 }
 
-/** How long an instance may take to become ready. Less than the default limit of `cluster.run`. */
+/**
+ * How long an instance may take to become ready. The value is below the default time limit of
+ * `cluster.run`.
+ */
 const READY_WITHIN_MS = 300_000;
 
 export class Instance implements VirtualInstance {
@@ -45,7 +48,10 @@ export class Instance implements VirtualInstance {
   #platform: VirtualPlatform | undefined;
   #onReady: (() => void) | undefined;
   #onKilled: (() => void) | undefined;
-  /** When each earlier process exited, by its description. */
+  /**
+   * The exit time of each earlier process of this instance, keyed by the description of the
+   * process.
+   */
   readonly #earlierExits = new Map<string, number>();
 
   constructor(cluster: VirtualCluster, name: string) {
@@ -55,13 +61,16 @@ export class Instance implements VirtualInstance {
     cluster.watch(name, { killed: () => this.#killed(), restarting: () => this.#restarting() });
   }
 
-  /** Describes the latest process to discovery providers. */
+  /** The description that identifies the latest process to discovery providers. */
   get process(): string {
     const restarts = this.#earlierExits.size;
     return restarts === 0 ? this.name : `${this.name}, restart ${restarts}`;
   }
 
-  /** When the described process exited, or `undefined` if it belongs to another instance. */
+  /**
+   * Returns the exit time of the described process, or `undefined` if the process belongs to
+   * another instance.
+   */
   exitOf(description: string): number | undefined {
     return description === this.process ? this.exitedAt : this.#earlierExits.get(description);
   }
@@ -74,7 +83,8 @@ export class Instance implements VirtualInstance {
       try {
         await program(node, platform);
       } catch (error) {
-        // A node that closes during start-up rejects whatever the program waits for.
+        // When a node closes during start-up, the promises that the program awaits are rejected.
+        // That is not a failure of the program.
         if (this.stoppingAt === Infinity) throw error;
       }
       if (this.stoppingAt !== Infinity || this.#platform !== platform) return;
@@ -119,7 +129,7 @@ export class Instance implements VirtualInstance {
     }
     if (this.exitOf(description) !== Infinity) return;
     this.#exit(!isClosed);
-    // The process exits with its node, so the program's timers end too.
+    // The process exits when its node has closed, which also cancels the program's timers.
     await this.#cluster.kill(this.name);
   }
 

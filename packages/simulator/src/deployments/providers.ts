@@ -1,5 +1,5 @@
 /**
- * The discovery providers of a deployment: what each kind lists, and when.
+ * The discovery providers of a deployment. Each kind differs in which instances it lists, and when.
  * @module
  */
 import type { Discovery } from "../../../hearsay/src/core/kernel/index.ts";
@@ -7,13 +7,16 @@ import type { VirtualCluster } from "../programs/index.ts";
 import type { DeploymentSettings } from "./deployment-options.ts";
 import type { Instance } from "./instance.ts";
 
-/** Just under the 5 s that a node allows for the lag of a provider. */
+/** The lag of the `late` provider. It is just under the 5 s of lag that a node tolerates. */
 const LAG_MS = 4000;
 /** The time for which CoreDNS caches an answer in Kubernetes. */
 const STALE_MS = 30_000;
 const OUTAGE_MS = 10_000;
 
-/** The provider that `asker` uses. `instances` are all that have started so far. */
+/**
+ * Creates the discovery provider for the instance `requester`. `instances` contains all instances
+ * that have started so far.
+ */
 export function providerFor(
   { discovery: kind, reportsExits }: DeploymentSettings,
   asker: Instance,

@@ -1,12 +1,15 @@
 /**
- * Runs a program on several instances of a virtual cluster, and replaces them as Kubernetes, Docker or PM2 would.
+ * Runs a program on several instances of a virtual cluster, and replaces the instances as
+ * Kubernetes, Docker or PM2 would.
  *
- *     const app = new VirtualDeployment(cluster, (node) => node.map("flags").ready(), { end: "sigterm" });
+ *     const program = (node) => node.map("flags").ready();
+ *     const app = new VirtualDeployment(cluster, program, { end: "sigterm" });
  *     await app.scale(3);
  *     await app.roll();
  *
- * Every instance has a new name and an empty disk, and is ready when its program resolves. Each method resolves when
- * the old instances have exited and the new instances are ready. Await one method before you call the next.
+ * Every instance has a new name and an empty disk, and is ready when its program resolves. Each
+ * method resolves when the old instances have exited and the new instances are ready. Await one
+ * method before you call the next.
  * @see docs/testing.md#deployments
  * @module
  */
@@ -21,14 +24,19 @@ import { providerFor } from "./providers.ts";
 
 type Range = readonly [lowMs: number, highMs: number];
 
-/** From the start of a process to the start of its node. */
+/** The time from the start of a process to the start of its node. */
 const BOOT_MS: Range = [100, 120];
 const SLOW_GAP_MS: Range = [500, 2000];
-/** How long a process of a crash loop lives. Many do not finish their start-up. */
+/**
+ * How long a process in a crash loop lives. Many of these processes do not finish their start-up.
+ */
 const CRASH_AFTER_MS: Range = [0, 3000];
 /** PM2's `listen_timeout`. */
 const RELOAD_WAIT_MS = 3000;
-/** Each wait has a limit of its own, and a large deployment has many waits. */
+/**
+ * The time limit of a whole operation. It is generous, because each wait has its own limit and a
+ * large deployment has many waits.
+ */
 const WITHIN = "24h";
 
 /**
@@ -55,8 +63,8 @@ export class VirtualDeployment {
   }
 
   /**
-   * The nodes that a load balancer would use, oldest first: those that are ready and are not
-   * shutting down.
+   * The nodes that a load balancer would use, which are those that are ready and not shutting down.
+   * The oldest node comes first.
    */
   get nodes(): HearsayNode[] {
     const serving = this.#running.filter(({ readyAt }) => readyAt !== Infinity);
@@ -80,7 +88,10 @@ export class VirtualDeployment {
     });
   }
 
-  /** A rolling deployment: replaces the instances in batches, the oldest first. `options` are `surge` and `batch`. */
+  /**
+   * Performs a rolling deployment: replaces the instances in batches, starting with the oldest. The
+   * options are `surge` and `batch`.
+   */
   roll(options: RollOptions = {}): Promise<void> {
     return this.#operate(async (old) => {
       const { surge, batch = Math.ceil(old.length / 4) } = ROLL_OPTIONS.resolve(options);
@@ -94,8 +105,8 @@ export class VirtualDeployment {
   }
 
   /**
-   * Kubernetes' `Recreate` strategy: stops all instances, and starts new instances when the last
-   * old instance has exited.
+   * Simulates the `Recreate` strategy of Kubernetes: stops all instances, and starts new instances
+   * when the last old instance has exited.
    */
   recreate(): Promise<void> {
     return this.#operate(async (old) => {
@@ -105,8 +116,8 @@ export class VirtualDeployment {
   }
 
   /**
-   * A power failure: kills all instances at once, regardless of the option `end`, and starts new
-   * instances.
+   * Simulates a power failure: kills all instances at once, regardless of the option `end`, and
+   * starts new instances.
    */
   killAll(): Promise<void> {
     return this.#operate(async (old) => {
@@ -127,8 +138,8 @@ export class VirtualDeployment {
   }
 
   /**
-   * A node drain: stops `count` random instances at once, by default half of the instances, rounded
-   * up. Their replacements start at the same time.
+   * Simulates a Kubernetes node drain: stops `count` random instances at once, by default half of
+   * the instances, rounded up. Their replacements start at the same time.
    */
   drain(count?: number): Promise<void> {
     return this.#operate(async (old) => {
@@ -157,16 +168,16 @@ export class VirtualDeployment {
   }
 
   /**
-   * Restarts every instance at its address, as `pm2 restart all` does. No restart waits for another; with
-   * `start: "slowly"` they begin 0.5 to 2 s apart.
+   * Restarts every instance at its address, as `pm2 restart all` does. No restart waits for
+   * another; with `start: "slowly"` they begin 0.5 to 2 s apart.
    */
   restartAll(): Promise<void> {
     return this.#operate((old) => this.#spread(old, (instance) => this.#restart(instance)));
   }
 
   /**
-   * `pm2 reload`: replaces one instance at a time. An old instance is stopped when its replacement
-   * is ready, or after 3 s.
+   * Simulates `pm2 reload`: replaces one instance at a time. An old instance is stopped when its
+   * replacement is ready, or after 3 s.
    */
   reload(): Promise<void> {
     return this.#operate(async (old) => {
@@ -200,7 +211,10 @@ export class VirtualDeployment {
     return this.#spread(Array.from({ length: count }), () => this.#start());
   }
 
-  /** Starts an instance for each item, at the pace of the option `start`, and waits until all are ready. */
+  /**
+   * Starts an instance for each item, at the pace of the option `start`, and waits until all are
+   * ready.
+   */
   async #spread<T>(items: readonly T[], start: (item: T) => Promise<Instance>): Promise<void> {
     let delayMs = 0;
     const starts = items.map(async (item) => {

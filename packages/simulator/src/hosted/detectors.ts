@@ -1,5 +1,6 @@
 /**
- * The second failure detector of each node in a simulated cluster: the same machine as on sockets.
+ * The second failure detector of each node in a simulated cluster. It is the same state machine
+ * that a real node runs.
  * @module
  */
 import {
@@ -16,7 +17,7 @@ export const DETECTORS: ReadonlySet<string> = new Set<DetectorName>(["heartbeat"
 
 export class Detectors {
   readonly detector: DetectorName;
-  /** The detector of each node's latest run. */
+  /** The detector of each node's latest process. */
   readonly #machines = new Map<string, HeartbeatDetection>();
 
   constructor(detector: DetectorName) {
@@ -33,8 +34,8 @@ export class Detectors {
   }
 
   /**
-   * What the latest run of a node thinks of the others. Ignore the silences: they are by the clock
-   * of that node.
+   * Returns how the latest process of a node judges the other nodes. Ignore the durations of
+   * silence in the result, because they are measured by that node's own clock.
    */
   judgementsOf(node: string): readonly Judgement[] {
     const machine = this.#machines.get(node);

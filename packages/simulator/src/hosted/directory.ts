@@ -1,5 +1,6 @@
 /**
- * The directory of a simulated node, as `createNode` makes it. Maps and `topics=pubsub` share it.
+ * Creates the directory of a simulated node in the same way as `createNode`. Maps and
+ * `topics=pubsub` share the directory.
  * @module
  */
 import { Directory } from "../../../hearsay/src/cluster/directory/index.ts";

@@ -5,7 +5,7 @@
  */
 import type { KindLabel } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 
-/** The kind for a word of a scenario. */
+/** The kind of map for each value of `maps=` in a scenario. */
 export const MAP_KINDS: ReadonlyMap<string, KindLabel> = new Map<string, KindLabel>([
   ["on", "last-writer-wins"],
   ["observed-remove", "observed-remove"],
@@ -13,7 +13,7 @@ export const MAP_KINDS: ReadonlyMap<string, KindLabel> = new Map<string, KindLab
   ["counter", "counter"],
 ]);
 
-/** The word for a kind. */
+/** Returns the `maps=` argument of a scenario that selects this kind. */
 export function mapsWord(kind: KindLabel): string {
   return `maps=${kind === "last-writer-wins" ? "on" : kind}`;
 }

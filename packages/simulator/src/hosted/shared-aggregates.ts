@@ -1,6 +1,6 @@
 /**
- * An aggregate in a simulated cluster: the same machine as on sockets. Each node has a number of
- * its own.
+ * An aggregate in a simulated cluster. It uses the same state machine as a real node, and each node
+ * contributes a different number.
  * @module
  */
 import {
@@ -21,7 +21,7 @@ import type { World } from "../world/world.ts";
 
 const AGGREGATE = "x";
 
-/** An epoch of four seconds, so that scenarios stay short. */
+/** An epoch lasts four seconds, so that scenarios stay short. */
 const SCENARIO_AVERAGING: Partial<AveragingConfig> = {
   intervalMs: 200,
   cycles: 20,
@@ -29,12 +29,12 @@ const SCENARIO_AVERAGING: Partial<AveragingConfig> = {
 };
 
 export class SharedAggregates {
-  /** The machine of each node's latest run. */
+  /** The state machine of each node's latest process. */
   readonly #machines = new Map<string, Averaging>();
   readonly #values = new Map<string, number>();
   #world: World | undefined;
 
-  /** Sets the world of the nodes, before the first one starts. */
+  /** Sets the world in which the nodes run. It is called before the first node starts. */
   began(world: World): void {
     this.#world = world;
   }
@@ -46,7 +46,7 @@ export class SharedAggregates {
     return machine;
   }
 
-  /** A run of a node begins, and contributes its number from now on. */
+  /** Called when a process of a node starts. The node contributes its number from then on. */
   started(node: string): void {
     const value = this.valueOf(node);
     this.#values.set(node, value);
@@ -57,14 +57,20 @@ export class SharedAggregates {
     });
   }
 
-  /** A node that has left no longer contributes, although its process runs, as on sockets. */
+  /**
+   * Withdraws the contribution of a node that has left. As with a real node, this happens even
+   * though the process keeps running.
+   */
   left(node: string): void {
     const world = this.#need();
     if (!world.isAlive(node)) return;
     world.command(node, "averaging", { type: "withdraw", aggregate: AGGREGATE } as Withdrawal);
   }
 
-  /** The number that a node contributes: how many nodes were added before it. */
+  /**
+   * Returns the number that a node contributes, which is the count of nodes that were added before
+   * it.
+   */
   valueOf(node: string): number {
     return this.#values.get(node) ?? this.#values.size;
   }

@@ -1,6 +1,6 @@
 /**
- * A shared map of the nodes in a scenario. As with `createNode`, it finds the other replicas in
- * the directory, and searches them for its first copy.
+ * The map that the nodes of a scenario share. As with `createNode`, a replica finds the other
+ * replicas in the directory, and requests its initial copy from them.
  *
  *     start ──▶ HostedMaps ──▶ NodeMapHost ──▶ world
  *     kill  ──▶ a snapshot, as it would be in a file
@@ -49,16 +49,19 @@ export interface MapChecker extends PartChecker {
   started(node: string): void;
   /** Checks an event of a node, and describes the violation, if any. */
   event(node: string, event: NodeEvent): string | undefined;
-  /** What is wrong with the maps of live nodes after the faults. */
+  /** Describes what is wrong with the maps of the live nodes after the faults have ended. */
   differences(live: readonly string[]): string[];
-  /** The content of a live node's map, in short. */
+  /** Returns a summary of the contents of a live node's map. */
   contents(live: readonly string[]): string;
 }
 
-/** The one map that all nodes have open. */
+/** The name of the single map that all nodes open. */
 const MAP = "map";
 
-/** Time between two readings of a node's wall clock. This and the next two are the defaults of a node. */
+/**
+ * The time between two readings of a node's wall clock. This constant and the next two are the
+ * defaults of a real node.
+ */
 const CLOCK_MS = 5000;
 const PACKET_BYTES = 1200;
 const CONFIG: MapStoreConfig = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 86_400_000 };
@@ -67,7 +70,7 @@ export class SharedMaps {
   readonly #kind: MapKind;
   /** The name of the store in the cluster. */
   readonly #store: string;
-  /** The map of each node's latest run. */
+  /** The anti-entropy state machine of each node's latest process. */
   readonly #machines = new Map<string, AntiEntropy>();
   readonly #runs = new Map<string, number>();
   readonly #directories = new Map<string, DirectoryView>();
@@ -81,7 +84,7 @@ export class SharedMaps {
     this.#store = storeNameOf(this.#kind, MAP);
   }
 
-  /** Sets the world of the nodes, before the first one starts. */
+  /** Sets the world in which the nodes run. It is called before the first node starts. */
   began(world: World): void {
     this.#world = world;
   }
@@ -100,7 +103,9 @@ export class SharedMaps {
     return machine;
   }
 
-  /** A run of a node begins. `kept` is the snapshot of an earlier run. */
+  /**
+   * Called when a process of a node starts. `kept` is the snapshot that an earlier process saved.
+   */
   started(node: string, kept: Uint8Array | undefined): void {
     const run = (this.#runs.get(node) ?? 0) + 1;
     this.#runs.set(node, run);
@@ -120,7 +125,10 @@ export class SharedMaps {
     host.after(0, () => maps.start());
   }
 
-  /** Passes on the events that a map waits for while it opens, after the step that emitted them. */
+  /**
+   * Forwards the events that a map waits for while it opens. They are forwarded after the step that
+   * emitted them.
+   */
   event(node: string, event: NodeEvent): void {
     const [host, maps] = [this.#hosts.get(node), this.#hosted.get(node)];
     if (host === undefined || maps === undefined) return;
@@ -132,13 +140,13 @@ export class SharedMaps {
     }
   }
 
-  /** Whether a node's map has its first copy, and its replica is listed on the other nodes. */
+  /** Whether a node's map has its initial copy, and the other nodes list the node as a replica. */
   isReady(node: string): boolean {
     const isListed = this.#directories.get(node)?.isSettled("store", this.#store) === true;
     return isListed && this.#hosted.get(node)?.isReady(this.#store) === true;
   }
 
-  /** The snapshot that a process leaves when it ends now. */
+  /** Returns the snapshot that the node's process would leave behind if it exited now. */
   kept(node: string): Uint8Array | undefined {
     const store = this.storeOf(node);
     return store && concatenated([...writeMapSnapshot(store, 0)]);
@@ -162,7 +170,7 @@ export class SharedMaps {
     this.#mutate(node, { type: "delete", key, awaited: undefined });
   }
 
-  /** The map of a node's latest run. */
+  /** Returns the map of a node's latest process. */
   storeOf(node: string): MapStore | undefined {
     return this.#machines.get(node)?.store(this.#store) as MapStore | undefined;
   }
@@ -187,7 +195,10 @@ export class SharedMaps {
     host.command(mutationOf(host, this.#store, mutation));
   }
 
-  /** One run of a node's process. Its commands take effect at once, and its timers end with it. */
+  /**
+   * Creates the `MapNode` for one process of a node. Its commands take effect immediately, and its
+   * timers stop firing when the process exits.
+   */
   #nodeOf(node: string, run: number): MapNode {
     const world = this.#world;
     if (world === undefined) throw new Error("BUG: no world yet");

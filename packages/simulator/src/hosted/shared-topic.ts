@@ -30,14 +30,14 @@ interface TopicNode {
 
 export class SharedTopic {
   readonly checker: Subscriptions = new Subscriptions();
-  /** The latest run of each node. */
+  /** The latest process of each node. */
   readonly #nodes = new Map<string, TopicNode>();
-  /** How many messages the latest run of each node has published. */
+  /** The number of messages that the latest process of each node has published. */
   readonly #numbers = new Map<string, number>();
   #publications = 0;
   #world: World | undefined;
 
-  /** Sets the world of the nodes, before the first one starts. */
+  /** Sets the world in which the nodes run. It is called before the first node starts. */
   began(world: World): void {
     this.#world = world;
   }
@@ -49,7 +49,7 @@ export class SharedTopic {
     return machine;
   }
 
-  /** A run of a node begins, and subscribes. */
+  /** Called when a process of a node starts. Subscribes the node to the topic. */
   started(node: string): void {
     const world = this.#need();
     this.#numbers.set(node, 0);
@@ -62,7 +62,7 @@ export class SharedTopic {
 
   /** Publishes a unique value. */
   publish(node: string): void {
-    // The world reports unknown names.
+    // This call throws if the name is unknown.
     this.#need().addressOf(node);
     const { origin, epoch } = this.#nodes.get(node) as TopicNode;
     const number = (this.#numbers.get(node) ?? 0) + 1;
@@ -82,7 +82,7 @@ export class SharedTopic {
     return this.checker.event(node, event);
   }
 
-  /** The condition of `topic.ready()`. */
+  /** Whether `topic.ready()` would resolve on this node. */
   isReady(node: string): boolean {
     const { directory } = this.#nodes.get(node) as TopicNode;
     return directory.hasOthers && directory.isSettled("topic", TOPIC);

@@ -1,5 +1,6 @@
 /**
- * The machine for `node.state` in a simulated cluster: the same as on sockets.
+ * The state machine behind `node.state` in a simulated cluster. It is the same one that a real node
+ * runs.
  * @module
  */
 import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
@@ -13,10 +14,13 @@ import type { StateConfig } from "../../../hearsay/src/gossip/scuttlebutt/protoc
 import type { Scuttlebutt } from "../checkers/scuttlebutt.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 
-/** Faster than on sockets, so that deletions are forgotten within a scenario. */
+/**
+ * These times are shorter than those of a real node, so that tombstones are removed within a
+ * scenario.
+ */
 const CONFIG: Partial<StateConfig> = { intervalMs: 500, eagerMs: 100, graceMs: 20_000 };
 
-/** The same machine, watched by a checker. */
+/** Creates the state machine as `stateTenant` does, and registers it with a checker. */
 export function watchedState(
   node: string,
   context: NodeContext,

@@ -1,6 +1,7 @@
 /**
  * The toolkit protocols behind `topics=randomLinks` and `topics=hyparview`: Plumtree with repair,
- * on an overlay. `createNode` does not run this combination; `shared-topic.ts` has what it runs.
+ * on an overlay. `createNode` does not use this combination; see `shared-topic.ts` for the protocol
+ * that it uses.
  * @module
  */
 import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
@@ -26,7 +27,7 @@ export const TOPIC_PROTOCOLS: ReadonlySet<string> = new Set<TopicProtocol>([
   HYPARVIEW,
 ]);
 
-/** For links with a latency of some milliseconds. */
+/** These settings suit links with a latency of a few milliseconds. */
 const PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   announceEveryMs: 50,
@@ -34,7 +35,10 @@ const PLUMTREE: Partial<PlumtreeConfig> = {
   replaceParent: true,
 };
 
-/** The overlay, active from the start, and the tree on it. */
+/**
+ * Creates the overlay, which is active from the start, and the broadcast tree on top of the
+ * overlay.
+ */
 export function topicTenants(
   overlay: TopicOverlay,
   { name, address, peers, epochSeconds }: NodeContext,

@@ -1,10 +1,10 @@
 /**
- * The address of each host, and the address at which others see it.
+ * The address of each host, and the address at which other hosts see it.
  *
- *     address          of the host whose process listens there, or was the last to listen there
- *     seen as          a second address, if NAT rewrites the first
+ *     address    belongs to the host whose process listens there, or last listened there
+ *     seenAs     a second address, if NAT rewrites the first address
  *
- * Another host can take the address of a dead one, but not that of a live one.
+ * A host can take over the address of a dead host, but not the address of a live host.
  * @module
  */
 import { HearsayError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
@@ -25,7 +25,7 @@ export class AddressBook<T extends AddressOwner> {
   }
 
   /**
-   * Whether an address is free, or was that of a dead host.
+   * Returns whether an address is free or is being taken over from a dead host.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`
    */
   check(address: Address): "free" | "takenOver" {
@@ -46,13 +46,13 @@ export class AddressBook<T extends AddressOwner> {
     this.#owners.set(address, owner);
   }
 
-  /** Removes an address, if the host still has it. */
+  /** Removes an address, if the host still owns it. */
   leave(address: Address, owner: T): void {
     if (this.#owners.get(address) === owner) this.#owners.delete(address);
   }
 }
 
-/** 10.0.0.1:7946 and so on. */
+/** Returns 10.0.0.1:7946 for the first host, and so on. */
 export function addressOfIndex(index: number): Address {
   const n = index + 1;
   return parseAddress(`10.${(n >>> 16) & 255}.${(n >>> 8) & 255}.${n & 255}:7946`);

@@ -1,11 +1,11 @@
 /**
- * Duplicates, replays and damages datagrams.
+ * Duplicates, replays and corrupts datagrams.
  *
- *     sent ──▶ corrupt? ──▶ duplicate? ──▶ under way
+ *     sent ──▶ corrupt? ──▶ duplicate? ──▶ in flight
  *                 │
- *                 └▶ memory of old ones ── replay? ──▶ under way once more
+ *                 └▶ stored old datagrams ── replay? ──▶ in flight again
  *
- * Each decision about a datagram depends only on its number.
+ * Each decision about a datagram depends only on the datagram's sequence number.
  * @module
  */
 import type { Packet } from "../../../hearsay/src/core/composition/index.ts";
@@ -25,17 +25,23 @@ export interface OldDatagram {
 
 export type DatagramFault = "duplicate" | "replay" | "corrupt";
 
-/** Number of stored datagrams. A new one replaces a random one. Some seconds of a small cluster. */
+/**
+ * The number of datagrams that are stored for replay, which covers a few seconds of traffic in a
+ * small cluster. A new datagram replaces a random stored datagram.
+ */
 const REPLAY_DATAGRAMS = 256;
 /**
- * When the memory is full, one datagram of so many is stored, so that some old ones remain. It
- * mixes old and new ones.
+ * When the store is full, only one in this many datagrams is stored, so that the store keeps a mix
+ * of old and new datagrams.
  */
 const REMEMBERED_OF = 4;
-/** Most bytes that are changed in a damaged datagram. Most of it stays readable. */
+/**
+ * The maximum number of bytes that are changed in a corrupted datagram. It is small, so that most
+ * of the datagram stays readable.
+ */
 const MAX_FLIPS = 4;
 
-/** The random decisions about one datagram. */
+/** The indexes of the random decisions about one datagram. */
 const HOW_MANY = 1;
 const WHICH = 2;
 const PLACE = 3;

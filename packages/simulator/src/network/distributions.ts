@@ -1,14 +1,15 @@
 /**
- * Distributions of latency, each as its quantile function: one random number in `[0, 1)` gives one
- * value.
+ * Latency distributions. Each is implemented as its quantile function, which maps one random number
+ * in `[0, 1)` to one value.
  *
  *     constant      20            ─────┃─────
  *     uniform       [10, 30]      ──┏━━━━━┓──
- *     exponential   mean 20       ┗┓┗━━━┻━━━━──   queues on the way
+ *     exponential   mean 20       ┗┓┗━━━┻━━━━──   queueing delays
  *     lognormal     median 20     ──▄█▆▄▂▁▁▁──    round-trip times on the internet
  *
- * Each value takes exactly one random number, so a change of the distribution does not change other
- * random decisions. All operations are exact, so every engine computes the same bits.
+ * Each value consumes exactly one random number, so changing the distribution does not change other
+ * random decisions. All operations are exactly specified, so every JavaScript engine computes the
+ * same bits.
  * @module
  */
 import { exp, ln, optionError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -26,13 +27,16 @@ export type Latency =
   | {
       readonly type: "lognormal";
       readonly medianMs: number;
-      /** Standard deviation of the logarithm, at most 3. @default 0.5 */
+      /** The standard deviation of the logarithm, at most 3. @default 0.5 */
       readonly sigma?: number | undefined;
     };
 
-/** The 99th percentile is then 3.2 times the median. */
+/** With this value, the 99th percentile is 3.2 times the median. */
 const DEFAULT_SIGMA = 0.5;
-/** The 99th percentile is then a thousand times the median. */
+/**
+ * The maximum `sigma` of a lognormal latency, at which the 99th percentile is a thousand times the
+ * median. A larger value is rejected.
+ */
 const MAX_SIGMA = 3;
 const EXPECTED =
   "milliseconds >= 0, a range [min, max], or an exponential or lognormal distribution";
@@ -113,9 +117,9 @@ class LogNormal implements Distribution {
   }
 }
 
-/** Half of the finest step of `Rng.unit`: no random number is nearer to 0. */
+/** Half of the smallest step of `Rng.unit`. It replaces 0, whose logarithm is infinite. */
 const FINEST = 1 / 8_589_934_592;
-/** Below this, and above 1 minus this, the formula of the tail applies (Acklam). */
+/** Acklam's formula for the tails applies below `TAIL` and above `1 - TAIL`. */
 const TAIL = 0.02425;
 
 /* Coefficients of Acklam's rational approximations, highest power first. */
@@ -136,8 +140,8 @@ const TAIL_BELOW = [
 ];
 
 /**
- * The value below which the share `unit` of a standard normal distribution lies; relative error
- * below 1.2e-9.
+ * Returns the value below which the fraction `unit` of a standard normal distribution lies. The
+ * relative error is below 1.2e-9.
  * @see Acklam 2003, An algorithm for computing the inverse normal cumulative distribution function
  */
 export function normalQuantile(unit: number): number {

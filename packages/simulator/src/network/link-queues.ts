@@ -1,29 +1,35 @@
 /**
- * Links of limited bandwidth: data that comes too fast waits in a queue.
+ * Links with limited bandwidth. Data that is sent too fast waits in a queue.
  *
  *     now          free at
- *      ├─ waiting ───┤◀─ own time on the link ─▶
+ *      ├─ waiting ───┤◀─ transmission time ─▶
  *
- * Each direction between two hosts has its own queue. A full queue drops datagrams; streams slow
- * down by their windows.
+ * Each direction between two hosts has its own queue. A full queue drops datagrams, whereas streams
+ * are slowed down by their windows.
  * @module
  */
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import { ANY_HOST, wayKey, WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
 
-/** Bytes of headers below a payload: IPv4 and UDP. */
+/** The size of the IPv4 and UDP headers that are added to a payload. */
 const HEADER_BYTES = 28;
-/** Bytes that can wait for a link. More are dropped. A small buffer of a router. */
+/**
+ * The number of bytes that can wait for a link, as in a small router buffer. Further datagrams are
+ * dropped.
+ */
 const LINK_QUEUE_BYTES = 65_536;
 
-/** A slow link delivers a stream gradually: the data of this time at once, and at least one TCP segment. */
+/**
+ * A slow link delivers a stream in bursts. Each burst holds the data of this many milliseconds, and
+ * at least one TCP segment.
+ */
 const BURST_MS = 50;
 const TCP_SEGMENT_BYTES = 1460;
 
 export class LinkQueues {
   readonly #bytesPerMs = new WayMap<number>();
-  /** For each link, when it will have sent everything in its queue. */
+  /** The time at which each link will have sent everything in its queue. */
   readonly #freeAt = new Map<number, number>();
 
   get isEmpty(): boolean {
@@ -31,7 +37,7 @@ export class LinkQueues {
   }
 
   /**
-   * Sets the bandwidth of these ways; `undefined` removes the limit.
+   * Sets the bandwidth of these directed links. `undefined` removes the limit.
    * @throws HearsayError `ERR_OPTION`
    */
   limit(ways: readonly Way[], bitsPerSecond: number | undefined): void {
@@ -45,21 +51,24 @@ export class LinkQueues {
     if (this.isEmpty) this.#freeAt.clear();
   }
 
-  /** The most bytes of a stream that arrive at once. */
+  /** Returns the maximum number of bytes of a stream that arrive at once. */
   burstBytes(from: number, to: number): number {
     const bytesPerMs = this.isEmpty || from === to ? undefined : this.#bytesPerMs.get(from, to);
     return Math.max(TCP_SEGMENT_BYTES, Math.floor(BURST_MS * (bytesPerMs ?? Infinity)));
   }
 
-  /** The congestion window of a stream: enough to keep the link busy, and half of its queue. */
+  /**
+   * Returns the congestion window of a stream: enough bytes to keep the link busy, plus half of the
+   * link's queue.
+   */
   windowBytes(from: number, to: number, latencyMs: number): number {
     const bytesPerMs = from === to ? undefined : this.#bytesPerMs.get(from, to);
     return LINK_QUEUE_BYTES / 2 + (latencyMs + BURST_MS) * (bytesPerMs ?? Infinity);
   }
 
   /**
-   * Ms until `bytes` that are sent now are through, with the wait; `undefined` if the queue has no
-   * room for them.
+   * Queues `bytes` and returns the milliseconds until they have been transmitted, including the
+   * wait. Returns `undefined` if the queue has no capacity for them.
    */
   pass(
     from: number,

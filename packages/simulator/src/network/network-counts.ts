@@ -1,6 +1,6 @@
 /**
- * Counters of a network since the world began. Campaigns use them to prove that faults have
- * happened.
+ * The counters of a network since its world was created. Campaigns use them to prove that faults
+ * have occurred.
  * @module
  */
 
@@ -11,7 +11,7 @@ export interface NetworkCounts {
   readonly lost: number;
   /** Datagrams that were dropped by a partition or a cut link. */
   readonly cut: number;
-  /** Datagrams that were blocked, and stream segments that wait because TCP is blocked. */
+  /** Datagrams that were blocked, and stream segments that waited because TCP was blocked. */
   readonly blocked: number;
   /** Datagrams larger than the MTU. */
   readonly oversized: number;

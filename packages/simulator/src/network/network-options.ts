@@ -19,20 +19,20 @@ export interface NetworkOptions {
    */
   readonly latencyMatrixMs?: readonly (readonly Latency[])[];
   /**
-   * The maximum additional delay in milliseconds, drawn uniformly from 0. More jitter reorders more
-   * datagrams.
+   * The maximum additional delay in milliseconds. Each delay is drawn uniformly between 0 and this
+   * value. More jitter reorders more datagrams.
    * @default 0
    */
   readonly jitterMs?: number;
-  /** Probability that a datagram is lost, in `0..1`. @default 0 */
+  /** The probability that a datagram is lost, in `0..1`. @default 0 */
   readonly loss?: number;
-  /** Bits per second for each direction between two hosts. @default no limit */
+  /** The bandwidth of each direction between two hosts, in bits per second. @default no limit */
   readonly bandwidth?: number;
-  /** Probability that a datagram arrives twice. @default 0 */
+  /** The probability that a datagram arrives twice. @default 0 */
   readonly duplicate?: number;
-  /** Probability that an old datagram is sent again with a new one. @default 0 */
+  /** The probability that an old datagram is sent again together with a new datagram. @default 0 */
   readonly replay?: number;
-  /** Probability that bytes of a datagram are flipped. @default 0 */
+  /** The probability that some bytes of a datagram are flipped. @default 0 */
   readonly corrupt?: number;
 }
 

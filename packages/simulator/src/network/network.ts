@@ -1,14 +1,16 @@
 /**
- * The network between hosts: latency, loss, and what does not get through.
+ * The network between hosts: latency, loss, and blocked traffic.
  *
- *     obstacles   partitions, bridges, rings, cuts, firewalls, MTUs, clogs    obstacles.ts
- *     loss        of datagrams; streams send lost data again, later
- *     latency     any distribution, jitter, the queue of a slow link          distributions.ts, link-queues.ts
- *     mischief    duplicates, replays and damaged datagrams                   datagram-faults.ts
+ *     obstacles   partitions, bridges, rings, cuts, firewalls, MTUs, clogs   obstacles.ts
+ *     loss        datagrams are dropped; streams retransmit after a delay
+ *     latency     any distribution, jitter, the queue of a slow link         distributions.ts,
+ *                                                                            link-queues.ts
+ *     mischief    duplicated, replayed and corrupted datagrams               datagram-faults.ts
  *
- * Hosts are indices here. Each kind of decision has its own random source, and a decision about a
- * datagram depends only on its number. So switching one fault on or off does not change other
- * decisions. Without faults, all this is behind one check.
+ * Hosts are identified by their indexes. Each kind of decision has its own random source, and a
+ * decision about a datagram depends only on the datagram's sequence number. Enabling or disabling
+ * one fault therefore does not change other decisions. When no fault is active, a single check
+ * skips all fault handling.
  * @module
  */
 import { checkInteger, optionError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -26,21 +28,30 @@ import { ANY_HOST, WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
 import { NETWORK_OPTIONS } from "./network-options.ts";
 
-/** Result for a datagram that does not arrive. Otherwise the result is its latency in ms. */
+/**
+ * The result for a datagram that does not arrive. For a datagram that arrives, the result is its
+ * latency in milliseconds.
+ */
 export const LOST = -1;
-/** Result for a datagram that waits in a clogged way. */
+/** The result for a datagram that is held in a clogged link. */
 export const CLOGGED = -2;
 
-/** All ways. */
+/** All links, in both directions. */
 export const EVERY_WAY: readonly Way[] = [[ANY_HOST, ANY_HOST]];
 
-/** Linux' shortest retransmission timeout (`TCP_RTO_MIN`). Each further one is twice as long. */
+/**
+ * The minimum retransmission timeout of Linux (`TCP_RTO_MIN`). The timeout doubles with each
+ * retransmission.
+ */
 const RETRANSMIT_MS = 200;
-/** The first one for a SYN (RFC 6298, section 2.1). */
+/** The initial retransmission timeout for a SYN (RFC 6298, section 2.1). */
 const HANDSHAKE_RETRANSMIT_MS = 1000;
-/** After so many losses, a part gets through all the same. That is over three minutes. */
+/**
+ * The maximum number of retransmissions of a stream segment, which together take over three
+ * minutes. After them, the segment is delivered regardless of the loss rate.
+ */
 const MAX_RETRANSMITS = 10;
-/** Random numbers for streams, separate from those for datagrams. */
+/** Selects the random numbers for streams, which are separate from those for datagrams. */
 const OF_STREAMS = 1;
 
 export class Network {
@@ -60,7 +71,7 @@ export class Network {
   readonly #losses = new WayMap<number>();
   readonly #queues = new LinkQueues();
   readonly #obstacles = new Obstacles();
-  /** Whether all links have the same latency and loss, without other faults. */
+  /** Whether all links have the same latency and loss, and no other fault is active. */
   #isPlain = true;
   readonly #counts = new NetworkCounters();
   #segments = 0;
@@ -90,7 +101,7 @@ export class Network {
     this.mischief.set("corrupt", options.corrupt ?? 0);
   }
 
-  /** Counters of the network. */
+  /** The counters of the network. */
   get counts(): NetworkCounts {
     return { ...this.#counts };
   }
@@ -115,7 +126,7 @@ export class Network {
   }
 
   /**
-   * Sets the probability of packet loss, for links as in `setLatency`.
+   * Sets the probability of packet loss. The links are selected as in `setLatency`.
    * @throws HearsayError `ERR_OPTION`
    */
   setLoss(loss: number, ways: readonly Way[] = EVERY_WAY): void {
@@ -182,7 +193,7 @@ export class Network {
     return this.#obstacles.clogs(from, to);
   }
 
-  /** Whether stream segments of this size currently get from `from` to `to`. */
+  /** Whether stream segments of this size can currently travel from `from` to `to`. */
   carriesStreams(from: number, to: number, bytes = 0): boolean {
     if (this.#isPlain) return true;
     return this.#obstacles.lets("tcp", from, to) && !this.#obstacles.swallows(from, to, bytes);
@@ -217,7 +228,8 @@ export class Network {
   segment(from: number, to: number, bytes: number, isHandshake: boolean): number {
     this.#segments++;
     let latency = this.#latencyOf(from, to).at(this.#latencyRng.unit());
-    // One random number decides how often in a row it is lost: u < loss, u < loss², …
+    // One random number u decides how many times in a row the segment is lost: once if u < loss,
+    // twice if u < loss², and so on.
     const draw = this.#lossRng.unit();
     const loss = this.#losses.get(from, to) ?? this.#loss;
     let timeout = isHandshake ? HANDSHAKE_RETRANSMIT_MS : RETRANSMIT_MS;
@@ -233,7 +245,7 @@ export class Network {
     return latency + queued + this.#jitter(this.#segments, OF_STREAMS);
   }
 
-  /** The most bytes of a stream that arrive at once. @internal */
+  /** Returns the maximum number of bytes of a stream that arrive at once. @internal */
   burstBytes(from: number, to: number): number {
     return this.#queues.burstBytes(from, to);
   }

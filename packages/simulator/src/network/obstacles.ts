@@ -1,11 +1,11 @@
 /**
- * Obstacles in the network: its shape and cuts, firewalls, MTUs and clogs.
+ * Obstacles in the network: its topology, cut links, firewalls, MTUs and clogged links.
  *
- *     reach      nothing gets through         reach.ts
- *     block      no UDP, or no TCP
- *     mtu        no larger datagram: it is lost without a message
- *     black hole no larger packet: a datagram is lost, and a stream stalls
- *     clog       everything waits until the way is free
+ *     reach        drops all traffic; see reach.ts
+ *     block        drops UDP or TCP
+ *     mtu          silently drops larger datagrams
+ *     black hole   drops larger packets: a datagram is lost, and a stream stalls
+ *     clog         holds all traffic until the link is unclogged
  *
  * @module
  */
@@ -21,9 +21,9 @@ export class Obstacles {
     tcp: new WayMap<true>(),
   };
   readonly #clogged = new WayMap<true>();
-  /** Bytes of the largest datagram. */
+  /** The maximum size of a datagram on each link, in bytes. */
   readonly #mtu = new WayMap<number>();
-  /** Bytes of the largest datagram or stream segment. */
+  /** The maximum size of a datagram or stream segment on each link, in bytes. */
   readonly #blackHoles = new WayMap<number>();
 
   get areNone(): boolean {
@@ -63,7 +63,7 @@ export class Obstacles {
     setLimit(this.#mtu, bytes, ways);
   }
 
-  /** Like `narrow`, for both protocols. */
+  /** Like `narrow`, but limits both datagrams and stream segments. */
   setBlackHole(bytes: number | undefined, ways: readonly Way[]): void {
     setLimit(this.#blackHoles, bytes, ways);
   }

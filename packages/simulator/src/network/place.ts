@@ -1,5 +1,5 @@
 /**
- * The place of a network fault.
+ * The links that a network fault affects.
  * @module
  */
 

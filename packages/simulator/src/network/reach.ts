@@ -2,12 +2,13 @@
  * Decides which hosts can reach each other, with any protocol.
  *
  *     partition   a b │ c d          no host reaches another group
- *     bridge      a b ─ c ─ d e      a group reaches those next to it
- *     ring        a ─ b ─ c ─ d ─ a  each reaches the two next to it
- *     cut         a ──✕──▶ b         one way, in addition to the shape
- *     flap        a ──?──▶ b         a cut that comes and goes
+ *     bridge      a b ─ c ─ d e      a group reaches only the adjacent groups
+ *     ring        a ─ b ─ c ─ d ─ a  each group reaches its two neighbours
+ *     cut         a ──✕──▶ b         one direction is down, in addition to the topology
+ *     flap        a ──?──▶ b         a link that repeatedly goes down and up
  *
- * Hosts are indices. A host without a place in the shape reaches all others.
+ * Hosts are identified by their indexes. A host that is in no group of the topology reaches all
+ * other hosts.
  * @module
  */
 import { ANY_HOST, WayMap } from "./ways.ts";
@@ -15,7 +16,7 @@ import type { Way } from "./ways.ts";
 
 export type Shape = "partition" | "bridge" | "ring";
 
-/** Links that go down and up together. The flap is over when no link is left. */
+/** Links that go down and up together. The flap ends when all its links have been removed. */
 export interface Flap {
   readonly ways: WayMap<true>;
   isDown: boolean;
@@ -26,10 +27,13 @@ export class Reach {
   #count = 0;
   #shape: Shape = "partition";
   readonly #cuts = new WayMap<true>();
-  /** Separate from the cuts, so that a link that comes up again does not undo a cut. */
+  /**
+   * Flaps are stored separately from cuts, so that a flapping link that comes up again does not
+   * undo a cut.
+   */
   readonly #flaps = new Set<Flap>();
 
-  /** Whether every host reaches every other. */
+  /** Whether every host can reach every other host. */
   get isWhole(): boolean {
     return this.#places.size === 0 && this.#cuts.size === 0 && this.#flaps.size === 0;
   }
@@ -45,7 +49,9 @@ export class Reach {
     for (const way of ways) this.#cuts.set(way, true);
   }
 
-  /** Replaces earlier flaps of these links. The caller switches `isDown`. */
+  /**
+   * Creates a flap of these links, which replaces their earlier flaps. The caller toggles `isDown`.
+   */
   flap(ways: readonly Way[]): Flap {
     this.#endFlaps(ways);
     const flap = { ways: new WayMap<true>(), isDown: false };

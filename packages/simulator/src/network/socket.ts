@@ -6,56 +6,63 @@ import type { StreamInput } from "../../../hearsay/src/core/composition/index.ts
 import type { Address, StreamId, StreamPart } from "../../../hearsay/src/core/kernel/index.ts";
 
 /**
- * Written bytes that the other process has not read yet. Further ones wait in the writing process.
- * About Linux' default buffer of a socket.
+ * The maximum number of written bytes that the receiving process has not read yet. Further bytes
+ * wait in the writing process. The value is about the default socket buffer size of Linux.
  */
 const WINDOW_BYTES: number = 256 << 10;
 
-/** What streams need of a host. */
+/** The interface of a host that streams use. */
 export interface TcpHost {
   readonly index: number;
   readonly address: Address;
-  /** The address at which others see it: its own, unless NAT rewrites it. */
+  /** The address at which other hosts see this host. It equals `address` unless NAT rewrites it. */
   readonly seenAs: Address;
-  /** Whether a process runs here. It can be paused. */
+  /** Whether a process is running on this host. A paused process counts as running. */
   readonly alive: boolean;
-  /** Sockets of the process. */
+  /** The open sockets of the process. */
   readonly sockets: Map<StreamId, Socket>;
-  /** An id for a stream that is being accepted. */
+  /** Returns an id for a stream that is being accepted. */
   nextAccepted(): StreamId;
-  /** Gives an input to the process, now or when it continues. */
+  /** Delivers an input to the process. A paused process receives the input when it resumes. */
   receiveStream(socket: Socket, input: StreamInput): void;
 }
 
-/** A part of a stream, either as bytes or as an object, or a signal. */
+/** A piece of a stream's data, either as bytes or as an object, or a TCP control segment. */
 export type Segment = Uint8Array | StreamPart | "syn" | "synAck" | "ack" | "refuse" | "fin" | "rst";
 
-/** One end of a stream: what it sends to the other end. */
+/** One end of a stream, with the data that it sends to the other end. */
 export class Socket {
   readonly host: TcpHost;
   readonly id: StreamId;
-  /** The system's code, if the network has answered that the dial cannot get through. @internal */
+  /**
+   * The system error code, if the network has reported that the dialed host is unreachable.
+   * @internal
+   */
   dialError: string | undefined;
   /**
-   * The host at the other end. For a dialer, the host that has the address when the SYN arrives.
+   * The address of the other end. A dialer connects to whichever host has this address when the SYN
+   * arrives.
    */
   readonly to: Address;
   other: Socket | undefined;
-  /** Index of the host at the other end. */
+  /** The index of the host at the other end. */
   otherIndex = -1;
   connected = false;
-  /** The process gets no more inputs of the stream: it has failed, was aborted, or is over. */
+  /**
+   * Whether the stream has failed, was aborted, or has finished. The process then receives no more
+   * inputs from the stream.
+   */
   isClosed = false;
-  /** This process has finished writing. */
+  /** Whether this process has finished writing. */
   finishing = false;
-  /** This process has received the end of the other side. */
+  /** Whether this process has received the FIN of the other side. */
   ended = false;
   finSent = false;
-  /** Written by the process, but the window is full. */
+  /** Data that the process has written but that waits because the window is full. */
   readonly unsent: (Uint8Array | StreamPart)[] = [];
   room: number = WINDOW_BYTES;
   wrote = false;
-  /** Sent by the system, but nothing gets through yet. */
+  /** Segments that the operating system has sent but that wait because the link is down. */
   readonly held: Segment[] = [];
   heldSince = 0;
   lastArrival = 0;
@@ -66,7 +73,7 @@ export class Socket {
     this.to = to;
   }
 
-  /** Sent, but not yet read by the other process. */
+  /** The number of bytes that were sent but that the other process has not read yet. */
   get unreadBytes(): number {
     return WINDOW_BYTES - this.room;
   }

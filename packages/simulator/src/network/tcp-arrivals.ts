@@ -1,5 +1,5 @@
 /**
- * Events of streams: segments under way, and timeouts of the operating systems.
+ * The events of streams: segments in flight, and timeouts of the operating systems.
  * @module
  */
 import { ChunkOfPart } from "../../../hearsay/src/core/kernel/index.ts";
@@ -7,13 +7,13 @@ import type { StreamId, StreamPart } from "../../../hearsay/src/core/kernel/inde
 import type { Segment, Socket } from "./socket.ts";
 import type { Due } from "../time/timeline.ts";
 
-/** The network in which they happen. */
+/** The simulated TCP stack that handles these events. */
 export interface SegmentReceiver {
   arrive(socket: Socket, segment: Segment): void;
   giveUp(socket: Socket, since: number): void;
 }
 
-/** A chunk of a part that was never encoded. */
+/** A chunk that carries a `StreamPart` as an object, without encoding it. */
 export class StreamPartChunk extends ChunkOfPart {
   readonly stream: StreamId;
 
@@ -23,13 +23,13 @@ export class StreamPartChunk extends ChunkOfPart {
   }
 }
 
-/** Bytes of payload. */
+/** Returns the size of a segment's payload in bytes. */
 export function segmentSize(segment: Segment): number {
   if (typeof segment === "string") return 0;
   return segment instanceof Uint8Array ? segment.length : segment.size;
 }
 
-/** A segment under way. */
+/** A segment in flight. */
 export class SegmentArrival implements Due {
   readonly #tcp: SegmentReceiver;
   readonly #socket: Socket;
@@ -46,7 +46,7 @@ export class SegmentArrival implements Due {
   }
 }
 
-/** All written data has gone to the system. */
+/** The event that all written data has been passed to the operating system. */
 export class Drained implements Due {
   readonly #socket: Socket;
 
@@ -60,7 +60,7 @@ export class Drained implements Due {
   }
 }
 
-/** The system stops its attempts to send. */
+/** The event that the operating system stops retransmitting. */
 export class GiveUp implements Due {
   readonly #tcp: SegmentReceiver;
   readonly #socket: Socket;

@@ -1,18 +1,20 @@
 /**
- * Streams between hosts, ordered and reliable like TCP.
+ * Streams between hosts, which are ordered and reliable like TCP.
  *
  *     dialer                      acceptor
  *       │ ── syn ──────────────────▶ │   no process listens: ◀── refuse ──
  *       │ ◀────────────── synAck ──  │
  *     opened ── ack ──────────────▶ accepted
- *       │ ── data ─────────────────▶ chunk       up to 64 KiB each, at most a window under way
- *       │ ── fin ──────────────────▶ ended       the other way stays open
+ *       │ ── data ─────────────────▶ chunk       up to 64 KiB each, at most one window in flight
+ *       │ ── fin ──────────────────▶ ended       the other direction stays open
  *       │ ── rst ──────────────────▶ failed      an abort, or a process that was killed
  *
- * The operating system of a host does this, not its process: a paused process accepts and receives,
- * and gets the inputs when it continues. Data that does not get through waits in order until the
- * network is repaired; after minutes the system gives up (`timedOut`). A dial needs both
- * directions. Room in the window is known at once, because acknowledgements are not simulated.
+ * The operating system of a host runs this protocol, not its process. A host with a paused process
+ * therefore still accepts connections and receives data, and the process gets the inputs when it
+ * resumes. Data that cannot be delivered waits in order until the network heals. After several
+ * minutes, the operating system gives up (`timedOut`). A dial needs both directions of a link. The
+ * sender learns of free capacity in the window immediately, because acknowledgements are not
+ * simulated.
  * @see RFC 9293; tcp(7), tcp_syn_retries and tcp_retries2
  * @module
  */
@@ -32,11 +34,13 @@ import type { SegmentReceiver } from "./tcp-arrivals.ts";
 import type { WayMap } from "./ways.ts";
 import type { Timeline } from "../time/timeline.ts";
 
-/** The largest part that arrives at once: the size of a read in Node.js. */
+/** The largest chunk that arrives at once, which is the size of a read in Node.js. */
 const CHUNK_BYTES: number = 64 << 10;
-/** Ms until a dial without an answer fails, as after Linux' six SYNs. */
+/** The time until an unanswered dial fails. It matches the six SYN retries of Linux. */
 const DIAL_TIMEOUT_MS = 127_000;
-/** Ms until a stream that cannot send fails, as after Linux' fifteen retransmissions. */
+/**
+ * The time until a stream that cannot send fails. It matches the fifteen retransmissions of Linux.
+ */
 const SEND_TIMEOUT_MS = 924_600;
 
 /** Linux' default `ip_local_port_range`, 32768 to 60999. */
@@ -48,9 +52,9 @@ export class VirtualTcp implements SegmentReceiver {
   readonly #network: Network;
   readonly #hostAt: (address: Address) => TcpHost | undefined;
   readonly #formerHostAt: (address: Address) => TcpHost | undefined;
-  /** Sockets with waiting data, in the order in which it began to wait. */
+  /** The sockets that have held data, in the order in which their data began to wait. */
   readonly #held = new Set<Socket>();
-  /** Sockets from which no segment gets through, although their link may work. */
+  /** The sockets whose segments are all held, even if their link works. */
   #silenced = new WeakSet<Socket>();
   #dials = 0;
 
@@ -95,7 +99,7 @@ export class VirtualTcp implements SegmentReceiver {
     if (socket !== undefined) this.#reset(socket);
   }
 
-  /** The process of `host` was killed: its system resets the streams. */
+  /** Resets all streams of `host`, as its operating system does when the process is killed. */
   kill(host: TcpHost): void {
     for (const socket of host.sockets.values()) this.#reset(socket);
   }
@@ -112,7 +116,7 @@ export class VirtualTcp implements SegmentReceiver {
     this.#silenced = new WeakSet();
   }
 
-  /** Sends waiting data that gets through now, after a repair. */
+  /** Sends the held data that can be delivered after the network has healed. */
   flush(): void {
     for (const socket of this.#held) {
       const stuck = socket.held.findIndex((segment) => !this.#open(socket, segment));
@@ -123,8 +127,9 @@ export class VirtualTcp implements SegmentReceiver {
   }
 
   /**
-   * Called before the process of `socket` gets `input`; false if it no longer listens. Updates the
-   * state that depends on what the process has read, not on what its system has received.
+   * Called before the process of `socket` receives `input`. Returns false if the socket is already
+   * closed. Updates the state that depends on what the process has read, as opposed to what its
+   * operating system has received.
    */
   consume(socket: Socket, input: StreamInput): boolean {
     if (socket.isClosed) return false;
@@ -148,7 +153,7 @@ export class VirtualTcp implements SegmentReceiver {
   #reset(socket: Socket): void {
     this.#close(socket);
     socket.unsent.length = 0;
-    // A SYN that still waits is never sent.
+    // A SYN that is still held is discarded, so no RST is needed.
     if (socket.held[0] === "syn") this.#dropHeld(socket);
     else this.#send(socket, "rst");
   }
@@ -159,7 +164,10 @@ export class VirtualTcp implements SegmentReceiver {
     socket.unsent.length = 0;
   }
 
-  /** Sends as much as the window takes; then FIN, or `writable`. */
+  /**
+   * Sends as much data as the window allows. When no data is left, sends a FIN or reports
+   * `writable`.
+   */
   #pump(socket: Socket): void {
     if (!socket.connected) return;
     const { unsent } = socket;
@@ -174,7 +182,7 @@ export class VirtualTcp implements SegmentReceiver {
         this.#send(socket, next);
         continue;
       }
-      // A part that is split continues as bytes.
+      // A `StreamPart` that must be split is encoded and sent as bytes.
       const bytes = next instanceof Uint8Array ? next : next.encode();
       const length = Math.min(bytes.length, most);
       if (length < bytes.length) unsent[0] = bytes.subarray(length);
@@ -231,7 +239,7 @@ export class VirtualTcp implements SegmentReceiver {
     this.#timeline.schedule(at as Instant, new SegmentArrival(this, socket, segment));
   }
 
-  /** @internal A segment sent by `socket` reaches the other host. */
+  /** @internal Called when a segment that `socket` sent reaches the other host. */
   arrive(socket: Socket, segment: Segment): void {
     if (segment === "syn") return this.#onSyn(socket);
     const receiver = socket.other;
@@ -257,7 +265,7 @@ export class VirtualTcp implements SegmentReceiver {
         return receiver.host.receiveStream(receiver, { type: "ended", stream });
       case "rst":
         this.#dropHeld(receiver);
-        // The process does not know a stream that is reset before it was accepted.
+        // If a stream is reset before it was accepted, the process never learns of the stream.
         if (!receiver.connected) return this.#close(receiver);
         return receiver.host.receiveStream(receiver, { type: "failed", stream, reason: "reset" });
       case "refuse":
@@ -291,7 +299,10 @@ export class VirtualTcp implements SegmentReceiver {
     this.#pump(dialer);
   }
 
-  /** Streams come from a port of their own, not from the one on which the dialer listens. */
+  /**
+   * Returns the source address of a new stream, which has an ephemeral port instead of the port on
+   * which the dialer listens.
+   */
   #ephemeral({ address, seenAs }: TcpHost): Address {
     if (seenAs !== address) this.#network.rewrite();
     const port = FIRST_EPHEMERAL_PORT + (this.#dials++ % EPHEMERAL_PORTS);
@@ -299,7 +310,7 @@ export class VirtualTcp implements SegmentReceiver {
     return parseAddress(host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`);
   }
 
-  /** @internal The system gives up after its last retransmission. */
+  /** @internal Fails a stream after the last retransmission of the operating system. */
   giveUp(socket: Socket, since: number): void {
     if (!this.#held.has(socket) || socket.heldSince !== since) return;
     this.#dropHeld(socket);

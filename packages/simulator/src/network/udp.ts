@@ -1,10 +1,10 @@
 /**
  * Datagrams between hosts.
  *
- *     bytes     packet ─ encode, encrypt ─▶ bytes ─▶ decrypt, decode     as a real node does
- *     objects   packet ──────────────────────────▶ packet                only its exact size is computed
+ *     bytes     packet ─ encode, encrypt ─▶ bytes ─▶ decrypt, decode   as a real node does
+ *     objects   packet ──────────────────────────▶ packet              computes only the exact size
  *
- * Both deliver the same packets at the same times. `objects` is faster.
+ * Both modes deliver the same packets at the same times. `objects` is faster.
  * @module
  */
 import type { Envelope } from "../../../hearsay/src/core/codec/index.ts";
@@ -28,20 +28,20 @@ export interface PacketEnvelope extends Envelope {
   readonly refusesChecksums?: boolean;
 }
 
-/** What datagrams need of a host. */
+/** The interface of a host that datagrams use. */
 export interface UdpHost {
   readonly index: number;
   readonly address: Address;
-  /** The address at which others see it: its own, unless NAT rewrites it. */
+  /** The address at which other hosts see this host. It equals `address` unless NAT rewrites it. */
   readonly seenAs: Address;
-  /** A datagram has reached the host's socket. */
+  /** Called when a datagram reaches the host's socket. */
   receive(datagram: Datagram): void;
 }
 
-/** One datagram on its way, or waiting in a socket's buffer. */
+/** A datagram that is in flight or is waiting in a socket's buffer. */
 export class Datagram implements Due {
   readonly from: Address;
-  /** Bytes of payload, with the envelope. */
+  /** The size of the payload in bytes, including the envelope. */
   readonly size: number;
   readonly content: Uint8Array | Packet;
   readonly #target: UdpHost;
@@ -58,14 +58,20 @@ export class Datagram implements Due {
   }
 }
 
-/** Datagrams that can wait in one clogged way. More are lost. It is Linux' default `txqueuelen`. */
+/**
+ * The number of datagrams that can wait in one clogged link. Further datagrams are lost. The value
+ * is the default `txqueuelen` of Linux.
+ */
 const CLOGGED_DATAGRAMS = 1000;
-/** Random numbers for a second latency, by reason. */
+/**
+ * These constants select the random number for a datagram's second latency, according to why the
+ * datagram is sent again.
+ */
 const OF_DUPLICATES = 1;
 const OF_REPLAYS = 2;
 const OF_UNCLOGGED = 3;
 
-/** A datagram in a clogged way. */
+/** A datagram that is held in a clogged link. */
 interface Stuck {
   readonly number: number;
   readonly index: number;
@@ -78,7 +84,7 @@ export class VirtualUdp {
   readonly #network: Network;
   readonly #hostAt: (address: Address) => UdpHost | undefined;
   readonly mode: WireMode;
-  /** By way, in the order in which they were sent. */
+  /** The datagrams that are held in each clogged link, in the order in which they were sent. */
   readonly #clogged = new Map<number, Stuck[]>();
 
   constructor(
@@ -116,7 +122,7 @@ export class VirtualUdp {
     this.#carry(from, to, bytes.length, bytes);
   }
 
-  /** @param sealed the bytes of a packet, for faults that need bytes */
+  /** @param sealed returns the bytes of the packet, for faults that operate on bytes */
   #carry(
     from: UdpHost,
     to: Address,
@@ -142,7 +148,7 @@ export class VirtualUdp {
     else this.#timeline.after(latency, datagram);
   }
 
-  /** Sends bytes that no node has made. `from` is the address that they claim. */
+  /** Sends bytes that no node has produced. `from` is the spoofed source address. */
   inject(from: Address, to: Address, bytes: Uint8Array): void {
     const target = this.#hostAt(to);
     if (target !== undefined) {
@@ -150,7 +156,7 @@ export class VirtualUdp {
     }
   }
 
-  /** Sends waiting datagrams of ways that are free again, in their order. */
+  /** Sends the held datagrams of links that are no longer clogged, in their original order. */
   flush(): void {
     for (const [way, stuck] of this.#clogged) {
       const { index, target } = stuck[0] as Stuck;
@@ -163,7 +169,7 @@ export class VirtualUdp {
     }
   }
 
-  /** Sends duplicates of this datagram, and replays old ones. */
+  /** Randomly duplicates this datagram and replays an old datagram. */
   #duplicateAndReplay(sent: OldDatagram, latency: number, target: UdpHost | undefined): void {
     const { mischief, datagrams: number } = this.#network;
     const old = mischief.replays(number);
@@ -211,17 +217,18 @@ export function inputOf(datagram: Datagram, envelope: PacketEnvelope): NodeInput
   if (content instanceof Uint8Array) {
     return { type: "datagram", from, bytes: envelope.open(content) };
   }
-  // Packets travel as objects only if no envelope but a checksum is possible.
+  // Packets travel as objects only if their envelope can add nothing but a checksum, so extra bytes
+  // imply a checksum.
   if (envelope.refusesChecksums === true && size > content.size) throw refusedChecksum();
   return { type: "packet", from, packet: content };
 }
 
-/** The error of programs that do not know checksums. */
+/** Returns the error of an implementation that does not support checksums. */
 export function refusedChecksum(): DecodeError {
   return new DecodeError("unsupported", "a checksum");
 }
 
-/** Overwrites the bytes of an input that are no longer valid. */
+/** Overwrites the bytes of an input when they are no longer valid. */
 export function poison(bytes: Uint8Array): void {
   bytes.fill(0xdd);
 }

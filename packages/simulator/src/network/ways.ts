@@ -6,13 +6,13 @@
  * @module
  */
 
-/** Stands for any host. */
+/** The wildcard that matches any host. */
 export const ANY_HOST = -1;
 
 /** One direction of a link, from a host to another host or to any host. */
 export type Way = readonly [from: number, to: number];
 
-/** 2²⁴: more than the hosts that have an address in 10.0.0.0/8. */
+/** 2²⁴, which exceeds the number of host addresses in 10.0.0.0/8. */
 const STRIDE = 16_777_216;
 
 export class WayMap<T> {
@@ -37,12 +37,15 @@ export class WayMap<T> {
     );
   }
 
-  /** Removes the value of exactly this way. */
+  /** Removes the value of exactly this link. */
   delete([from, to]: Way): void {
     this.#values.delete(wayKey(from, to));
   }
 
-  /** The same; for a way to or from any host, also removes the values of all ways of its host. */
+  /**
+   * Like `delete`, but if the link contains `ANY_HOST`, also removes the values of all links that
+   * the wildcard matches.
+   */
   deleteWithin([from, to]: Way): void {
     if (from === ANY_HOST && to === ANY_HOST) return this.clear();
     if (from !== ANY_HOST && to !== ANY_HOST) return this.delete([from, to]);
@@ -57,7 +60,7 @@ export class WayMap<T> {
   }
 }
 
-/** A number for a way, which can include `ANY_HOST`. */
+/** Returns a numeric key for a directed link. Either host can be `ANY_HOST`. */
 export function wayKey(from: number, to: number): number {
   return (from + 1) * STRIDE + to + 1;
 }

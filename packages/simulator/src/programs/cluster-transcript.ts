@@ -1,5 +1,6 @@
 /**
- * The history of a virtual cluster: lines for people, and a checksum to compare runs.
+ * The history of a virtual cluster: human-readable lines, and a checksum for comparing simulation
+ * runs.
  *
  *      1204ms  test  partition a | b c
  *      2911ms  b     suspects a: no ack
@@ -13,9 +14,12 @@ import type { HearsayEvent } from "../../../hearsay/src/node/events/node-events.
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { sentence } from "../cluster/transcript.ts";
 
-/** Events about members. Others are for the application. */
+/** Only membership events are logged. The other events concern the application. */
 const LOGGED_EVENTS = ["join", "suspect", "alive", "update", "leave", "fail", "conflict"] as const;
-/** Lines that are kept. Older ones are removed. Under a megabyte. */
+/**
+ * The maximum number of lines in a transcript, which together take less than a megabyte. Older
+ * lines are removed.
+ */
 const MAX_LINES = 10_000;
 const TIME_WIDTH = 7;
 const NAME_WIDTH = 6;
@@ -27,7 +31,9 @@ interface Located {
   readonly address: Address;
 }
 
-/** Most lines of a large cluster are never read, so an event becomes a sentence only in `text`. */
+/**
+ * Most lines of a large cluster are never read, so an event is formatted only when `text` is read.
+ */
 interface Line {
   readonly at: Instant;
   readonly who: string;
@@ -47,7 +53,7 @@ export class ClusterTranscript {
 
   get text(): string {
     const names = new Map<string, string>();
-    // Only by host, because streams come from ports on which no process listens.
+    // Addresses are matched by host only, because streams come from ephemeral ports.
     for (const { name, address } of this.#hosts().toReversed())
       names.set(addressHost(address), name);
     const nameOf = (address: Address): string => names.get(addressHost(address)) ?? address;
@@ -60,7 +66,7 @@ export class ClusterTranscript {
     return lines.join("");
   }
 
-  /** A checksum of everything that nodes have received, and when. */
+  /** A checksum of everything that the nodes have received, including the arrival times. */
   get fingerprint(): string {
     return (this.#hash >>> 0).toString(16).padStart(8, "0");
   }

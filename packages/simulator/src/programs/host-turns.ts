@@ -1,12 +1,12 @@
 /**
- * Waits until a program can do nothing more at the present time: until all its promises have
- * settled as far as possible.
+ * Waits until a program can make no more progress at the current virtual time, which is when the
+ * microtask queue is empty.
  *
- *     step of virtual time ─▶ callbacks ─▶ microtasks, and theirs, … ─▶ message ─▶ next step
+ *     step of virtual time ─▶ callbacks ─▶ all resulting microtasks ─▶ message ─▶ next step
  *
- * Every JavaScript host runs all microtasks before it delivers the next message of a channel. No
- * real time passes. This is the only file of the core that uses a global of the host: browsers,
- * Node.js, Deno and Bun all have `MessageChannel`.
+ * Every JavaScript runtime runs all microtasks before it delivers the next message of a channel,
+ * and the wait involves no real timer. This is the only file of the core that uses a global of the
+ * runtime. Browsers, Node.js, Deno and Bun all have `MessageChannel`.
  * @module
  */
 
@@ -36,7 +36,7 @@ export class HostTurns {
     this.#far.postMessage(0, []);
   }
 
-  /** An open channel would keep a process alive. */
+  /** Closes the channel, which would otherwise keep the real process alive. */
   close(): void {
     this.#near.close();
   }

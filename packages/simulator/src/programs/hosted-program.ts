@@ -1,8 +1,9 @@
 /**
- * What a program has on its host beside the event loop: a disk, and sockets that it binds itself.
+ * The resources that a program has on its host besides the event loop: a disk, and the sockets that
+ * the program binds.
  *
  *     createNode ─▶ process ─ kill ─▶ no process ─ createNode ─▶ process …
- *                     the address, the clocks and the disk stay
+ *                     the address, the clocks and the disk persist
  *
  * @module
  */
@@ -22,26 +23,33 @@ import { VirtualTransport } from "./virtual-transport.ts";
 
 /** The first dynamic port (RFC 6335, section 6). */
 const FIRST_FREE_PORT = 49_152;
-/** Least age of a process when it creates its node. About the start of Node.js. */
+/**
+ * The minimum uptime of a process when it creates its node. It is about the start-up time of
+ * Node.js.
+ */
 const STARTUP_MS = 100;
 /**
- * Some processes have run for up to a day (200 ms × 2¹⁹), so that a protocol which counts time from
- * 0 fails here as on sockets.
+ * The limit on how often the initial uptime of a process is doubled. Some processes start with an
+ * uptime of up to a day (200 ms × 2¹⁹), so that a protocol which assumes that its clock starts at 0
+ * fails in the simulator as it would in production.
  */
 const MAX_DOUBLINGS = 20;
 
 export class HostedProgram {
   readonly host: VirtualHost;
   readonly disk: VirtualDisk;
-  /** `undefined` until the latest process has created a node. */
+  /** The node of the latest process, or `undefined` until that process has created a node. */
   latest: LatestNode | undefined;
-  /** Set if the latest process has created a gossip node. The reference is weak, so that a closed node is freed. */
+  /**
+   * The gossip node of the latest process, if the process has created one. The reference is weak,
+   * so that a closed node can be garbage-collected.
+   */
   gossip: WeakRef<{ stop(): Promise<void> }> | undefined;
   readonly #fleet: Fleet;
   #globals: ProcessGlobals | undefined;
   #nextPort = FIRST_FREE_PORT;
 
-  /** Adds its host to the fleet. */
+  /** Adds the program's host to the fleet. */
   constructor(name: string, fleet: Fleet) {
     this.host = fleet.add(name);
     this.disk = new VirtualDisk(fleet.timeline, this.host.rng.fork());
@@ -54,8 +62,8 @@ export class HostedProgram {
   }
 
   /**
-   * Starts a process, and kills the previous one.
-   * @param virtual gives the process globals of its own
+   * Starts a process, and kills the previous process.
+   * @param virtual if given, the process gets its own virtual globals
    */
   boot(virtual?: { readonly rng: Rng; readonly nodes: SimulatedNodes }): EventLoop {
     const { rng } = this.host;
@@ -77,7 +85,7 @@ export class HostedProgram {
     this.latest?.release();
   }
 
-  /** The sockets of a process. */
+  /** Creates the transport through which a process uses its sockets. */
   transport(
     loop: EventLoop,
     ip: string,
@@ -94,13 +102,16 @@ export class HostedProgram {
     return new VirtualTransport({ host: this.host, loop, udp, tcp, tcpOnly, assign, onClosed });
   }
 
-  /** `0.0.0.0` means the host's own address, and port 0 a free one. */
+  /**
+   * Returns the address to bind. `0.0.0.0` selects the host's own IP address, and port 0 selects a
+   * free port.
+   */
   #addressFor(text: string, port: number): Address {
     const own = addressBytes(addressOfIndex(this.host.index));
     const asked = parseIp(text);
     const ip = asked === undefined || asked.every((byte) => byte === 0) ? own : asked;
     if (port !== 0) return formatAddress(ip, port) as Address;
-    // Several hosts may share an address, such as 127.0.0.1.
+    // Skip ports that are in use, because several hosts may share an IP address such as 127.0.0.1.
     let free: Address;
     do free = formatAddress(ip, this.#nextPort++) as Address;
     while (this.#fleet.at(free) !== undefined);

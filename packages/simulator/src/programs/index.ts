@@ -1,5 +1,5 @@
 /**
- * Ordinary programs in virtual time: nodes of `createNode` on virtual machines.
+ * Runs ordinary programs in virtual time, with nodes from `createNode` on virtual machines.
  * @module
  */
 export { VirtualArbiter } from "./virtual-arbiter.ts";

@@ -1,6 +1,6 @@
 /**
- * The latest node of a machine. The cluster keeps it in memory only until it stops, so that a
- * simulation of many deployments does not grow.
+ * The latest node of a machine. The cluster holds a strong reference to the node only until the
+ * node stops, so that memory use does not grow in a simulation of many deployments.
  * @module
  */
 import { noop } from "../../../hearsay/src/runtime/noop.ts";
@@ -23,7 +23,10 @@ export class LatestNode {
     return this.#active;
   }
 
-  /** A stopped node that nothing refers to is replaced by another stopped node. */
+  /**
+   * The node, even if it has stopped. If a stopped node was garbage-collected, a new stopped node
+   * takes its place.
+   */
   get node(): HearsayNode {
     const kept = this.#active ?? this.#weak.deref();
     if (kept !== undefined) return kept;

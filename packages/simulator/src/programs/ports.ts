@@ -45,7 +45,10 @@ export function virtualPorts(
   };
 }
 
-/** Different for different secrets, and no more than that. */
+/**
+ * Derives a key from a secret. Different secrets give different keys, but the derivation is not
+ * secure.
+ */
 function keyOfSecret(secret: string): Uint8Array {
   const key = new Uint8Array(32);
   for (let i = 0, sum = 0; i < Math.max(secret.length, key.length); i++) {
@@ -55,7 +58,7 @@ function keyOfSecret(secret: string): Uint8Array {
   return key;
 }
 
-/** Hosts have the names of their nodes. */
+/** Creates a resolver in which the name of each node is also the name of its host. */
 function resolverOf(fleet: Fleet): Resolver {
   return {
     async resolve(seed: string, defaultPort: number): Promise<readonly Address[]> {

@@ -1,9 +1,9 @@
 /**
- * Lets virtual time pass while programs wait.
+ * Advances virtual time while programs wait.
  *
- *     program ─ await ─▶ no microtask is left ─▶ one step of virtual time ─▶ its promises settle ─▶ program …
+ *     program awaits ─▶ no microtask is left ─▶ one step of virtual time ─▶ promises settle ─▶ …
  *
- * Time stands still while a program can continue, and when no program waits.
+ * Virtual time does not advance while a program can continue, or when no program is waiting.
  * @module
  */
 import { HearsayError, later } from "../../../hearsay/src/core/kernel/index.ts";
@@ -13,9 +13,11 @@ import { runIn } from "./globals/virtual-globals.ts";
 import { HostTurns } from "./host-turns.ts";
 
 /**
- * With more callbacks at one instant, a loop waits for 0 ms. Each event that was already scheduled
- * may cause some more, because the end of a partition delivers all that hundreds of nodes have
- * sent. Far above correct runs, and reached in seconds.
+ * The maximum number of callbacks at one instant of virtual time. Beyond it, a program is assumed
+ * to loop with a delay of 0 ms, and fails with `ERR_STALLED`. Each event that was already scheduled
+ * raises the limit by `CAUSED_BY_EACH`, because a healing partition delivers everything that
+ * hundreds of nodes have sent. The limit is far above what correct programs need, yet an endless
+ * loop reaches it within seconds.
  */
 const MAX_AT_ONCE = 100_000;
 const CAUSED_BY_EACH = 10;
@@ -32,7 +34,7 @@ export class Runs {
   readonly #runs = new Set<Run>();
   #turns: HostTurns | undefined;
   #hasRun = false;
-  /** Callbacks at the present moment. */
+  /** The number of callbacks that have run at the current instant. */
   #atOnce = 0;
   #maxAtOnce = MAX_AT_ONCE;
 
@@ -40,15 +42,18 @@ export class Runs {
     this.#timeline = timeline;
   }
 
-  /** Called before a callback of a program runs. Its promises settle before time continues. */
+  /**
+   * Called before a callback of a program runs, so that the program's promises settle before time
+   * advances.
+   */
   ran(): void {
     this.#hasRun = true;
   }
 
   /**
    * Runs a program until its promise settles.
-   * @throws HearsayError `ERR_STALLED` if it is still open after `withinMs`, or if no event is left
-   * that could settle it
+   * @throws HearsayError `ERR_STALLED` if the promise is still pending after `withinMs`, or if no
+   * event is left that could settle it
    */
   run<T>(program: () => T | Promise<T>, withinMs: number): Promise<T> {
     return new Promise<T>((resolve, reject) => {
@@ -58,26 +63,28 @@ export class Runs {
       const outcome = (async () => program())();
       outcome.then(resolve, reject).finally(() => this.#runs.delete(run));
       if (this.#turns !== undefined) return;
-      // The test's own timers run in this context, even if a machine has started the wait.
+      // Create the channel outside all processes, because the test's own timers run in its context,
+      // even if a virtual machine started the wait.
       this.#turns = runIn(undefined, () => new HostTurns(() => this.#turn()));
       this.#turns.request();
     });
   }
 
-  /** Ends all programs with an error. */
+  /** Rejects all waiting programs with an error. */
   fail(error: unknown): void {
     for (const run of this.#runs) this.#end(run, error);
   }
 
   /**
-   * All microtasks have run: each program has done everything that is possible at the present time.
+   * Advances virtual time. It is called when all microtasks have run, so no program can make
+   * progress at the current time.
    */
   #turn(): void {
     try {
       this.#hasRun = false;
       while (!this.#hasRun && this.#runs.size > 0) this.#step();
     } catch (error) {
-      // A callback of a program has thrown. This would end a real process, too.
+      // A callback of a program has thrown, which would also crash a real process.
       this.fail(error);
     }
     if (this.#runs.size > 0) return this.#turns?.request();

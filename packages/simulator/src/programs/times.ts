@@ -1,5 +1,5 @@
 /**
- * Times as tests write them: ms, or `"30s"`.
+ * Parses the durations that tests specify, either as milliseconds or as a string such as `"30s"`.
  * @module
  */
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -12,7 +12,7 @@ export function msOf(time: number | string, option = "time"): number {
   throw optionError(option, 'milliseconds, or a string such as "500ms", "30s", "5m" or "1h"', time);
 }
 
-/** The same with a sign: `"-1h"`. @throws HearsayError `ERR_OPTION` */
+/** Like `msOf`, but accepts a sign, as in `"-1h"`. @throws HearsayError `ERR_OPTION` */
 export function signedMsOf(time: number | string, option = "time"): number {
   if (typeof time === "number") return time < 0 ? -msOf(-time, option) : msOf(time, option);
   return time.startsWith("-")

@@ -20,14 +20,14 @@ export class VirtualArbiter {
   isDown = false;
   /** Whether swaps fail without an effect, while reads work. */
   isReadOnly = false;
-  /** Whether swaps take effect, and then fail. */
+  /** Whether swaps take effect but are reported to the caller as failed. */
   losesAnswers = false;
   /**
    * The one-way delay of a call and of its reply, in milliseconds. A call still arrives if its node
    * has stopped waiting for it.
    */
   delayMs = 1;
-  /** Names of the nodes whose calls never arrive. */
+  /** The names of the nodes whose calls never arrive. */
   readonly cutOff: Set<string> = new Set();
   /** The number of calls that have arrived. */
   calls = 0;

@@ -1,5 +1,6 @@
 /**
- * A cluster in which ordinary programs run, in virtual time. Minutes take milliseconds, and a seed decides everything.
+ * A cluster in which ordinary programs run in virtual time. Simulated minutes take milliseconds,
+ * and a seed determines every random decision.
  *
  *     const cluster = new VirtualCluster({ seed: 7 });
  *     await cluster.run(async () => {
@@ -11,8 +12,8 @@
  *       await cluster.until(() => b.map("flags").get("dark-mode") === true);
  *     });
  *
- * Its nodes are of the class that `createNode` of `hearsay` returns. Time passes only while `run`, `sleep` or `until`
- * waits.
+ * The nodes have the same class as those that `createNode` of `hearsay` returns. Time advances only
+ * while `run`, `sleep` or `until` is waiting.
  * @see docs/testing.md
  * @module
  */
@@ -102,7 +103,7 @@ export type CommonOptions = Omit<NodeOptions, "name">;
 
 /** Options of `run` and `until`. */
 export interface WaitOptions {
-  /** Virtual time after which the wait fails. */
+  /** The virtual time after which the wait fails. */
   readonly within?: number | string;
 }
 
@@ -115,7 +116,7 @@ type Launch =
   | { readonly options: NodeOptions; readonly program?: Program | undefined }
   | { readonly main: () => unknown };
 
-/** Learns when a machine's process is killed or restarted. @internal */
+/** A listener that is notified when a machine's process is killed or restarted. @internal */
 export interface ProcessWatcher {
   killed(): void;
   restarting(): void;
@@ -123,12 +124,17 @@ export interface ProcessWatcher {
 
 /** The property of a virtual node from which `@hearsay/adapters` takes its clocks and timers. */
 const PLATFORM = Symbol.for("hearsay.platform");
-/** Longer than any timeout of a node, and over soon if a test hangs. */
+/**
+ * The default time limit of `run`. It is longer than any timeout of a node, but is reached quickly
+ * if a test hangs.
+ */
 const RUN_WITHIN = "10m";
 const UNTIL_WITHIN = "1m";
-/** Virtual time between two checks of a condition. Finer than any interval of a node. */
+/**
+ * The virtual time between two checks of a condition. It is shorter than any interval of a node.
+ */
 const POLL_MS = 10;
-/** Nodes of a formed cluster that the others join through. Two of them can fail. */
+/** The number of seed nodes that `form` uses. With three seeds, two may fail. */
 const SEEDS = 3;
 
 /**
@@ -143,19 +149,19 @@ export class VirtualCluster {
   readonly #launches = new Map<string, Launch>();
   readonly #watchers = new Map<string, ProcessWatcher>();
   readonly #transcript: ClusterTranscript;
-  /** The test's own clock and timers, which no fault changes. */
+  /** The test's own clock and timers, which faults do not affect. */
   readonly #test: VirtualPlatform;
   readonly #testLoop: EventLoop;
-  /** For each virtual database, the client of a machine. */
+  /** For each virtual database, a function that returns the client for a machine. */
   readonly #clients = new Map<Database | undefined, (machine: string) => Database>();
   readonly #makeNode: MakeNode | undefined;
-  /** `undefined` without the option `globals`. */
+  /** Restores the real globals. It is `undefined` without the option `globals`. */
   readonly #restoreGlobals: (() => void) | undefined;
   /** The machine of each node. A spawned program may give its node another name. */
   readonly #machines = new WeakMap<object, string>();
   #closing: Promise<void> | undefined;
   #nodesMade = 0;
-  /** Stands for every `discovery` that is given as text. */
+  /** The virtual provider that replaces every `discovery` option that is a string. */
   readonly #registry: VirtualRegistry;
 
   /** @throws HearsayError `ERR_OPTION` */
@@ -415,8 +421,8 @@ export class VirtualCluster {
   }
 
   /**
-   * Blocks a node's event loop for `time` in each period of `every`, by default half of the time. The
-   * fault survives restarts, and a time of 0 clears it.
+   * Blocks a node's event loop for `time` in each period of `every`, by default half of the time.
+   * The fault survives restarts, and a time of 0 clears it.
    */
   stall(target: NodeOrName, time: number | string, every?: number | string): void {
     const { host } = this.#hostedOf(target);
@@ -503,12 +509,15 @@ export class VirtualCluster {
     this.#clients.set(database, clientOf);
   }
 
-  /** @internal Reports each `kill` and `restart` on this machine. */
+  /** @internal Notifies `watcher` of each `kill` and `restart` on this machine. */
   watch(machine: string, watcher: ProcessWatcher): void {
     this.#watchers.set(machine, watcher);
   }
 
-  /** @internal The event loop of a machine's latest process, or without a machine, of the test. */
+  /**
+   * @internal Returns the event loop of a machine's latest process, or the test's event loop if no
+   * machine is given.
+   */
   loopOf(machine: string | undefined): EventLoop {
     return machine === undefined ? this.#testLoop : this.#hostedOf(machine).host.loop;
   }
@@ -534,7 +543,7 @@ export class VirtualCluster {
     return resolved as ResolvedNodeOptions;
   }
 
-  /** Starts a process on a machine, which is added if it is new. */
+  /** Starts a process on a machine, and creates the machine if it does not exist. */
   #boot(name: string, launch: Launch): HostedProgram {
     if (this.#closing !== undefined) {
       throw new HearsayError("ERR_STATE", "the virtual cluster is closed: create a new one");
@@ -551,7 +560,10 @@ export class VirtualCluster {
     return hosted;
   }
 
-  /** `createNode` and `sharedNode` of `hearsay` inside a process. */
+  /**
+   * Returns the implementations of hearsay's `createNode` and `sharedNode` for code inside a
+   * simulated process.
+   */
   #nodesOf(hosted: HostedProgram, isKilled: () => boolean): SimulatedNodes {
     const { name } = hosted.host;
     const checkAlive = (): void => {
@@ -599,7 +611,7 @@ export class VirtualCluster {
     const { loop } = hosted.host;
     return {
       ...virtualPorts(hosted, loop, this.#rng.fork(), ++this.#nodesMade, this.#fleet, onClosed),
-      // What a handler throws ends the test, unless the application listens for it.
+      // An exception from a handler fails the test, unless the application listens for such errors.
       unheard: ({ cause }) => this.#runs.fail(cause),
     };
   }
@@ -621,7 +633,10 @@ export class VirtualCluster {
     return node;
   }
 
-  /** Separate from `#nodeOn`, whose closures outlive the node and would keep the resolved options. */
+  /**
+   * This method is separate from `#nodeOn`, because the closures of `#nodeOn` outlive the node and
+   * would keep the resolved options in memory.
+   */
   #construct(
     globals: ProcessGlobals | undefined,
     options: NodeOptions,
@@ -648,7 +663,8 @@ export class VirtualCluster {
   #kill(hosted: HostedProgram): void {
     const node = hosted.gossip?.deref() ?? hosted.latest?.node;
     hosted.kill();
-    // Nothing of the process runs any more: this only settles promises, and the cluster need not wait for that.
+    // The process is already dead, so this call only settles the node's pending promises. The
+    // cluster does not need to wait for it.
     node?.stop().catch((error: unknown) => this.#runs.fail(error));
   }
 
@@ -657,7 +673,8 @@ export class VirtualCluster {
       for (const hosted of this.#hosted.values()) {
         if (!hosted.host.loop.isEnded) this.#kill(hosted);
       }
-      // Programs react to the rejections of their nodes, and must not get real timers for that.
+      // Let the programs handle the rejections of their nodes before the globals are restored, so
+      // that their handlers do not start real timers.
       await this.sleep(1);
     } finally {
       this.#restoreGlobals?.();
@@ -697,7 +714,10 @@ function aliveTo(node: HearsayNode): number {
   return node.members().filter(({ state }) => state === "alive").length;
 }
 
-/** @throws HearsayError `ERR_OPTION`, also for an async function: its promise would count as true */
+/**
+ * @throws HearsayError `ERR_OPTION` if `condition` is not a function, or if it is an async
+ * function, whose promise would count as true
+ */
 function isMet(condition: () => boolean): boolean {
   if (typeof condition !== "function") throw optionError("condition", "a function", condition);
   const answer: unknown = condition();

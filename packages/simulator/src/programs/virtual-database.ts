@@ -27,7 +27,10 @@ import type { EventLoop } from "../world/event-loop.ts";
 import type { VirtualCluster } from "./virtual-cluster.ts";
 import { VirtualTables } from "./virtual-tables.ts";
 
-/** The methods of a database, as `VirtualDatabase.calls` counts them. `rows.changes` includes `changedKeys`. */
+/**
+ * The methods of a database, as `VirtualDatabase.calls` counts them. `rows.changes` includes
+ * `changedKeys`.
+ */
 export type DatabaseCall =
   | "discovery.find"
   | "discovery.withdraw"
@@ -66,11 +69,11 @@ export class VirtualDatabase implements Database {
   isDown = false;
   /** Whether calls hang. They run when the pause ends, even if their callers have given up. */
   isPaused = false;
-  /** Machines whose calls fail without an effect. */
+  /** The machines whose calls fail without an effect. */
   readonly refused: Set<string> = new Set();
-  /** Machines whose calls never arrive, and therefore hang. */
+  /** The machines whose calls never arrive, and therefore hang. */
   readonly cutOff: Set<string> = new Set();
-  /** Whether writes, swaps and claims of ticks commit, and then fail. */
+  /** Whether writes, swaps and tick claims commit but are reported to the caller as failed. */
   losesAnswers = false;
   /** The one-way delay of a call and of its reply, in milliseconds. */
   delayMs = 1;
@@ -93,10 +96,13 @@ export class VirtualDatabase implements Database {
     claimTick: 0,
   };
   readonly #cluster: VirtualCluster;
-  /** By the option `cluster`. */
+  /** The tables for each value of the node option `cluster`. */
   #tables = new Map<string, VirtualTables>();
   readonly #backups = new WeakMap<DatabaseBackup, Map<string, VirtualTables>>();
-  /** Transactions that have begun and not committed, with the position at which each began. */
+  /**
+   * The transactions that have begun but not committed, with the commit position at which each
+   * began.
+   */
   readonly #open = new Set<{ readonly tables: VirtualTables; readonly position: number }>();
   #restores = 0;
   #versions = 0;
@@ -123,7 +129,7 @@ export class VirtualDatabase implements Database {
     return { name: this.name, connect: (cluster) => this.#services(cluster, machine) };
   }
 
-  /** @internal The rows of all tables, including deletions. @deprecated Internal. */
+  /** @internal The number of rows in all tables, including deletions. @deprecated Internal. */
   get rowCount(): number {
     return [...this.#tables.values()].reduce((sum, tables) => sum + tables.rowCount, 0);
   }
@@ -177,7 +183,8 @@ export class VirtualDatabase implements Database {
         isRegistry: true,
         listsAll: true,
         find: async (query) => {
-          // As in PostgreSQL: an outage lets the entries of running nodes expire, so only a repeated lookup trusts expiry.
+          // As with PostgreSQL, a lookup removes expired entries only if the previous lookup
+          // succeeded, because an outage also lets the entries of running nodes expire.
           const sweeps = hasAnswered;
           hasAnswered = false;
           const found = await call("discovery.find", query, (tables) =>
@@ -228,7 +235,10 @@ export class VirtualDatabase implements Database {
     };
   }
 
-  /** A connection belongs to the process that runs on the machine at its first call. */
+  /**
+   * Creates a connection. It belongs to the process that is running on the machine when the first
+   * call is made.
+   */
   #connection(cluster: string | undefined, machine: string | undefined): Call {
     let loop: EventLoop | undefined;
     return <T>(kind: DatabaseCall, options: AbortOptions | undefined, run: Statement<T>) => {
@@ -276,7 +286,8 @@ export class VirtualDatabase implements Database {
     const waiting = after === undefined || isRestored ? [] : tables.since(after);
     const page = waiting.slice(0, limit);
     const hasMore = waiting.length > limit;
-    // As in PostgreSQL, an open transaction holds the cursor back, so later rows come twice.
+    // As in PostgreSQL, an open transaction keeps the cursor from advancing, so rows that were
+    // committed later are returned twice.
     const open = [...this.#open].find((transaction) => transaction.tables === tables);
     const oldest = open?.position ?? tables.position;
     return {
@@ -309,7 +320,7 @@ function failure(what: string, mayHaveRun: boolean): Outcome<never> {
   return { error: Object.assign(error, { mayHaveRun }) };
 }
 
-/** Processes and the database share no bytes. */
+/** Copies a row's value, so that processes and the database never share a buffer. */
 function copyOf<Row extends { readonly value: Uint8Array | undefined } | undefined>(row: Row): Row {
   return row?.value === undefined ? row : { ...row, value: new Uint8Array(row.value) };
 }

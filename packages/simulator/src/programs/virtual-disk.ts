@@ -1,15 +1,16 @@
 /**
- * The disk of a virtual machine. It outlives the processes that run there.
+ * The disk of a virtual machine. It outlives the processes that run on the machine.
  *
  *     disk.isFull = true       each write fails, as with ENOSPC
  *     disk.isDenied = true     each read and write fails, as with EACCES
- *     disk.delayMs = 500       each access takes so long
+ *     disk.delayMs = 500       each access takes this long
  *     disk.damage()            one bit of each file is flipped
  *     disk.undo()              the last write of each file is lost, as in a power failure
- *     disk.replace(files)      other files are there: those of yesterday, or those of another machine
+ *     disk.replace(files)      the files are replaced with an older copy or another machine's
  *
- * A write replaces a file as a whole. A process that is killed during a write leaves the old file. A process that is killed while it
- * appends to the snapshot of a large map leaves a random prefix of the new bytes.
+ * A write replaces a file atomically, so a process that is killed during a write leaves the old
+ * file. A process that is killed while it appends to the snapshot of a large map leaves a random
+ * prefix of the new bytes.
  * @module
  */
 import type { Rng, SnapshotStore } from "../../../hearsay/src/core/kernel/index.ts";
@@ -32,7 +33,10 @@ export class VirtualDisk {
   readonly #files = new Map<string, Uint8Array>();
   /** The content of each file before its last write; `undefined` if there was no file. */
   readonly #former = new Map<string, Uint8Array | undefined>();
-  /** Accesses under way: what ends each, and its process. */
+  /**
+   * The accesses in flight. Each key is the function that interrupts an access, and its value is
+   * the accessing process.
+   */
   readonly #open = new Map<() => void, DiskUser>();
   readonly #timeline: Timeline;
   readonly #rng: Rng;
@@ -94,13 +98,14 @@ export class VirtualDisk {
   }
 
   /**
-   * @internal A process has ended. Its accesses are interrupted, so that no promise stays open.
+   * @internal Interrupts the accesses of a process that has exited, so that no promise stays
+   * pending.
    */
   release(user: DiskUser): void {
     for (const [end, owner] of this.#open) if (owner === user) end();
   }
 
-  /** @internal A directory, as one process sees it. */
+  /** @internal Returns the snapshot store through which one process accesses a directory. */
   directory(name: string, user: DiskUser): SnapshotStore {
     const prefix = `${name}/`;
     return {
@@ -170,7 +175,10 @@ export class VirtualDisk {
     this.#files.set(path, bytes);
   }
 
-  /** `ended` is the result for a process that has ended, and `interrupt` is the effect of an access that it leaves unfinished. */
+  /**
+   * Performs `act` after the disk's delay. If the process exits first, the promise resolves with
+   * `ended`, and `interrupt` applies the partial effect of the unfinished access.
+   */
   #access<T>(user: DiskUser, ended: T, act: () => T, interrupt?: () => void): Promise<T> {
     if (user.isEnded) return Promise.resolve(ended);
     return new Promise((resolve, reject) => {

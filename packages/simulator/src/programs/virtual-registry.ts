@@ -17,7 +17,7 @@ export class VirtualRegistry {
     this.#fleet = fleet;
   }
 
-  /** The provider for a node on this machine. */
+  /** Returns the provider for a node on this machine. */
   providerFor(machine: string): Discovery {
     const fleet = this.#fleet;
     return {
@@ -34,7 +34,7 @@ export class VirtualRegistry {
       },
       hasExited: (description) => {
         const other = this.#machines.get(description);
-        // A platform cannot see a machine on the other side of a partition either.
+        // A real platform cannot observe a machine on the other side of a partition either.
         if (other === undefined || !fleet.links.connects(machine, other)) return false;
         return this.#latest.get(other) !== description || fleet.get(other).loop.isEnded;
       },

@@ -1,6 +1,6 @@
 /**
  * The committed contents of a virtual database for one value of the option `cluster`, and the
- * statements on them. Each method is one transaction.
+ * statements that operate on them. Each method is one transaction.
  * @module
  */
 import type {
@@ -19,17 +19,17 @@ export interface StoredRow {
   readonly position: number;
 }
 
-/** The most ticks, and the most rows, that one `cleanUp` removes. */
+/** The maximum number of ticks, and of rows, that one `cleanUp` removes. */
 const CLEAN_UP_BATCH = 1000;
 
 export class VirtualTables {
   /** The position of the latest row. */
   position = 0;
-  /** In the order of commits. */
+  /** The rows, in commit order. */
   #rows = new Map<string, StoredRow>();
   #records = new Map<string, ArbiterRecord>();
   #ticks = new Map<string, { readonly claimant: string; readonly expiresAt: number }>();
-  /** By address. */
+  /** The registered nodes, keyed by address. */
   #nodes = new Map<string, { readonly name: string; readonly expiresAt: number }>();
 
   get rowCount(): number {
@@ -51,7 +51,10 @@ export class VirtualTables {
     return this.#rows.get(idOf(map, key))?.row;
   }
 
-  /** @param beganMs the start of the transaction, which gives the stamp: stamps do not commit in order */
+  /**
+   * @param beganMs the start time of the transaction. The stamp is derived from it, so rows may
+   * commit out of stamp order
+   */
   write(write: RowWrite, beganMs: number): WriteOutcome {
     const { map, key, writer, value, ttlMs, ifStamp } = write;
     const current = this.row(write);
@@ -74,13 +77,13 @@ export class VirtualTables {
       .slice(0, limit);
   }
 
-  /** The rows that were committed after a position, the oldest first. */
+  /** Returns the rows that were committed after a position, in commit order. */
   since(position: number): StoredRow[] {
     if (position >= this.position) return [];
     return [...this.#rows.values()].filter((stored) => stored.position > position);
   }
 
-  /** Returns whether more remains to be removed. */
+  /** Removes a batch of expired ticks and rows, and returns whether more remain to be removed. */
   cleanUp(keepMs: number, nowMs: number): boolean {
     const hasTicks = removeSome(this.#ticks, ({ expiresAt }) => expiresAt < nowMs);
     const hasRows = removeSome(this.#rows, ({ row }) => {
@@ -107,7 +110,10 @@ export class VirtualTables {
     return next.version;
   }
 
-  /** Registers a node, and returns the addresses of all entries. Only `sweeps` removes those that have expired. */
+  /**
+   * Registers a node, and returns the addresses of all entries. Expired entries are removed only if
+   * `sweeps` is true.
+   */
   register({ name, address, ttlMs }: DiscoveryQuery, nowMs: number, sweeps: boolean): string[] {
     this.#nodes.set(address, { name, expiresAt: nowMs + ttlMs });
     if (sweeps) removeSome(this.#nodes, ({ expiresAt }) => expiresAt < nowMs);

@@ -1,5 +1,6 @@
 /**
- * The sockets of one process: the transport contract on the simulator's UDP and TCP.
+ * The sockets of one process. They implement the transport contract on top of the simulator's UDP
+ * and TCP.
  * @see runtime/host/transport.ts
  * @module
  */
@@ -20,7 +21,10 @@ import type { Datagram, VirtualUdp } from "../network/udp.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import type { Guest, VirtualHost } from "../world/virtual-host.ts";
 
-/** The largest datagram of UDP over IPv4. */
+/**
+ * The maximum payload of a UDP datagram over IPv4. A larger datagram is not sent, and is reported
+ * to `listener.trouble` as `ERR_SEND`.
+ */
 const MAX_DATAGRAM_BYTES = 65_507;
 
 export interface TransportSurroundings {
@@ -30,7 +34,10 @@ export interface TransportSurroundings {
   readonly tcp: VirtualTcp;
   /** Whether there is no UDP socket. */
   readonly tcpOnly: boolean;
-  /** Gets the address that the process wants. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  /**
+   * Reserves the address that the process wants to bind.
+   * @throws HearsayError `ERR_ADDRESS_IN_USE`
+   */
   assign(): Address;
   readonly onClosed?: () => void;
 }
@@ -79,10 +86,12 @@ export class VirtualTransport implements Transport, Guest {
 
   async close(): Promise<void> {
     const { host, loop, tcp } = this.#around;
-    // The sockets of a process that was killed are gone already: those at hand belong to the next one.
+    // The sockets of a killed process are already gone, so any sockets of the host belong to the
+    // next process.
     if (this.#state === "bound" && !loop.isEnded) {
       for (const socket of host.sockets.values()) {
-        // A direction that this side has ended stays ended; the other one breaks.
+        // A stream on which this side has finished writing is not reset, so its data still arrives.
+        // Other streams are reset.
         if (socket.finishing) socket.isClosed = true;
         else tcp.abort(host, socket.id);
       }
@@ -98,7 +107,7 @@ export class VirtualTransport implements Transport, Guest {
   onDatagram({ from, content }: Datagram): void {
     const bytes = content as Uint8Array;
     this.#listener?.datagram(from, bytes);
-    // Bytes are only valid during the call. This shows if a handler keeps them.
+    // The bytes are valid only during the call. Overwriting them exposes a handler that keeps them.
     poison(bytes);
   }
 
@@ -121,7 +130,8 @@ export class VirtualTransport implements Transport, Guest {
       case "writable":
         return listener?.writable();
       case "chunk": {
-        // The caller may change its bytes afterwards.
+        // The chunk is valid only during the call and is overwritten afterwards. Pass a copy,
+        // because the sender still owns the original bytes.
         const lent = input.bytes.slice();
         listener?.chunk(lent);
         return poison(lent);

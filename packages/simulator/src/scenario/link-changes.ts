@@ -1,12 +1,12 @@
 /**
- * Commands of scenarios that change the network, for every kind of virtual cluster.
+ * The scenario commands that change the network. They work with every kind of virtual cluster.
  * @module
  */
 import { assertNever } from "../../../hearsay/src/core/kernel/index.ts";
 import type { WorldLinks } from "../world/world-links.ts";
 import type { LinkCommand, ScenarioCommand, ShapeCommand } from "./scenario-command.ts";
 
-/** A command that only needs the links between nodes. */
+/** A command that affects only the links between nodes. */
 export type LinkChange = ShapeCommand | Exclude<LinkCommand, { type: "calm" | "renew" }>;
 
 const LINK_CHANGES: ReadonlySet<ScenarioCommand["type"]> = new Set<LinkChange["type"]>([

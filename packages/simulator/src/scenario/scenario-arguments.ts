@@ -1,5 +1,5 @@
 /**
- * The arguments of a scenario in code, and their text in a scenario file.
+ * The argument types of the scenario builder, and their conversion to the text of a scenario file.
  * @module
  */
 import { durationText, shareText } from "./scenario-print.ts";
@@ -27,7 +27,7 @@ export function shareWord(value: Share): string {
   return typeof value === "string" ? value : shareText(value);
 }
 
-/** With its sign. */
+/** Formats a clock jump, including its sign. */
 export function jumpText(jump: Time): string {
   if (typeof jump === "string") return jump;
   return `${jump < 0 ? "-" : "+"}${durationText(Math.abs(jump))}`;

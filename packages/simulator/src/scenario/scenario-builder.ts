@@ -1,5 +1,5 @@
 /**
- * Scenarios written as code: the commands of scenario files as methods.
+ * Scenarios written as code. Each command of a scenario file is a method.
  *
  *     const { text, cluster } = scenario()
  *       .cluster("a b c d e", { preset: "local", seed: 7 })
@@ -9,9 +9,9 @@
  *       .runUntilAgreed("30s")
  *       .play();
  *
- * Names, places, times and shares can be written as in the files (`"n1..n8"`, `"a -> b"`, `"2s"`,
- * `"5%"`). Times can also be numbers of ms, and shares numbers in `0..1`. `String(scenario)` is the
- * file's text without results.
+ * Names, places, durations and fractions can be written as in the files (`"n1..n8"`, `"a -> b"`,
+ * `"2s"`, `"5%"`). A duration can also be a number of milliseconds, and a fraction a number in
+ * `0..1`. `String(scenario)` returns the text of the file, without results.
  * @module
  */
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
@@ -45,7 +45,7 @@ const RESTART_OPTIONS = optionNames({ at: "an address", memory: "true, false, ol
 export interface ScenarioStory {
   /** The scenario with each result below its command, as in a scenario file. */
   readonly text: string;
-  /** Only the results. */
+  /** The result lines, without the commands. */
   readonly said: readonly string[];
   readonly cluster: Cluster;
 }
@@ -60,7 +60,7 @@ export class Scenario {
   readonly #lines: ScenarioLine[] = [];
   readonly #commands: ScenarioCommand[] = [];
 
-  /** All commands so far. */
+  /** All commands that have been added so far. */
   get commands(): readonly ScenarioCommand[] {
     return this.#commands;
   }
@@ -263,7 +263,7 @@ export class Scenario {
     return this.#append("blackhole", place, String(bytes));
   }
 
-  /** Makes the open connections deliver nothing more. New connections work. */
+  /** Makes the currently open connections stop delivering data. New connections still work. */
   silence(place?: string): this {
     return this.#append("silence", place);
   }
@@ -308,7 +308,7 @@ export class Scenario {
     return this.#append("unblock", protocol, place);
   }
 
-  /** Saves and restores all running nodes. */
+  /** Saves the state of all running nodes, and restores the nodes from that state. */
   renew(): this {
     return this.#append("renew");
   }
@@ -409,7 +409,7 @@ export class Scenario {
     return { text: formatScenario(blocks, outputs), said: outputs.flat(), cluster };
   }
 
-  /** The text of a scenario file. */
+  /** Returns the scenario as the text of a scenario file. */
   toString(): string {
     return formatScenario(blocksOf(this.#lines), []);
   }

@@ -1,10 +1,11 @@
 /**
- * The commands of scenarios as data, for text files, the builder and campaigns.
+ * Scenario commands as data. Text files, the builder and campaigns all use these types.
  *
  *     text ── parseCommand ──▶ ScenarioCommand ── ScenarioRunner ──▶ cluster
  *          ◀── commandText ──
  *
- * Times are in ms, and shares in `0..1`. Values that can be negative say so.
+ * Times are in milliseconds, and fractions are in `0..1`. A value can be negative only if its
+ * comment says so.
  * @see docs/scenarios.md
  * @module
  */
@@ -31,9 +32,9 @@ export interface ClusterCommand {
   readonly seed: number;
   readonly latencyMs: Latency;
   readonly loss: number;
-  /** Names of the seeds of every node. */
+  /** The names of the seeds that every node uses. */
   readonly seeds: readonly string[];
-  /** Name of the first key of all nodes, if they encrypt. */
+  /** The name of the initial encryption key of all nodes, if they use encryption. */
   readonly key?: string;
   /** The label of all nodes. */
   readonly label?: string;
@@ -41,19 +42,19 @@ export interface ClusterCommand {
   readonly topics?: TopicProtocol;
   /** The kind of the shared map, if there is one. */
   readonly maps?: KindLabel;
-  /** Whether nodes have state. */
+  /** Whether the nodes replicate `node.state`. */
   readonly state?: boolean;
   /** The second failure detector, if there is one. */
   readonly detector?: DetectorName;
-  /** Whether nodes have an aggregate. */
+  /** Whether the nodes compute an aggregate. */
   readonly aggregates?: boolean;
-  /** Whether half-broken nodes declare themselves degraded. */
+  /** Whether partially failed nodes declare themselves degraded. */
   readonly degradation?: boolean;
   /** The membership options, as written in the scenario. */
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** Changes of nodes, and faults. */
+/** A command that changes nodes or injects faults into them. */
 export type NodeCommand =
   | { readonly type: "leave" | "kill" | "resume"; readonly names: readonly string[] }
   /** Sets keys of the map. */
@@ -67,7 +68,7 @@ export type NodeCommand =
   | {
       readonly type: "add";
       readonly names: readonly string[];
-      /** Only for a single node. */
+      /** The node's address. It can be given only for a single node. */
       readonly at?: Address | undefined;
       /** The node's member name, if it shares that name with another node. */
       readonly as?: string | undefined;
@@ -75,9 +76,12 @@ export type NodeCommand =
   | {
       readonly type: "restart";
       readonly names: readonly string[];
-      /** Only for a single node. @default its earlier address */
+      /**
+       * The node's new address. It can be given only for a single node.
+       * @default its earlier address
+       */
       readonly at?: Address | undefined;
-      /** What the application finds on its disk. */
+      /** The stored data that the application finds on its disk after the restart. */
       readonly memory: Memory;
     }
   | { readonly type: "join"; readonly names: readonly string[]; readonly via: readonly string[] }
@@ -127,7 +131,7 @@ export type NodeCommand =
       readonly on: boolean;
     };
 
-/** The shape of the network. */
+/** A command that changes the topology of the network. */
 export type ShapeCommand =
   /**
    * `partition`: no group reaches another; `bridge`: a group reaches its neighbours in the list.
@@ -145,14 +149,14 @@ export type ShapeCommand =
    */
   | { readonly type: "repair"; readonly place: Place };
 
-/** Faults of datagrams and streams under way. */
+/** A command that injects faults into datagrams and streams in flight. */
 export type LinkCommand =
   | { readonly type: "loss"; readonly loss: number; readonly place: Place }
   | { readonly type: "latency"; readonly latencyMs: Latency; readonly place: Place }
   | { readonly type: "jitter"; readonly ms: number }
   | {
       readonly type: "bandwidth";
-      /** `undefined`: no limit. */
+      /** The bandwidth, or `undefined` for no limit. */
       readonly bitsPerSecond: number | undefined;
       readonly place: Place;
     }
@@ -164,7 +168,7 @@ export type LinkCommand =
     }
   /** Like `mtu`, but also stalls streams. */
   | { readonly type: "blackhole"; readonly bytes: number | undefined; readonly place: Place }
-  /** The open streams deliver nothing more. */
+  /** Makes the currently open streams stop delivering data. */
   | { readonly type: "silence"; readonly place: Place }
   /** Cuts the links for `forMs` in every `everyMs`, until `repair`. */
   | {
@@ -182,18 +186,18 @@ export type LinkCommand =
     }
   | { readonly type: "unclog"; readonly place: Place }
   | { readonly type: "block"; readonly protocol: Protocol; readonly place: Place }
-  /** Without a protocol, applies to both UDP and TCP. */
+  /** Undoes `block`. Without a protocol, it applies to both UDP and TCP. */
   | {
       readonly type: "unblock";
       readonly protocol?: Protocol | undefined;
       readonly place: Place;
     }
-  /** Saves and restores all running nodes. */
+  /** Saves the state of all running nodes, and restores the nodes from that state. */
   | { readonly type: "renew" }
   /** Clears all faults, but does not restart crashed nodes. */
   | { readonly type: "calm" };
 
-/** A command of a scenario that lets time pass. */
+/** A command that advances virtual time. */
 export type TimeCommand =
   | { readonly type: "run"; readonly ms: number }
   | {
@@ -203,7 +207,7 @@ export type TimeCommand =
       readonly among?: readonly string[] | undefined;
     };
 
-/** A command that shows or checks something. */
+/** A command that prints or checks the state of the cluster. */
 export type LookCommand =
   | { readonly type: "members"; readonly name: string }
   | { readonly type: "agree" | "counts" }

@@ -1,5 +1,5 @@
 /**
- * Carries out the commands of scenarios that change nodes.
+ * Executes the scenario commands that change nodes.
  * @module
  */
 import { assertNever } from "../../../hearsay/src/core/kernel/index.ts";
@@ -10,7 +10,7 @@ import { changeLinks, isLinkChange } from "./link-changes.ts";
 import type { LinkCommand, NodeCommand, ShapeCommand } from "./scenario-command.ts";
 import type { ScenarioParts } from "./scenario-parts.ts";
 
-/** Carries out a command that changes the cluster or its world. */
+/** Executes a command that changes the cluster or its world. */
 export function applyCommand(
   command: NodeCommand | ShapeCommand | LinkCommand,
   cluster: Cluster,
@@ -27,7 +27,7 @@ export function applyCommand(
     case "set":
     case "delete":
       parts.need("maps");
-      // The world reports unknown names.
+      // This call throws if the name is unknown.
       cluster.world.addressOf(command.name);
       return write(command, parts);
     case "publish":
@@ -38,7 +38,7 @@ export function applyCommand(
   }
 }
 
-/** Carries out a command for one of its nodes. */
+/** Executes a command for one of the nodes that it names. */
 function applyToNode(
   name: string,
   command: Exclude<NodeCommand, { type: "tags" | "set" | "delete" | "publish" }>,
@@ -112,7 +112,7 @@ function write(
   else for (const [key, value] of command.entries) maps?.set(name, key, value);
 }
 
-/** Writes the data as text and reads it again, as through a file. */
+/** Serializes the data to text and parses it again, as if it had been stored in a file. */
 function throughText<T extends Saved>(saved: T): T {
   return readPlain(writePlain(saved)) as T;
 }

@@ -1,17 +1,20 @@
 /**
- * Reads commands of scenarios.
+ * Parses scenario commands. In these examples, `·` separates commands, and a range such as
+ * `n1..n32` can replace a list of names.
  *
- *     cluster a b c preset=tiny seed=7 latency=1..10ms loss=5%    n1..n32 names thirty-two
+ *     cluster a b c preset=tiny seed=7 latency=1..10ms loss=5%
  *     add d at 10.0.0.9:7946 · join d a · leave d · tags d role=db · kill d · restart d with memory
- *     keys a b install k2 · keys a use k2 · keys a remove k1 · keys x only k9 · label x dc2 · version d 4
+ *     keys a b install k2 · keys a use k2 · keys a remove k1 · keys x only k9
+ *     label x dc2 · version d 4
  *     pause d for 30s · resume d · slow d 100ms · clock d +1h · drift d 2% · nat d
  *     partition a b | c d · bridge a b | c | d e · ring a b c d · isolate a · cut a -> b · repair
- *     loss 10% · latency a -> b 50ms · jitter 50ms · bandwidth 1mbit · mtu a -> b 1200 · duplicate 5% · replay 10% · corrupt 2%
+ *     loss 10% · latency a -> b 50ms · jitter 50ms · bandwidth 1mbit · mtu a -> b 1200
+ *     duplicate 5% · replay 10% · corrupt 2%
  *     silence a · blackhole a 1400 · flap a for 10s every 20s · stall a for 500ms every 1s
  *     clog a -> b for 2s · unclog · block udp · unblock · renew · calm
  *     run 1500ms · run until agreed max 10s · run until agreed among a b max 10s
- *     publish a · set a x=1 · delete a x · tell a · members a · agree · counts · topics · maps · state · judgements
- *     aggregates
+ *     publish a · set a x=1 · delete a x · tell a
+ *     members a · agree · counts · topics · maps · state · judgements · aggregates
  *
  * @module
  */
@@ -35,10 +38,13 @@ import { Tokens } from "./scenario-tokens.ts";
 import { TOPIC_PROTOCOLS } from "../hosted/topic-tenants.ts";
 import type { TopicProtocol } from "../hosted/topic-tenants.ts";
 
-/** One region, with enough spread that datagrams overtake each other. */
+/** The latency within one region. It varies enough for datagrams to be reordered. */
 const DEFAULT_LATENCY = "1..10ms";
 
-/** The longest time for an input. A slower process is a paused one. */
+/**
+ * The maximum time per input in the command `slow`. A longer time is rejected, because such a
+ * process is in effect paused.
+ */
 const MAX_WORK_MS = 60_000;
 
 const MEMORIES: ReadonlyMap<string | undefined, Memory> = new Map([
@@ -47,7 +53,7 @@ const MEMORIES: ReadonlyMap<string | undefined, Memory> = new Map([
   ["old-memory", "old"],
   ["torn-memory", "torn"],
 ]);
-/** Keywords after the names in `keys`. */
+/** The keywords that can follow the node names in the command `keys`. */
 const KEY_ACTS: ReadonlySet<string> = new Set(["install", "use", "remove", "only"]);
 
 /** The first words of all commands. */
@@ -120,7 +126,7 @@ function cluster(tokens: Tokens): ClusterCommand {
   };
   const seed = Number(take("seed", "1"));
   tokens.expect(Number.isInteger(seed) && seed >= 0, "a whole number as seed");
-  // A setting is one word: latency=lognormal:20ms:0.8.
+  // A setting must be a single token, so colons separate its parts: latency=lognormal:20ms:0.8.
   const latencyMs = tokens.latency(take("latency", DEFAULT_LATENCY).split(":"));
   const loss = tokens.share(take("loss", "0%"));
   const seedNames = take("seeds", "");

@@ -1,8 +1,10 @@
 /**
- * The parts that nodes of a scenario have beside membership, each with its checker.
+ * A part is a feature that the nodes of a scenario have in addition to membership. Each part has
+ * its own checker.
  *
- *     cluster a b maps=on  ──▶  part "maps"    tenants of every node; its checker gets every event
- *     maps                 ──▶  the part reports what is wrong, after the faults
+ *     cluster a b maps=on  ──▶  adds the tenants of the part "maps" to every node;
+ *                               the part's checker receives every event
+ *     maps                 ──▶  the part reports what is wrong after the faults have ended
  *
  * @module
  */
@@ -28,12 +30,15 @@ import type { TopicOverlay } from "../hosted/topic-tenants.ts";
 import type { World } from "../world/world.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 
-/** Commands that check a part. */
+/** The commands that check a part. */
 export type ScenarioQuestion = "topics" | "maps" | "state" | "judgements" | "aggregates";
 
 interface ScenarioPart {
   readonly checker: PartChecker;
-  /** The first call of `directory` adds the directory to the node. */
+  /**
+   * Returns the part's tenants for a node. The first call of `directory` adds the directory to the
+   * node.
+   */
   tenants(
     node: string,
     context: NodeContext,
@@ -42,14 +47,17 @@ interface ScenarioPart {
   ): readonly Tenant[];
   /** Called before the first node starts. */
   began?(world: World): void;
-  /** Called when a run of a node begins. `kept` is what its application had stored. */
+  /**
+   * Called when a process of a node starts. `kept` is the data that the node's application had
+   * stored.
+   */
   started?(node: string, kept: Uint8Array | undefined): void;
   /** Checks an event of a node, and describes the violation, if any. */
   event?(event: WorldEvent): string | undefined;
-  /** Whether an application on this node would have stopped waiting for `ready()`. */
+  /** Whether `ready()` would have resolved for an application on this node. */
   isReady?(node: string): boolean;
   left?(node: string): void;
-  /** What is wrong after the faults, in sentences. */
+  /** Returns a description of each problem that remains after the faults have ended. */
   wrong(cluster: Cluster): string[];
   /** The result of the command if nothing is wrong. */
   fine(cluster: Cluster): string;
@@ -65,11 +73,11 @@ const MISSING_PART: Readonly<Record<ScenarioQuestion, string>> = {
 
 export class ScenarioParts {
   readonly #parts: ReadonlyMap<ScenarioQuestion, ScenarioPart>;
-  /** The map, if there is one. Commands write to it. */
+  /** The shared map, if the scenario has one. The commands `set` and `delete` write to it. */
   readonly maps: SharedMaps | undefined;
   readonly #topic: SharedTopic | undefined;
 
-  /** The parts of a new scenario. */
+  /** Creates the parts that the command `cluster` enables. */
   constructor({ topics, maps, state, detector, aggregates }: ClusterCommand) {
     this.maps = maps && new SharedMaps(maps);
     const parts = new Map<ScenarioQuestion, ScenarioPart>();
@@ -121,7 +129,7 @@ export class ScenarioParts {
     for (const part of this.#parts.values()) part.left?.(node);
   }
 
-  /** Gives an event to every part, and reports what is wrong with it. */
+  /** Passes an event to every part, and reports the violations that the parts find. */
   event(event: WorldEvent, report: (message: string, checker: string) => void): void {
     for (const part of this.#parts.values()) {
       const violation = part.event?.(event);
@@ -130,7 +138,7 @@ export class ScenarioParts {
   }
 
   /**
-   * The part that a command is about.
+   * Returns the part that a command refers to.
    * @throws HearsayError `ERR_STATE` if the nodes do not have this part
    */
   need(question: ScenarioQuestion): ScenarioPart {
@@ -140,7 +148,7 @@ export class ScenarioParts {
   }
 
   /**
-   * The result of a command that checks a part.
+   * Checks a part, and returns the output of the checking command.
    * @throws HearsayError `ERR_STATE` if the nodes do not have this part
    */
   ask(

@@ -1,5 +1,5 @@
 /**
- * Writes commands of scenarios: the inverse of `parseCommand`.
+ * Formats scenario commands as text. This is the inverse of `parseCommand`.
  * @module
  */
 import { assertNever } from "../../../hearsay/src/core/kernel/index.ts";
@@ -9,10 +9,10 @@ import type { Memory } from "../world/node-spec.ts";
 import type { Place } from "../network/place.ts";
 import type { ClusterCommand, ScenarioCommand } from "./scenario-command.ts";
 
-/** From this many on, numbered names are written as a range. */
+/** The minimum number of consecutively numbered names that are written as a range. */
 const MIN_RANGE = 3;
 
-/** The line that `parseCommand` reads as this command. */
+/** Returns the line that `parseCommand` parses into this command. */
 export function commandText(command: ScenarioCommand): string {
   return tokens(command)
     .filter((word) => word !== "")
@@ -158,7 +158,7 @@ function settingsTokens(settings: ReadonlyMap<string, string>): string[] {
   return [...settings].map(([key, value]) => `${key}=${value}`);
 }
 
-/** Names, with ranges for numbered ones. */
+/** Formats a list of names, and abbreviates consecutively numbered names as ranges. */
 function namesText(names: readonly string[]): string {
   const texts: string[] = [];
   for (let at = 0; at < names.length;) {
@@ -171,7 +171,7 @@ function namesText(names: readonly string[]): string {
   return texts.join(" ");
 }
 
-/** The joining nodes: one name, or all names before `via`. */
+/** Formats the joining nodes. Several names must be followed by `via`. */
 function joinersText(names: readonly string[]): string {
   const text = namesText(names);
   return text.includes(" ") ? `${text} via` : text;
@@ -216,7 +216,7 @@ function cycleText({ forMs, everyMs }: { forMs: number; everyMs: number }): stri
   return `${forText(forMs)} every ${durationText(everyMs)}`;
 }
 
-/** In the largest unit that needs no fraction. */
+/** Formats a duration in the largest unit that gives a whole number. */
 export function durationText(ms: number): string {
   if (ms === 0 || ms % 1000 !== 0) return `${ms}ms`;
   if (ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
@@ -224,7 +224,7 @@ export function durationText(ms: number): string {
 }
 
 export function shareText(share: number): string {
-  // 0.07 is 7 %, not 7.000000000000001 %.
+  // Round the result, so that 0.07 becomes 7% instead of 7.000000000000001%.
   return `${Number((100 * share).toPrecision(12))}%`;
 }
 

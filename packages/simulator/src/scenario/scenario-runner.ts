@@ -1,14 +1,14 @@
 /**
- * Carries out the commands of a scenario, one after the other.
+ * Executes the commands of a scenario in order.
  *
  *     const runner = new ScenarioRunner();
  *     runner.run({ number: 1, text: "cluster a b c preset=local seed=7" });
- *     runner.run({ number: 2, text: "run 5s" });      returns the events of the nodes, line by line
- *     runner.cluster                                  for everything else
+ *     runner.run({ number: 2, text: "run 5s" });    returns the events of the nodes as lines
+ *     runner.cluster                                gives direct access to the cluster
  *
- * `cluster` forms the cluster and waits until its parts are ready, before the scenario begins:
- * times count from there, and earlier events are left out. Incarnations are small numbers here,
- * because the wall clock of scenarios begins at second 1.
+ * The command `cluster` forms the cluster and waits until its parts are ready. The scenario begins
+ * only then: times count from that moment, and earlier events are omitted. Incarnations are small
+ * numbers, because the wall clock of a scenario starts at second 1.
  * @module
  */
 import { addressHost, assertNever, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -31,16 +31,16 @@ import type { WireMode } from "../network/udp.ts";
 import type { TraceOptions } from "../world/trace.ts";
 import type { WorldEvent, WorldOptions, WorldSend } from "../world/world-options.ts";
 
-/** A `WireMode`, or `sealed`: bytes that are encrypted, even if the scenario has no key. */
+/** A `WireMode`, or `sealed`, which encrypts the bytes even if the scenario has no key. */
 export type StoryWire = WireMode | "sealed";
 
 /** Options for running a scenario. */
 export interface ScenarioOptions {
   /** How packets are transported, unless the scenario encrypts them. @default "bytes" */
   readonly wire?: StoryWire;
-  /** Envelopes of packets and streams, as in `WorldOptions`. */
+  /** The envelopes of packets and streams, as in `WorldOptions`. */
   readonly envelopes?: (node: string) => NodeEnvelopes;
-  /** As in `WorldOptions`. With a trace, each node has its own peer table. */
+  /** The tracing options, as in `WorldOptions`. With a trace, each node has its own peer table. */
   readonly trace?: TraceOptions;
   /** Whether all nodes share one peer table, or each node has its own. */
   readonly peers?: Exclude<WorldOptions["peers"], undefined>;
@@ -75,24 +75,25 @@ export interface ScenarioWatch {
   waited(agreed: boolean, ms: number, among: readonly string[] | undefined): void;
 }
 
-/** Name of the key for scenarios that have none of their own. */
+/** The name of the key that `sealed` uses if the scenario has no key of its own. */
 const FIRST_KEY = "k1";
 /**
- * Longest time in which the nodes of `cluster` must find each other. Two state exchanges of `lan`.
+ * The time within which the nodes of the command `cluster` must find each other. It allows two
+ * state exchanges with the preset `lan`.
  */
 const FORMATION_MS = 60_000;
-/** Time between two checks whether the parts of all nodes are ready. */
+/** The time between two checks of whether the parts of all nodes are ready. */
 const READY_STEP_MS = 10;
-/** Width of the times at the beginning of lines. */
+/** The width of the timestamp at the start of each output line. */
 const TIME_WIDTH = 6;
 
 export class ScenarioRunner {
   readonly #options: ScenarioOptions;
   #cluster: Cluster | undefined;
-  /** What the nodes have beside membership. */
+  /** The features that the nodes have in addition to membership. */
   #parts: ScenarioParts | undefined;
   #startedAt = 0;
-  /** Number of events that were already returned. */
+  /** The number of events that have already been returned. */
   #reportedEvents = 0;
 
   constructor(options: ScenarioOptions = {}) {
@@ -233,7 +234,7 @@ export class ScenarioRunner {
 
   /** The events of the nodes since the last call. */
   #newEvents({ world }: Cluster): string[] {
-    // Only by host, because streams come from ports on which no process listens.
+    // Addresses are matched by host only, because streams come from ephemeral ports.
     const names = new Map(
       world.names.flatMap((name) => [
         [addressHost(world.addressOf(name)), name],
@@ -257,15 +258,18 @@ export class ScenarioRunner {
   }
 }
 
-/** A file whose write was interrupted. */
+/** Returns the first half of a file, as an interrupted write would leave it. */
 function torn(kept: Uint8Array | undefined): Uint8Array | undefined {
   return kept?.subarray(0, kept.length >> 1);
 }
 
-/** Carries out single lines of a scenario, and returns the text for below them. */
+/**
+ * An object that executes single lines of a scenario, and returns the output that is printed below
+ * each line.
+ */
 export type LineRunner = Pick<ScenarioRunner, "run">;
 
-/** Carries out blocks of commands, and returns the results of each. */
+/** Executes blocks of commands, and returns the output of each block. */
 export function runBlocks(blocks: readonly ScenarioBlock[], runner: LineRunner): string[][] {
   if (!blocks.some(({ lines }) => lines.some(isCommand))) {
     throw new ScenarioError(1, "begin with a cluster, such as cluster a b c seed=7");
@@ -293,7 +297,7 @@ function inspect(
 }
 
 function members(cluster: Cluster, name: string): string[] {
-  // The world reports unknown names first.
+  // This call comes first, because it throws if the name is unknown.
   cluster.world.machine(name);
   const views = cluster.members(name);
   const degraded = new Set(cluster.degraded(name));
@@ -315,7 +319,7 @@ function agreement(cluster: Cluster): string[] {
   return lines.length === 0 ? [`${live.length} live nodes agree: ${live.join(" ")}`] : lines;
 }
 
-/** The faults that have happened, with their numbers. */
+/** Lists each kind of fault that has occurred, with its count. */
 function counts({ faultCounts }: Cluster): string[] {
   const fired = Object.entries(faultCounts).filter(([, count]) => count > 0);
   return [fired.map(([fault, count]) => `${fault} ${count}`).join("  ")];

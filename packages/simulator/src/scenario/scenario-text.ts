@@ -1,8 +1,8 @@
 /**
- * Scenario files: commands for a cluster, with their results, as text.
+ * The format of scenario files, which contain commands for a cluster and their results.
  *
- *     # A partition heals without a false "dead".        comments stay where they are
- *     cluster a b c   preset=local seed=7                commands, one a line
+ *     # A partition heals without a false "dead".        comments are preserved
+ *     cluster a b c   preset=local seed=7                one command per line
  *     ----
  *     ok                                                 the results
  *                                                        an empty line ends a block
@@ -11,7 +11,7 @@
  *     ----
  *        912ms  c  suspects a
  *
- * The format is that of etcd raft's data-driven tests.
+ * The format is the same as in the data-driven tests of etcd's raft library.
  * @module
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -28,7 +28,7 @@ export class ScenarioError extends HearsayError {
   }
 }
 
-/** One line above a `----`. */
+/** A command or comment line of a scenario, which appears above a `----`. */
 export interface ScenarioLine {
   /** The line number, counted from 1. */
   readonly number: number;
@@ -85,7 +85,10 @@ const QUESTIONS = "members|agree|counts|topics|maps|state|judgements|aggregates"
 const ENDS_BLOCK = new RegExp(`^(cluster|run|${QUESTIONS})\\b`);
 const IS_QUESTION = new RegExp(`^(${QUESTIONS})\\b`);
 
-/** Divides lines that come from code into blocks. A block ends after time has passed, or after something was shown. */
+/**
+ * Divides the lines of a scenario that was built in code into blocks. A block ends after a command
+ * that advances time or prints a result.
+ */
 export function blocksOf(all: readonly ScenarioLine[]): ScenarioBlock[] {
   const blocks: ScenarioLine[][] = [[]];
   for (const line of all) {

@@ -1,10 +1,10 @@
 /**
- * Reads the tokens of one command: names, times, shares, places.
+ * Parses the tokens of one command: names, durations, percentages and places.
  *
  *     latency   a b -> c   lognormal 20ms
  *       verb     place         value
  *
- * If a word is invalid, the error names the line and what was expected.
+ * If a token is invalid, the error gives the line number and says what was expected.
  * @module
  */
 import { HearsayError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
@@ -16,9 +16,12 @@ import type { Place } from "../network/place.ts";
 import { ScenarioError } from "./scenario-text.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
 
-/** A larger range is probably a typing error, and belongs in a crowd. */
+/**
+ * The maximum number of names in a range. A larger range is rejected, because it is probably a
+ * typo, and so many nodes need a crowd.
+ */
 const MAX_NAMES = 1024;
-/** Words with a meaning between names. No node can have such a name. */
+/** The keywords that can appear between names. They cannot be used as node names. */
 const RESERVED: ReadonlySet<string> = new Set([
   "->",
   "<->",
@@ -56,8 +59,8 @@ export class Tokens {
   }
 
   /**
-   * The tokens before `keyword` and the one after it, which must be the last; `undefined` if the
-   * keyword is missing.
+   * Splits off a trailing clause. Returns the tokens before `keyword`, and the token after it,
+   * which must be the last token. The second result is `undefined` if the keyword is missing.
    */
   clause(tokens: readonly string[], keyword: string): [readonly string[], string | undefined] {
     const at = tokens.indexOf(keyword);
@@ -66,7 +69,7 @@ export class Tokens {
     return [tokens.slice(0, at), tokens[at + 1]];
   }
 
-  /** Names, and `n1..n32` for all from n1 to n32. */
+  /** Parses node names, and expands a range such as `n1..n32`. */
   names(tokens: readonly string[]): string[] {
     const names = tokens.flatMap((word) => {
       const [, stem, from, sameStem, to] = /^(\D+)(\d+)\.\.(\D*)(\d+)$/.exec(word) ?? [];
@@ -88,7 +91,7 @@ export class Tokens {
     return this.names(tokens)[0] as string;
   }
 
-  /** At least two groups of names, separated by bars. No node can be in two of them. */
+  /** Parses at least two groups of names, separated by `|`. A node must not be in two groups. */
   groups(usage: string): string[][] {
     const texts = this.all.join(" ").split("|");
     this.expect(texts.length > 1, usage);
@@ -98,7 +101,7 @@ export class Tokens {
     return groups;
   }
 
-  /** Nothing, `a b`, `a b -> c` or `a b <-> c`. */
+  /** Parses a place: `a b`, `a b -> c`, `a b <-> c`, or no tokens for the whole network. */
   place(tokens: readonly string[]): Place {
     if (tokens.length === 0) return EVERYWHERE;
     const arrow = tokens.findIndex((word) => word === "->" || word === "<->");
@@ -145,7 +148,7 @@ export class Tokens {
     return share;
   }
 
-  /** A share between -`most` and `most`. */
+  /** Parses a percentage, and returns it as a fraction between `-most` and `most`. */
   signedShare(text: string, most: number): number {
     const [, sign, rest] = /^([+-]?)(.*)$/.exec(text) ?? [];
     const share = percent(rest ?? "");
@@ -156,7 +159,7 @@ export class Tokens {
     return sign === "-" ? -share : share;
   }
 
-  /** Bits per second; `undefined` for `off`. */
+  /** Parses a bandwidth into bits per second. Returns `undefined` for `off`. */
   bandwidth(text = ""): number | undefined {
     if (text === "off") return undefined;
     const bits = quantity(text, BITS_OF_UNIT);
@@ -166,7 +169,7 @@ export class Tokens {
     return bits;
   }
 
-  /** Bytes of a datagram; `undefined` for `off`. */
+  /** Parses a datagram size in bytes. Returns `undefined` for `off`. */
   mtu(text = ""): number | undefined {
     if (text === "off") return undefined;
     const bytes = /^\d{1,5}$/.test(text) ? Number(text) : 0;
@@ -175,7 +178,7 @@ export class Tokens {
     return bytes;
   }
 
-  /** `5ms`, `1..10ms`, `exponential 5..20ms`, `lognormal 20ms 0.8`. */
+  /** Parses a latency such as `5ms`, `1..10ms`, `exponential 5..20ms` or `lognormal 20ms 0.8`. */
   latency(tokens: readonly string[]): Latency {
     const latency = this.#latency(tokens);
     try {
@@ -187,7 +190,7 @@ export class Tokens {
     return latency;
   }
 
-  /** How many of the last tokens form a latency. */
+  /** Returns how many tokens at the end of the list form a latency. */
   latencyTokens(tokens: readonly string[]): number {
     const isKind = (word: string | undefined): boolean => {
       return word === "exponential" || word === "lognormal";
@@ -230,7 +233,10 @@ export class Tokens {
   }
 }
 
-/** The ms of `1500ms`, `2s`, `5m` or `1h`; `undefined` for other texts. */
+/**
+ * Parses a duration such as `1500ms`, `2s`, `5m` or `1h` into milliseconds. Returns `undefined` for
+ * any other string.
+ */
 export function durationOf(text: string): number | undefined {
   return quantity(text, MS_OF_UNIT);
 }

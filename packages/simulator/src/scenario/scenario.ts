@@ -15,7 +15,7 @@ export function runScenario(text: string, options: ScenarioOptions = {}): string
   return runScenarioWith(text, new ScenarioRunner(options));
 }
 
-/** The same as `runScenario`, with commands of your own. */
+/** Like `runScenario`, but uses your own runner, which can add commands. */
 export function runScenarioWith(text: string, runner: LineRunner): string {
   const blocks = parseScenario(text);
   return formatScenario(blocks, runBlocks(blocks, runner));

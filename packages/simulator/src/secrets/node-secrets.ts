@@ -1,8 +1,8 @@
 /**
- * The envelope of one node's packets and streams. Its key, label and version can change while the
- * node runs.
+ * The envelope of one node's packets and streams. The key, the label and the protocol version can
+ * change while the node runs.
  *
- *     label [ encryption [ checksum [ packet ] ] ]        each is optional
+ *     label [ encryption [ checksum [ packet ] ] ]        each layer is optional
  *
  * @module
  */
@@ -37,7 +37,7 @@ import { virtualNoise } from "./virtual-noise.ts";
 import { watchedAead, watchedNoise } from "./watched-ciphers.ts";
 import type { OnEncrypted } from "./watched-ciphers.ts";
 
-/** The keys of one node, by name, and its label. */
+/** The names of one node's keys, and the node's label. */
 export interface HeldSecrets {
   /**
    * The node's keys. Without keys, the node does not encrypt, and accepts only unencrypted packets.
@@ -50,9 +50,10 @@ export interface HeldSecrets {
 /** Called for every datagram that a node has tried to open, with the result. */
 export type Report = (datagram: Uint8Array, isOpened: boolean) => void;
 
-/** As for AES-256. */
+/** The key size of AES-256. */
 const KEY_BYTES = 32;
-// Each packet keeps room for the longest label.
+// The maximum size of a label in the simulator, for which every packet reserves space. A longer
+// label is refused with `ERR_OPTION`.
 export const MAX_VIRTUAL_LABEL_BYTES = 16;
 /** The first version of memberlist's protocol that reads checksums. */
 const READS_CHECKSUMS = 5;
@@ -162,14 +163,14 @@ class EnvelopeOfProtocol4 extends PlainEnvelope {
   }
 }
 
-/** The present envelope of a node. */
+/** An envelope that delegates to the node's current envelope. */
 class SwitchedEnvelope implements PacketEnvelope {
   readonly headroomBytes: number;
   readonly overheadBytes: number;
   readonly #report: Report;
   #inner: Envelope = new PlainEnvelope(crc32);
 
-  /** If keys and labels can change, there must be room for the largest envelope. */
+  /** If keys and labels can change, space is reserved for the largest possible envelope. */
   constructor(isOn: boolean, report: Report) {
     const largest = isOn ? largestEnvelope() : this.#inner;
     this.headroomBytes = largest.headroomBytes;
@@ -205,7 +206,10 @@ class SwitchedEnvelope implements PacketEnvelope {
   }
 }
 
-/** The same for streams. Each stream keeps the envelope with which it began. */
+/**
+ * The counterpart of `SwitchedEnvelope` for streams. Each stream keeps the envelope with which it
+ * began.
+ */
 class SwitchedStreams extends StreamEnvelope {
   readonly #isOn: boolean;
   #inner: StreamEnvelope = new StreamEnvelope();

@@ -1,12 +1,13 @@
 /**
- * The keys, labels and program versions of the nodes of a world.
+ * The keys, labels and protocol versions of the nodes in a world.
  *
- *     cluster … key=k1 label=dc1     all nodes have this key and this label
- *     install, use, remove           a key rotation, node by node, with the keyring of production
- *     only, label                    another key or label, or none: a foreign node, or a mistake of an operator
+ *     cluster … key=k1 label=dc1   all nodes have this key and this label
+ *     install, use, remove         a key rotation, node by node, with the production keyring
+ *     only, label                  replace or remove the keys or the label, to simulate a node of
+ *                                  another cluster or an operator's mistake
  *
- * Keys and labels survive a restart, as in a file. Packets of a world with keys or labels always
- * travel as bytes.
+ * Keys and labels survive a restart, as if they were stored in a file. In a world with keys or
+ * labels, packets always travel as bytes.
  * @module
  */
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -47,12 +48,12 @@ export class Secrets {
     return this.#first.keys.size > 0 || this.#first.label !== "";
   }
 
-  /** Number of changes of keys and labels. */
+  /** The total number of changes to keys and labels. */
   get changes(): number {
     return this.#counts.rekeyed + this.#counts.relabelled;
   }
 
-  /** Counters of changes. */
+  /** The counters of changes to keys and labels. */
   get counts(): SecretCounts {
     return { ...this.#counts };
   }
@@ -88,7 +89,10 @@ export class Secrets {
     this.#change(node, (held) => held.install(key));
   }
 
-  /** Encrypts with this key from now on. @throws HearsayError `ERR_KEY` unless it is installed */
+  /**
+   * Makes the node encrypt with this key from now on.
+   * @throws HearsayError `ERR_KEY` if the key is not installed
+   */
   use(node: string, key: string): void {
     this.#change(node, (held) => held.use(key));
   }

@@ -1,23 +1,27 @@
 /**
- * A cipher for the simulator. It distinguishes keys and detects changed bytes like a real one, but
- * protects nothing.
+ * A cipher for the simulator. Like a real cipher, it distinguishes keys and detects modified bytes,
+ * but it provides no security.
  *
- *     ciphertext = plaintext ⊕ stream(key, nonce)         tag = sum(key, nonce, aad, ciphertext), four times 32 bits
+ *     ciphertext = plaintext ⊕ stream(key, nonce)
+ *     tag        = sum(key, nonce, aad, ciphertext), four words of 32 bits
  *
- * The core has no ciphers, because hosts provide them. This one is much faster, and gives the same
- * bytes in every engine.
+ * The core contains no ciphers, because the runtime provides them. This cipher is much faster than
+ * a real one, and produces the same bytes in every JavaScript engine.
  * @module
  */
 import { NONCE_BYTES, TAG_BYTES } from "../../../hearsay/src/core/codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../../../hearsay/src/core/codec/index.ts";
 
-/** FNV's 32-bit prime, a multiplier of MurmurHash3, and 2³² over the golden ratio. */
+/**
+ * These three constants are FNV's 32-bit prime, a multiplier of MurmurHash3, and 2³² divided by the
+ * golden ratio.
+ */
 const PRIME = 0x0100_0193;
 const OTHER_PRIME = 0x85eb_ca6b;
 const GOLDEN = 0x9e37_79b9;
 const WORD_BYTES = 4;
 
-/** Never use this to protect data. */
+/** The simulator's cipher. Never use it to protect data. */
 export const virtualAead: Aead = { importKey: (bytes) => new VirtualKey(bytes) };
 
 class VirtualKey implements AeadKey {
@@ -59,7 +63,8 @@ class VirtualKey implements AeadKey {
   }
 
   /**
-   * Gives each byte of the tag to `visit` until it returns false. Returns whether it never did.
+   * Passes each byte of the tag to `visit`, and stops when `visit` returns false. Returns whether
+   * `visit` accepted all bytes.
    */
   #tag(
     bytes: Uint8Array,
@@ -81,7 +86,10 @@ class VirtualKey implements AeadKey {
   }
 }
 
-/** Nonces that count up. Those of each node differ from those of all others. */
+/**
+ * A source of sequential nonces. They include the number of their owner, so two nodes never use the
+ * same nonce.
+ */
 export class CountedNonces implements NonceSource {
   readonly #owner: number;
   #count = 0;
@@ -98,7 +106,9 @@ export class CountedNonces implements NonceSource {
   }
 }
 
-/** 32 bytes that differ for different data, and no more than that. */
+/**
+ * Returns a 32-byte hash. It distinguishes different inputs, but is not cryptographically secure.
+ */
 export function virtualHash(data: Uint8Array): Uint8Array {
   const digest = new DataView(new ArrayBuffer(8 * WORD_BYTES));
   for (let lane = 0; lane < 8; lane++) {

@@ -1,6 +1,6 @@
 /**
- * The primitives of the handshake for the simulator. The real handshake runs on them with the same
- * results in every engine, but they protect nothing.
+ * The simulator's primitives for the Noise handshake. The real handshake code runs on them with the
+ * same results in every JavaScript engine, but they provide no security.
  * @module
  */
 import { NOISE_KEY_BYTES, NONCE_BYTES, TAG_BYTES } from "../../../hearsay/src/core/codec/index.ts";
@@ -20,7 +20,7 @@ export function virtualNoise(nonces: NonceSource): NoisePrimitives {
       const seed = new Uint8Array(NONCE_BYTES);
       nonces.write(seed, 0);
       const publicKey = virtualHash(seed);
-      // Addition commutes, as Diffie-Hellman does.
+      // Addition is commutative, so both sides derive the same secret, as with Diffie-Hellman.
       return { publicKey, dh: (other) => publicKey.map((byte, i) => byte + (other[i] as number)) };
     },
     hash: virtualHash,

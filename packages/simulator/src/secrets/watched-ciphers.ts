@@ -5,10 +5,16 @@
 import { encodeBase64, NONCE_BYTES } from "../../../hearsay/src/core/codec/index.ts";
 import type { Aead, NoisePrimitives } from "../../../hearsay/src/core/codec/index.ts";
 
-/** `key` is the whole key in base64: the 64 bits of a virtual fingerprint could collide. */
+/**
+ * Called for each encryption. `key` is the whole key in base64, because the 64-bit fingerprints of
+ * virtual keys could collide.
+ */
 export type OnEncrypted = (key: string, nonce: Uint8Array) => void;
 
-/** For everything under a cluster key: datagrams, offers and streams in the old format. */
+/**
+ * Wraps the cipher that encrypts with a cluster key: datagrams, offers, and streams in the old
+ * format.
+ */
 export function watchedAead(aead: Aead, onEncrypted: OnEncrypted): Aead {
   return {
     importKey(bytes) {
@@ -25,7 +31,7 @@ export function watchedAead(aead: Aead, onEncrypted: OnEncrypted): Aead {
   };
 }
 
-/** For handshake messages and transport messages. */
+/** Wraps the Noise ciphers, which encrypt handshake messages and transport messages. */
 export function watchedNoise(noise: NoisePrimitives, onEncrypted: OnEncrypted): NoisePrimitives {
   return {
     ...noise,

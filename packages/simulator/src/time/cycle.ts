@@ -1,10 +1,10 @@
 /**
- * The timing of a fault that comes and goes.
+ * The timing of a periodic fault.
  * @module
  */
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** Whether a fault can last `forMs` in every `everyMs`. */
+/** Whether `forMs` is a valid duration for a fault that repeats every `everyMs`. */
 export function isCycle(forMs: number, everyMs: number): boolean {
   return Number.isFinite(forMs) && Number.isFinite(everyMs) && forMs >= 1 && forMs < everyMs;
 }

@@ -1,6 +1,6 @@
 /**
- * Orders events by time: a heap with four children for each node. The keys are in typed arrays, so
- * sorting only moves numbers.
+ * A 4-ary heap that orders events by time. The keys are stored in typed arrays, so sorting moves
+ * only numbers.
  *
  *     (time, order, slot)      earliest time first, and for equal times lowest order first
  *
@@ -8,7 +8,7 @@
  * @module
  */
 
-/** The capacity doubles when it is full. */
+/** The initial capacity, which doubles whenever the heap is full. */
 const FIRST_CAPACITY = 64;
 
 export class EventHeap {
@@ -22,7 +22,7 @@ export class EventHeap {
     return this.size === 0 ? Infinity : (this.#times[0] as number);
   }
 
-  /** The order of the first entry. The heap must not be empty. */
+  /** The tie-breaking `order` of the first entry. The heap must not be empty. */
   get nextOrder(): number {
     return this.#orders[0] as number;
   }
@@ -98,7 +98,7 @@ export class EventHeap {
   }
 }
 
-/** A larger array with the same numbers. */
+/** Copies the contents of `from` into the larger array `to`, and returns `to`. */
 export function widened<A extends Float64Array | Uint32Array | Int32Array>(from: A, to: A): A {
   to.set(from);
   return to;

@@ -1,23 +1,25 @@
 /**
- * Future events, earliest first. Of two events at the same time, the one that was added first comes
- * first.
+ * A priority queue of future events, ordered by time. Events with the same time keep the order in
+ * which they were added.
  *
- *     ready        heap: of the present millisecond and before       nearly always one to five
- *     wheel        a list for each of the next 1024 milliseconds     nearly all events start here
- *     far          heap: all later ones
+ *     ready   a heap for the current millisecond and earlier   nearly always one to five events
+ *     wheel   a list for each of the next 1024 milliseconds    nearly all events start here
+ *     far     a heap for all later events
  *
- * Adding an event puts it at the head of a list. It is sorted with the few others of its
- * millisecond when that begins. So thousands of waiting events cost hardly more than one.
+ * A new event is prepended to the list of its millisecond. The few events of that list are sorted
+ * only when the millisecond begins, so an operation costs hardly more with thousands of waiting
+ * events than with one.
  * @see Varghese and Lauck 1987, timing wheels; Brown 1988, calendar queues
  * @module
  */
 import { EventHeap, widened } from "./event-heap.ts";
 
 /**
- * Milliseconds on the wheel: a power of two. Most latencies and timers are shorter than a second.
+ * The number of milliseconds that the wheel covers, which must be a power of two. Most latencies
+ * and timers are shorter than a second.
  */
 const SPOKES = 1024;
-/** The capacity doubles when it is full. */
+/** The initial capacity, which doubles whenever the queue is full. */
 const FIRST_CAPACITY = 256;
 /** The end of a list. */
 const NONE = -1;
@@ -27,12 +29,12 @@ export class EventQueue<T> {
   readonly #far = new EventHeap();
   /** The first entry of each list of the wheel. */
   readonly #heads = new Int32Array(SPOKES).fill(NONE);
-  /** One bit for each list: whether it has entries. */
+  /** A bitmap with one bit for each list, which is set if the list has entries. */
   readonly #used = new Uint32Array(SPOKES / 32);
   #onWheel = 0;
-  /** All events before this millisecond are in `ready`. */
+  /** The current millisecond. All events up to and including this millisecond are in `#ready`. */
   #present = -1;
-  // Entries, by slot. Free slots are used again.
+  // The fields of the entries, indexed by slot. Free slots are reused.
   #times = new Float64Array(FIRST_CAPACITY);
   #orders = new Float64Array(FIRST_CAPACITY);
   /** The next entry in the same list, or the next free slot. */
@@ -46,7 +48,7 @@ export class EventQueue<T> {
     return this.#size;
   }
 
-  /** Time of the first event, or `Infinity`. */
+  /** The time of the first event, or `Infinity` if the queue is empty. */
   get nextAt(): number {
     if (this.#ready.size === 0) this.#advance();
     return this.#ready.nextAt;
@@ -69,7 +71,7 @@ export class EventQueue<T> {
     this.#onWheel++;
   }
 
-  /** Removes the first event; `undefined` if there is none. */
+  /** Removes and returns the first event, or returns `undefined` if the queue is empty. */
   pop(): T | undefined {
     if (this.#size === 0) return undefined;
     if (this.#ready.size === 0) this.#advance();
@@ -82,7 +84,7 @@ export class EventQueue<T> {
     return payload;
   }
 
-  /** Moves to the next millisecond with events, and puts these into `ready`. */
+  /** Advances to the next millisecond that has events, and moves these events into `#ready`. */
   #advance(): void {
     if (this.#size === 0) return;
     const onWheel = this.#onWheel === 0 ? Infinity : this.#nextOnWheel();

@@ -1,10 +1,12 @@
 /**
- * Random numbers by index: the same index gives the same number, whichever others were used before.
+ * Random numbers that are addressed by an index. The same index always gives the same number,
+ * regardless of which other indexes were used before.
  *
- *     random.unit(17)      the number for the seventeenth datagram, whether or not the other sixteen needed one
+ * For example, `random.unit(17)` is the number for the seventeenth datagram, whether or not the
+ * first sixteen datagrams needed a number.
  *
- * With a sequential source, switching a fault off would change all later decisions. These numbers
- * cost nothing where none is needed.
+ * With a sequential generator, disabling a fault would change all later decisions. Indexed numbers
+ * also cost nothing when they are not needed.
  * @see Salmon et al. 2011, Parallel random numbers: as easy as 1, 2, 3
  * @module
  */
@@ -21,20 +23,26 @@ export class IndexedRandom {
     this.#second = rng.below(TWO_32);
   }
 
-  /** Uniform in `[0, 1)`. `aspect` distinguishes several decisions about the same thing. */
+  /**
+   * Returns a uniform number in `[0, 1)`. `aspect` distinguishes several decisions for the same
+   * index.
+   */
   unit(number: number, aspect = 0): number {
     const low = mix((number | 0) ^ this.#first);
     const high = Math.floor(number / TWO_32);
     return mix(mix(low + this.#second + high) ^ Math.imul(aspect, 0x9e37_79b9)) / TWO_32;
   }
 
-  /** Uniform whole number in `[0, bound)`. */
+  /** Returns a uniform whole number in `[0, bound)`. */
   below(bound: number, number: number, aspect = 0): number {
     return Math.floor(this.unit(number, aspect) * bound);
   }
 }
 
-/** Mixes 32 bits so that each of them depends on all. The constants are from Wellons' search. */
+/**
+ * Mixes 32 bits so that each output bit depends on all input bits. The constants come from Wellons'
+ * search for integer hash functions.
+ */
 function mix(bits: number): number {
   let x = bits;
   x = Math.imul(x ^ (x >>> 16), 0x7feb_352d);

@@ -1,17 +1,21 @@
 /**
- * Reports how virtual time passes, so that a program can show the progress of its simulations.
+ * Reports the progress of virtual time, so that a program can display the progress of its
+ * simulations.
  *
  *     World.run, runUntil ─▶ Timeline ─▶ PassageReporter ─┐
- *     Crowd.run, runUntil, round ──────▶ PassageReporter ─┴─▶ the one listener of the thread
+ *     Crowd.run, runUntil, round ──────▶ PassageReporter ─┴─▶ the thread's single listener
  *
- * The listener gets only numbers, so it cannot change what happens.
+ * The listener receives only numbers, so it cannot affect the simulation.
  * @module
  */
 
-/** Virtual time that has passed in a simulation since its last report. */
+/** The virtual time that has passed in a simulation since its last report. */
 export interface Passage {
   readonly ms: number;
-  /** The synchronous rounds of a crowd, including partial rounds. Rounds add nothing to `ms`. */
+  /**
+   * The number of synchronous rounds that a crowd has run, which can be fractional. Rounds add
+   * nothing to `ms`.
+   */
   readonly rounds: number;
   /**
    * The virtual milliseconds that remain in the current `World.run`, or 0 if the end is unknown.
@@ -19,30 +23,33 @@ export interface Passage {
   readonly aheadMs: number;
 }
 
-/** Receives how virtual time passes. */
+/** A function that receives reports on the progress of virtual time. */
 export type PassageListener = (passage: Passage) => void;
 
-/** One report for 1,024 events. Often enough for a progress line, and it costs nothing. */
+/**
+ * A report is made every 1,024 events, which is often enough for a progress line and has a
+ * negligible cost.
+ */
 const EVENTS_MASK = 1023;
 
 let listener: PassageListener | undefined;
 
 /**
- * Calls `next` again and again while a `World`, `Cluster` or `Crowd` of this thread runs, whoever
- * has made it. `undefined` ends that.
+ * Sets the listener that is called periodically while any `World`, `Cluster` or `Crowd` of this
+ * thread runs. Pass `undefined` to remove the listener.
  */
 export function hearPassage(next: PassageListener | undefined): void {
   listener = next;
 }
 
-/** The reports of one simulation. */
+/** Reports the progress of one simulation. */
 export class PassageReporter {
   #events = 0;
   #reportedAt = 0;
-  /** The part of the present round that was reported. */
+  /** The fraction of the current round that has already been reported. */
   #reportedPart = 0;
 
-  /** An event is over. */
+  /** Called after each event. */
   event(now: number, end: number): void {
     if ((++this.#events & EVENTS_MASK) !== 0 || listener === undefined) return;
     const ms = now - this.#reportedAt;
@@ -50,7 +57,7 @@ export class PassageReporter {
     listener({ ms, rounds: 0, aheadMs: end - now });
   }
 
-  /** So many of the turns of a round are over. */
+  /** Called when `done` of the `all` nodes in a round have run. */
   turns(done: number, all: number): void {
     if ((done & EVENTS_MASK) !== 0 && done !== all) return;
     const part = all === 0 ? 1 : done / all;

@@ -1,5 +1,5 @@
 /**
- * The root of all random numbers of a simulation.
+ * Creates the generator from which all random numbers of a simulation are derived.
  * @module
  */
 import { optionError, Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";

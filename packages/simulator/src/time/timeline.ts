@@ -1,5 +1,5 @@
 /**
- * Virtual time: it jumps from one event to the next.
+ * Virtual time, which jumps from one event to the next.
  * @module
  */
 import { later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
@@ -12,7 +12,10 @@ export interface Due {
   due(): void;
 }
 
-/** An event that does nothing after `cancel`, because a timeline cannot remove events. */
+/**
+ * Creates an event that does nothing after `cancel`. This is needed because a timeline cannot
+ * remove events.
+ */
 export function cancellable(callback: () => void): { due: () => void; cancel: () => void } {
   let isCancelled = false;
   return {
@@ -32,12 +35,12 @@ export class Timeline {
     return this.#now;
   }
 
-  /** Number of future events. */
+  /** The number of scheduled events. */
   get pending(): number {
     return this.#queue.size;
   }
 
-  /** Time of the next event, or `NEVER`. */
+  /** The time of the next event, or `NEVER`. */
   get nextAt(): Instant {
     return this.#queue.nextAt as Instant;
   }

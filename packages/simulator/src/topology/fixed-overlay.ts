@@ -22,7 +22,7 @@ const REDIAL_MS = 200;
 
 export class FixedOverlay implements Tenant {
   readonly name: string = "hearsay.topology";
-  /** Only a tenant with a channel is told about links. */
+  /** The overlay sends no messages, but only a tenant with a channel is notified of link events. */
   readonly wire: Tenant["wire"] = { channel: registeredChannel(OVERLAY), messages: [] };
   deadline: Instant = NEVER;
   readonly #neighbours: readonly PeerId[];
@@ -45,7 +45,7 @@ export class FixedOverlay implements Tenant {
       if (input.type !== "start") return;
       for (const peer of this.#neighbours) effects.signal({ type: "neighbourUp", peer, overlay });
     } else if (input.type === "start") {
-      // The neighbours may not exist yet.
+      // Open the links on a timeout, because the neighbours may not exist yet.
       this.deadline = now;
     } else if (input.type === "timeout" && now >= this.deadline) {
       this.deadline = NEVER;

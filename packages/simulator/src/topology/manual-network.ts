@@ -1,5 +1,6 @@
 /**
- * Runs a protocol step by step. The caller is the network, and decides which effects take place.
+ * Runs a protocol step by step. The caller acts as the network, and decides which effects take
+ * place.
  * @module
  */
 import type { CommandOf, EventOf } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
@@ -57,8 +58,8 @@ interface ManualNode {
 }
 
 /**
- * Nodes without I/O or timers. Each call returns the effects that it caused, and a message arrives
- * only when you pass its effect to `deliver`.
+ * A set of nodes without I/O or timers. Each call returns the effects that it caused, and a message
+ * arrives only when you pass its effect to `deliver`.
  */
 export class ManualNetwork<T extends Tenant = Tenant> {
   /** The effects that the nodes caused when they started and learnt their neighbours. */

@@ -27,13 +27,19 @@ export interface BroadcastSimulation {
   readonly seed?: number;
   /** The neighbours of each node, or a number of nodes that are all neighbours of each other. */
   readonly topology: Graph | number;
-  /** Creates the protocol of a node. The protocol accepts `publish`, and emits `delivered`. */
+  /**
+   * Creates the protocol of a node. The protocol must accept the command `publish`, and emit the
+   * event `delivered`.
+   */
   readonly protocol: (context: TopologyContext) => Tenant<Message, PublishCommand>;
   /** Whether neighbours keep a connection, which `Flood` and `Plumtree` need. @default false */
   readonly links?: boolean;
-  /** Loss, delay and duplicates. @default a reliable network with a latency of 1 ms */
+  /**
+   * The loss, delay and duplication of the network.
+   * @default a reliable network with a latency of 1 ms
+   */
   readonly network?: NetworkOptions;
-  /** Partitions, which may overlap in time. @default none */
+  /** The network partitions, which may overlap in time. @default none */
   readonly partitions?: readonly {
     /** Groups of node indexes that cannot reach each other. Other nodes are not affected. */
     readonly groups: readonly (readonly number[])[];
@@ -46,7 +52,10 @@ export interface BroadcastSimulation {
   readonly origin?: number;
   /** The published bytes. @default one byte */
   readonly payload?: Uint8Array;
-  /** The length of a round. Set it to the protocol's gossip interval. @default 200 */
+  /**
+   * The duration of a round in milliseconds. Set it to the protocol's gossip interval.
+   * @default 200
+   */
   readonly roundMs?: number;
   /** The run ends when every node is reached, or after this many rounds. @default 100 */
   readonly maxRounds?: number;
@@ -60,13 +69,16 @@ export interface BroadcastReport {
   readonly nodes: number;
   /** The number of nodes that delivered the publication, including its origin. */
   readonly reach: number;
-  /** The indexes of the other nodes. */
+  /** The indexes of the nodes that did not deliver the publication. */
   readonly unreached: readonly number[];
   /** The number of rounds that ran. */
   readonly rounds: number;
-  /** The protocol's messages: all that were sent in datagrams, and all that arrived on links. */
+  /**
+   * The number of the protocol's messages: all that were sent in datagrams, and all that arrived on
+   * links.
+   */
   readonly messages: number;
-  /** The totals at the end of each round, from round 1. */
+  /** The totals at the end of each round, starting with round 1. */
   readonly history: readonly {
     readonly round: number;
     readonly reach: number;
@@ -74,7 +86,7 @@ export interface BroadcastReport {
   }[];
   /** Counters of the network, such as lost and duplicated datagrams. */
   readonly network: NetworkCounts;
-  /** The messages that the nodes dropped, by reason. */
+  /** The number of messages that the nodes dropped, by reason. */
   readonly drops: Readonly<Record<string, number>>;
 }
 
@@ -117,7 +129,9 @@ export function simulateBroadcast(options: BroadcastSimulation): BroadcastReport
   };
 }
 
-/** A world whose nodes run the protocol and are connected, and what it has counted. */
+/**
+ * One simulation: a world whose connected nodes run the protocol, and the counters for the report.
+ */
 class BroadcastRun {
   readonly world: World;
   readonly reached = new Set<string>();
@@ -177,7 +191,10 @@ class BroadcastRun {
     });
   }
 
-  /** The world sees a link only as bytes, so its messages are counted at the receiver. */
+  /**
+   * Wraps a tenant to count the messages that it receives on links. The world cannot count them,
+   * because it sees only the bytes of a link.
+   */
   #countingLinks(tenant: Tenant): Tenant {
     return {
       name: tenant.name,
@@ -220,8 +237,8 @@ function resolveSettings(options: BroadcastSimulation): Settings {
 }
 
 /**
- * Updates the network after a round. A repair releases waiting data immediately, so it must spare
- * the pairs of nodes that another partition still separates.
+ * Starts and heals partitions after a round. Healing a link releases its waiting data immediately,
+ * so links between nodes that another partition still separates must stay cut.
  */
 function applyPartitions(world: World, partitions: Settings["partitions"], round: number): void {
   const active = partitions.filter(

@@ -1,5 +1,5 @@
 /**
- * What a protocol knows about its place in a fixed topology.
+ * The information that a protocol receives about its position in a fixed topology.
  * @module
  */
 import {
@@ -23,22 +23,28 @@ export interface TopologyContext {
   readonly name: string;
   /** The node's index in the topology. */
   readonly index: number;
-  /** Identifies this run of the node, for the ids of its publications. */
+  /** The epoch that identifies this process of the node in the ids of its publications. */
   readonly epoch: number;
   /** The peer table, which contains every node. */
   readonly peers: Peers;
   /** The node's neighbours in the topology. */
   readonly neighbours: readonly PeerId[];
-  /** Samples the neighbours. */
+  /** A sampler over the node's neighbours. */
   readonly sampler: PeerSampler;
   /** Returns the peer of the node with this index. */
   readonly peerOf: (index: number) => PeerId;
 }
 
-/** The topology replaces the overlay that `Flood` and `Plumtree` use by default. */
+/**
+ * The name of the overlay that `Flood` and `Plumtree` use by default. The fixed topology takes that
+ * overlay's place.
+ */
 export const OVERLAY = "hyparview";
 
-/** A complete graph takes quadratic memory. */
+/**
+ * The maximum number of nodes in a complete graph, which needs quadratic memory. A larger number is
+ * refused with `ERR_OPTION`.
+ */
 const MAX_COMPLETE_NODES = 5000;
 
 /** Checks a graph, or builds the complete graph of this size. @throws HearsayError `ERR_OPTION` */

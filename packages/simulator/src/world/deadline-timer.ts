@@ -1,8 +1,9 @@
 /**
- * The one timer of a bare machine, which rings at the machine's deadline.
+ * The single timer of a `NodeMachine` that runs without a driver. It fires at the machine's
+ * deadline.
  *
- * The deadline moves with nearly every input. So the timer is set again only for an earlier time,
- * and a timer that rings too early sets itself again.
+ * The deadline changes with nearly every input. The timer is therefore rescheduled only when the
+ * deadline moves to an earlier time, and a timer that fires too early reschedules itself.
  * @module
  */
 import { invariant, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
@@ -10,25 +11,31 @@ import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Due, Timeline } from "../time/timeline.ts";
 import type { VirtualHost } from "./virtual-host.ts";
 
-/** What the timer needs of its machine. */
+/** The interface of the machine that the timer uses. */
 export interface TimedMachine {
-  /** By the clock of the host. */
+  /** The machine's deadline, on the host's clock. */
   readonly deadline: Instant;
   timeout(): void;
 }
 
-/** Far more than a correct machine needs at one instant, and reached at once by a stuck one. */
+/**
+ * The maximum number of timeouts of one machine at a single instant. Beyond it, the simulation
+ * throws, because the machine is stuck. A correct machine needs far fewer timeouts.
+ */
 const MAX_TIMEOUTS_AT_ONCE = 1000;
 
 export class DeadlineTimer implements Due {
   readonly #machine: TimedMachine;
   readonly #host: VirtualHost;
   readonly #timeline: Timeline;
-  /** The last known deadline, by the time of the simulation. */
+  /** The last known deadline, in simulation time. */
   #deadline: Instant = NEVER;
-  /** When the timer is due. An older entry of the timeline that rings at another time is ignored. */
+  /**
+   * The time at which the timer is due. A stale timeline event that fires at another time is
+   * ignored.
+   */
   #wakeAt: Instant = NEVER;
-  /** Whether it has rung, and waits for a busy process. */
+  /** Whether the timer has fired and is waiting in the queue of a busy process. */
   #isQueued = false;
   #timeoutsAt: Instant = NEVER;
   #timeouts = 0;
@@ -39,12 +46,12 @@ export class DeadlineTimer implements Due {
     this.#timeline = timeline;
   }
 
-  /** Sets the timer for the present deadline of the machine. */
+  /** Sets the timer to the machine's current deadline. */
   rearm(): void {
     this.#arm(this.#host.clock.whenShown(this.#machine.deadline));
   }
 
-  /** The process has ended. */
+  /** Cancels the timer when the process has exited. */
   stop(): void {
     this.#deadline = NEVER;
     this.#wakeAt = NEVER;
@@ -56,7 +63,7 @@ export class DeadlineTimer implements Due {
     const { loop, name } = this.#host;
     if (now !== this.#wakeAt) return;
     this.#wakeAt = NEVER;
-    // After a pause, the timer is set again when all waiting inputs are done.
+    // A paused process sets the timer again after it has resumed and handled all waiting inputs.
     if (loop.isPaused) return;
     if (!loop.isIdle) return this.#queue();
     if (this.#deadline > now) return this.#arm(this.#deadline);

@@ -1,14 +1,15 @@
 /**
- * The event loop of a simulated process: it decides when callbacks run.
+ * The event loop of a simulated process, which decides when callbacks run.
  *
- *     idle      a callback runs at once
- *     busy      a slow process takes some time for each callback; others wait
- *     paused    everything waits
+ *     idle      a callback runs immediately
+ *     busy      a slow process takes some time for each callback, and other callbacks wait
+ *     paused    all callbacks wait
  *
- *     what waits:   due timers ──▶ what the sockets have received, in its order ──▶ `afterIo`
+ *     order of waiting callbacks:   due timers ──▶ socket input, in arrival order ──▶ `afterIo`
  *
- * Datagrams wait as far as the receive buffer has room, and streams as far as their windows allow.
- * For a program, each callback is a step of the timeline, so that promises settle before the next.
+ * Waiting datagrams are limited by the capacity of the receive buffer, and waiting stream data by
+ * the windows of the streams. In a process that runs a program, each callback is a separate step of
+ * the timeline, so that promises settle before the next callback.
  * @module
  */
 import { later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
@@ -33,7 +34,7 @@ export interface LoopSurroundings {
 export interface LoopOptions {
   /** The initial value of the process's monotonic clock. @default 0 */
   readonly startsAt?: number;
-  /** Size of the receive buffer. @default 212992 */
+  /** The size of the receive buffer in bytes. @default 212992 */
   readonly bufferBytes?: number | undefined;
   /**
    * Set by a process that uses no promises. Its queued callbacks then run in one step of the
@@ -44,9 +45,12 @@ export interface LoopOptions {
   readonly enter?: ((task: () => void) => void) | undefined;
 }
 
-/** Linux' default receive buffer (`net.core.rmem_default`). */
+/** The default receive buffer size of Linux (`net.core.rmem_default`). */
 const SOCKET_BUFFER_BYTES = 212_992;
-/** What Linux counts for a datagram beside its payload: 92 packets of 1400 bytes fill that buffer. */
+/**
+ * The overhead that Linux charges to the buffer for each datagram, in addition to the payload. With
+ * it, 92 packets of 1400 bytes fill the default buffer.
+ */
 const DATAGRAM_CHARGE_BYTES = 900;
 
 type Task = () => void;
@@ -57,14 +61,14 @@ export class EventLoop implements Clock {
   readonly #bufferBytes: number;
   readonly #onDrained: LoopOptions["onDrained"];
   readonly #enter: LoopOptions["enter"];
-  /** How far the monotonic clock of the process is ahead of the host's. */
+  /** How far the monotonic clock of the process is ahead of the host's clock. */
   readonly #offset: number;
   readonly #timers = new Set<LoopTimer>();
   readonly #lateTimers: LoopTimer[] = [];
   readonly #waiting: { readonly task: Task; readonly charge: number }[] = [];
   #buffered = 0;
   #state: "running" | "paused" | "ended" = "running";
-  /** Ms that each callback takes. */
+  /** The milliseconds that each callback takes. */
   #workMs = 0;
   #busyUntil = 0 as Instant;
   #isScheduled = false;
@@ -92,7 +96,7 @@ export class EventLoop implements Clock {
     return this.#onDrained !== undefined || this.#lateTimers.length + this.#waiting.length === 0;
   }
 
-  // The clock of the process.
+  // Returns the time on the monotonic clock of the process.
 
   now(): Instant {
     return this.#shown(this.#around.timeline.now);
@@ -127,7 +131,7 @@ export class EventLoop implements Clock {
     this.#around.timeline.after(0, { due: () => this.take(callback) });
   }
 
-  // Called by the host.
+  // The host calls the following methods.
 
   /** Runs a callback immediately, or after the callbacks that are already queued. */
   take(task: Task): void {
@@ -175,7 +179,7 @@ export class EventLoop implements Clock {
     this.#workMs = ms;
   }
 
-  /** Runs no callback for `ms`, as during synchronous work. 0 ends the work. */
+  /** Blocks the loop for `ms`, as synchronous work does. 0 unblocks the loop. */
   occupy(ms: number): void {
     if (this.isEnded) return;
     const until = later(this.#around.timeline.now, ms);
@@ -205,7 +209,7 @@ export class EventLoop implements Clock {
     this.#state = "running";
   }
 
-  /** @internal A timer is due. */
+  /** @internal Called when a timer is due. */
   ring(timer: LoopTimer): void {
     if (!this.#timers.has(timer)) return;
     if (this.now() < timer.at) return this.#schedule(timer);
@@ -219,8 +223,8 @@ export class EventLoop implements Clock {
   }
 
   /**
-   * After the end of a process, promises of its node are still open in the test. `stop` of the node
-   * settles them, and may need a timer for that.
+   * Schedules a timer for a process that has exited. The test may still hold pending promises of
+   * the process's node. The node's `stop` settles them, and may need a timer to do so.
    */
   #wakeAfterEnd(at: Instant, callback: () => void): () => void {
     const timer = cancellable(() => this.#call(callback));
@@ -234,8 +238,8 @@ export class EventLoop implements Clock {
 
   #schedule(timer: LoopTimer): void {
     let due = this.#clock.whenShown((timer.at - this.#offset) as Instant);
-    // The sum of two numbers can lack the last bit. A timer that rings too early would ring again
-    // and again.
+    // Floating-point rounding can make `due` slightly too early. Correct it, because a timer that
+    // fires too early would be rescheduled for the same time forever.
     while (this.#shown(due) < timer.at) {
       due = (due + Math.max(due, 1) * Number.EPSILON) as Instant;
     }
@@ -262,7 +266,7 @@ export class EventLoop implements Clock {
     this.#runWhenFree();
   }
 
-  /** Goes on with the waiting callbacks as soon as the process is no longer busy. */
+  /** Runs the waiting callbacks as soon as the process is no longer busy. */
   #runWhenFree(): void {
     const { timeline } = this.#around;
     if (this.#onDrained !== undefined) {
@@ -273,7 +277,7 @@ export class EventLoop implements Clock {
     }
   }
 
-  /** Runs waiting callbacks until one of them takes time. */
+  /** Runs waiting callbacks until none is left or a callback makes the process busy. */
   #runAll(): void {
     while (this.isIdle) {
       const task = this.#next();

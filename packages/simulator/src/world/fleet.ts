@@ -4,7 +4,7 @@
  *     World, Cluster ─── HostedMachine ──┐
  *                                        ├──▶ VirtualHost ──▶ EventLoop
  *     VirtualCluster ─── HostedProgram ──┘         │
- *                                                Fleet: timeline, addresses, UDP, TCP, faults of links
+ *                                                Fleet: timeline, addresses, UDP, TCP, link faults
  *
  * @module
  */
@@ -27,15 +27,18 @@ export interface FleetOptions {
   readonly network?: NetworkOptions | undefined;
   /** @default "bytes" */
   readonly wire?: WireMode | undefined;
-  /** Ms since 1970 that correct wall clocks show at the beginning. @default 1700000000000 */
+  /**
+   * The initial time of a correct wall clock, in milliseconds since 1970.
+   * @default 1700000000000
+   */
   readonly originMs?: number | undefined;
   readonly ran?: HostSurroundings["ran"];
   readonly received?: HostSurroundings["received"];
-  /** The error for a name that no host has. */
+  /** Creates the error for an unknown host name. */
   readonly unknownName?: (name: string) => HearsayError;
 }
 
-/** A round time in November 2023, so that stamps have their usual length. */
+/** A round number that is a time in November 2023, so that timestamps have a realistic length. */
 const ORIGIN_MS = 1_700_000_000_000;
 
 export class Fleet implements HostSurroundings {
@@ -52,7 +55,10 @@ export class Fleet implements HostSurroundings {
   readonly #unknownName: (name: string) => HearsayError;
   readonly #byName = new Map<string, VirtualHost>();
   readonly #addresses = new AddressBook<VirtualHost>();
-  /** Ports that a host has left for another port of its IP address. It refuses connections there. */
+  /**
+   * The former addresses of hosts that have moved to another port of the same IP address. Such a
+   * host refuses connections to its former port.
+   */
   readonly #closedPorts = new Map<Address, VirtualHost>();
 
   /** @throws HearsayError `ERR_OPTION` */
@@ -90,7 +96,7 @@ export class Fleet implements HostSurroundings {
     return [...this.#byName.keys()];
   }
 
-  /** The address of the next host, unless it asks for another. */
+  /** The default address of the next host that is added. */
   get nextAddress(): Address {
     return addressOfIndex(this.#byName.size);
   }
@@ -115,7 +121,7 @@ export class Fleet implements HostSurroundings {
     return this.#addresses.at(address);
   }
 
-  /** Adds a host that is down. */
+  /** Adds a host, which is initially down. */
   add(name: string, address: Address = this.nextAddress): VirtualHost {
     const host = new VirtualHost(name, this.#byName.size, address, this.#rng.fork(), this);
     this.#byName.set(name, host);
@@ -123,7 +129,7 @@ export class Fleet implements HostSurroundings {
     return host;
   }
 
-  /** Checks that no live host has an address. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  /** Checks that no live host has this address. @throws HearsayError `ERR_ADDRESS_IN_USE` */
   claim(address: Address): void {
     if (this.#addresses.check(address) === "takenOver") this.counts.takenOver++;
   }
@@ -138,7 +144,7 @@ export class Fleet implements HostSurroundings {
     this.#addresses.enter(address, host);
   }
 
-  /** Sets the address at which others see a host. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  /** Sets the address at which other hosts see a host. @throws HearsayError `ERR_ADDRESS_IN_USE` */
   rewrite(host: VirtualHost, seenAs: Address = host.address): void {
     const isOwn = seenAs === host.address;
     if (!isOwn && this.at(seenAs) !== host) this.claim(seenAs);
@@ -147,7 +153,7 @@ export class Fleet implements HostSurroundings {
     if (!isOwn) this.#addresses.enter(seenAs, host);
   }
 
-  /** Ends all faults of the network and the hosts, except for crashes and jumps of clocks. */
+  /** Clears all faults of the network and the hosts, except for crashes and clock jumps. */
   calm(): void {
     this.links.calm();
     for (const host of this.hosts) {

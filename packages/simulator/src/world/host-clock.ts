@@ -1,16 +1,19 @@
 /**
  * The clocks of one host.
  *
- *     monotonic   the `now` of its machine; runs at `1 + drift` of the world's time
- *     wall        read by its application, and when a process starts; it can jump
+ *     monotonic   the `now` of the host's machine; runs at `1 + drift` times the world's speed
+ *     wall        read by the application, and when a process starts; it can jump
  *
- * Without drift, the monotonic clock shows the world's time.
+ * Without drift, the monotonic clock equals the world's time.
  * @module
  */
 import { NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** How fast or slow the clock of a host can be. Far more than any real clock. */
+/**
+ * The maximum fraction by which a host's clock can run fast or slow. It is far more than the drift
+ * of any real clock.
+ */
 export const MAX_DRIFT = 0.5;
 
 export class HostClock {
@@ -42,8 +45,8 @@ export class HostClock {
 
   #whenSkewed(instant: Instant): Instant {
     let at = this.#since + (instant - this.#shown) / this.#rate;
-    // The last bit can be missing. A timer that rings too early would be set again for the same
-    // time.
+    // Floating-point rounding can make `at` slightly too early. Correct it, because a timer that
+    // fires too early would be rescheduled for the same time.
     while (this.read(at as Instant) < instant) at += Math.max(at, 1) * Number.EPSILON;
     return at as Instant;
   }

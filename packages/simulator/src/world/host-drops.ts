@@ -1,5 +1,6 @@
 /**
- * Counts what a host has dropped before its machine could count it.
+ * Counts the input that a host drops before it reaches the machine, which therefore cannot count
+ * it.
  * @module
  */
 import type { DecodeError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -15,17 +16,17 @@ export class HostDrops {
     return { bufferDrops: this.#buffer, envelopeDrops, envelopeDropReasons };
   }
 
-  /** A datagram was dropped because the socket's buffer was full. */
+  /** Counts a datagram that was dropped because the socket's buffer was full. */
   overflow(): void {
     this.#buffer++;
   }
 
-  /** An envelope could not be opened. */
+  /** Counts an envelope that could not be opened. */
   refuse({ reason }: DecodeError): void {
     this.#byReason.set(reason, (this.#byReason.get(reason) ?? 0) + 1);
   }
 
-  /** Resets the counters for a new run. */
+  /** Resets the counters for a new process. */
   clear(): void {
     this.#buffer = 0;
     this.#byReason.clear();

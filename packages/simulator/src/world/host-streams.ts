@@ -1,10 +1,11 @@
 /**
- * The streams of one host, between its machine, which uses plain bytes, and the network.
+ * The streams of one host. This layer sits between the host's machine, which handles plaintext, and
+ * the network.
  *
  *     machine ── write ──▶ encrypt ──▶ tcp
  *             ◀─ chunk ─── decrypt ◀──
  *
- * A stream that cannot be decrypted ends, as in the driver of real nodes.
+ * A stream that cannot be decrypted is closed, as in the driver of real nodes.
  * @module
  */
 import type {
@@ -25,12 +26,12 @@ import type { VirtualTcp } from "../network/tcp.ts";
 import { poison } from "../network/udp.ts";
 import type { WireMode } from "../network/udp.ts";
 
-/** What the streams need of their machine. */
+/** The interface of the machine that the streams use. */
 export interface StreamUser {
   readonly host: TcpHost & { readonly now: number };
-  /** Gives an input to the machine. */
+  /** Delivers an input to the machine. */
   handle(input: NodeInput): void;
-  /** Gives an input to the machine after the present one. */
+  /** Delivers an input to the machine after the current input. */
   handleLater(input: StreamInput): void;
   /** Counts data that could not be decrypted. */
   refused(error: DecodeError, from: Address): void;
@@ -101,7 +102,7 @@ export class HostStreams {
     this.#tcp.abort(this.#host, stream);
   }
 
-  /** The process was killed. */
+  /** Discards all streams after the process has been killed. */
   clear(): void {
     for (const wrapped of this.#wrapped.values()) wrapped.close();
     this.#wrapped.clear();
@@ -109,7 +110,7 @@ export class HostStreams {
     this.#redialed.clear();
   }
 
-  /** The process gets an input of a stream. */
+  /** Delivers an input of a stream to the process. */
   deliver(socket: Socket, input: StreamInput): void {
     if (!this.#tcp.consume(socket, input)) return;
     const host = this.#host;
@@ -137,7 +138,8 @@ export class HostStreams {
       const lastBytes = wrapped.refuse(error);
       if (lastBytes.length > 0) this.#tcp.write(host, stream, lastBytes);
       this.#tcp.finish(host, stream);
-      // Later data belongs to the refused stream, and does not begin a new one.
+      // Keep the closed envelope, so that later data counts as part of the refused stream and does
+      // not start a new stream.
       wrapped.close();
       this.#waiting.delete(stream);
       this.#user.handle({ type: "failed", stream, reason: "undecryptable" });
@@ -183,7 +185,10 @@ export class HostStreams {
     this.#user.handleLater({ type: "failed", stream, reason });
   }
 
-  /** The envelope of a stream. An accepted stream gets one with its first input. */
+  /**
+   * Returns the envelope of a stream. The envelope of an accepted stream is created on the stream's
+   * first input.
+   */
   #wrap({ id: stream, to: from }: Socket): WrappedStream {
     let wrapped = this.#wrapped.get(stream);
     if (wrapped === undefined) {

@@ -1,5 +1,6 @@
 /**
- * A bare `NodeMachine` as the guest of a host. This does for it what the driver does for a real node.
+ * Runs a bare `NodeMachine` as the guest of a host. This class has the role that the driver has in
+ * a real node.
  *
  *     host ── datagram, stream ──▶ open the envelope ──▶ machine ── effects ──▶ UDP, TCP, events
  *                                                           └── deadline ──▶ DeadlineTimer
@@ -42,16 +43,16 @@ import type { Socket } from "../network/socket.ts";
 import { inputOf, poison } from "../network/udp.ts";
 import type { Datagram, PacketEnvelope } from "../network/udp.ts";
 
-/** What a machine needs of its world; the same for all. */
+/** The services of the world that a machine uses. All machines share one such object. */
 export interface MachineSurroundings {
   readonly fleet: Fleet;
-  /** The envelopes of a node; called once for each. */
+  /** Returns the envelopes of a node. It is called once for each node. */
   envelopes(node: string): NodeEnvelopes;
-  /** The peer table for a run that starts now. */
+  /** Returns the peer table for a process that is starting. */
   peers(): PeerTable;
-  /** Writes a trace, if the world has one. */
+  /** The trace writer, if the world records a trace. */
   readonly trace: Trace | undefined;
-  /** Whether each run has a peer table of its own. */
+  /** Whether each process has its own peer table. */
   readonly ownPeers: boolean;
   /** Called when the machine has handled an input. */
   stepped(node: string, input: NodeInput["type"]): void;
@@ -71,13 +72,16 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
   readonly #timer: DeadlineTimer;
   readonly #spec: NodeSpec;
   readonly #around: MachineSurroundings;
-  /** The random source of the present run. */
+  /** The random source of the current process. */
   #rng: Rng;
   #machine: NodeMachine | undefined;
-  /** The context of the present tenants, and the number of runs. */
+  /** The context of the current tenants. The next field counts the processes that have started. */
   #context: NodeContext | undefined;
   #run = 0;
-  /** What the application had stored at the last crash, and at the first one. */
+  /**
+   * The data that the application had stored at the latest crash. `#oldMemory` is the data at the
+   * first crash.
+   */
   #memory: unknown;
   #oldMemory: unknown;
 
@@ -100,12 +104,15 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     host.boot({ bufferBytes: spec.socketBufferBytes, onDrained: () => this.#timer.rearm() });
   }
 
-  /** Number of inputs, over all runs. */
+  /** The total number of inputs that all processes of this node have handled. */
   get inputs(): number {
     return this.#inputs;
   }
 
-  /** Senders that the present run has refused recently, and its pauses. */
+  /**
+   * The senders that the current process has recently refused, and the recent pauses of that
+   * process.
+   */
   get troubles(): RecentTroubles {
     return this.#troubles;
   }
@@ -121,10 +128,10 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
   }
 
   /**
-   * Starts a run.
-   * @param memory what the application finds on its disk
-   * @throws HearsayError `ERR_STATE` if the node runs already, or stores nothing although `memory`
-   *   needs it; `ERR_ADDRESS_IN_USE`
+   * Starts a process.
+   * @param memory the stored data that the application finds on its disk
+   * @throws HearsayError `ERR_STATE` if the node is already running, or if `memory` needs stored
+   * data but the node stores none; `ERR_ADDRESS_IN_USE`
    */
   start(address: Address = this.host.address, memory: Memory = "none"): void {
     const { host } = this;
@@ -158,8 +165,8 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
   }
 
   /**
-   * Saves the machine and replaces it by a new one with another peer table. The returned function
-   * restores the state, after the table was restored.
+   * Saves the machine's state, and replaces the machine with a new one that uses another peer
+   * table. Call the returned function to restore the state after the peer table has been restored.
    */
   renew(peers: PeerTable, through: <T extends Saved>(saved: T) => T): () => void {
     const saved = through(this.machine.save());
@@ -169,12 +176,12 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     return () => machine.restore(saved);
   }
 
-  /** The peer table of the present run. */
+  /** The peer table of the current process. */
   get peers(): PeerTable | undefined {
     return this.#context?.peers;
   }
 
-  /** As `kill -9`. */
+  /** Kills the process, as `kill -9` does. */
   kill(): void {
     this.#memory = this.#spec.remember?.(this.machine);
     this.#oldMemory ??= this.#memory;
@@ -197,13 +204,13 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     this.host.resume();
   }
 
-  /** If the process is paused, it gets this when it continues. */
+  /** Sends a command to a tenant. A paused process receives the command when it resumes. */
   command(tenant: string, command: Command): void {
     if (!this.host.alive) throw this.#stateError("running", "down");
     this.host.loop.take(() => this.handle({ type: "command", tenant, command }));
   }
 
-  // Called by the host.
+  // The host calls the following methods.
 
   onDatagram(datagram: Datagram): void {
     let input: NodeInput;
@@ -214,7 +221,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
       return this.refused(error, datagram.from);
     }
     this.handle(input);
-    // Bytes are only valid during the call. This shows if a machine keeps them.
+    // The bytes are valid only during the call. Overwriting them exposes a machine that keeps them.
     if (datagram.content instanceof Uint8Array) poison(datagram.content);
   }
 
@@ -234,7 +241,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     this.#timer.rearm();
   }
 
-  // Called by the machine.
+  // The machine calls the following methods.
 
   datagram(to: Address, _peer: PeerId, packet: Packet, checksum: boolean): void {
     this.#around.sent?.({ node: this.#name, to, packet });
@@ -270,7 +277,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     this.#around.record(this.#name, event);
   }
 
-  // Called by streams.
+  // `HostStreams` calls the following methods.
 
   handle(input: NodeInput): void {
     const { machine } = this;
@@ -284,7 +291,10 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     around.stepped(this.#name, input.type);
   }
 
-  /** Called for a failure that the network does not report, because nothing was sent. */
+  /**
+   * Queues an input that does not come from the network because nothing was sent, such as a local
+   * failure.
+   */
   handleLater(input: StreamInput): void {
     const run = this.#run;
     const due = (): void => {
@@ -299,7 +309,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     this.#drops.refuse(error);
   }
 
-  // Called by the timer.
+  // The timer uses the following members.
 
   get deadline(): Instant {
     return this.machine.deadline;
@@ -318,7 +328,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     return new NodeMachine({ name, address, peers, tenants, envelopeBytes, hasHandshake, config });
   }
 
-  /** What remains of the application's stored data. */
+  /** Returns the stored data that the application finds after a restart. */
   #recalled(memory: Memory): unknown {
     if (memory === "old") return this.#oldMemory;
     return memory === "torn" ? this.#spec.tear?.(this.#memory) : this.#memory;

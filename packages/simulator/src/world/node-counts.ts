@@ -1,6 +1,6 @@
 /**
- * Counters of node faults since the world began. Campaigns use them to prove that faults have
- * happened.
+ * The counters of node faults since the world was created. Campaigns use them to prove that faults
+ * have occurred.
  * @module
  */
 import type { Memory } from "./node-spec.ts";
@@ -10,7 +10,9 @@ export interface NodeCounts {
   readonly restarts: number;
   /** Restarts with the application's stored data. */
   readonly remembered: number;
-  /** Restarts with outdated stored data, and with damaged stored data. */
+  /**
+   * Restarts with outdated stored data. `tornMemories` counts restarts with damaged stored data.
+   */
   readonly oldMemories: number;
   readonly tornMemories: number;
   /** Restarts at another address. */

@@ -51,12 +51,12 @@ export interface NodeSpec {
   /** Creates the node's protocols. Called at every start, so that no state survives a crash. */
   readonly tenants: (context: NodeContext) => readonly Tenant[];
   /**
-   * Returns the data that the application has stored. Called at every crash, and `tenants` receives
-   * the result after a restart with memory.
+   * Returns the data that the application has stored. It is called at every crash, and `tenants`
+   * receives the result after a restart with memory.
    * @default the node cannot be restarted with memory
    */
   readonly remember?: (machine: NodeMachine) => unknown;
-  /** Returns what remains of this data if its write was interrupted. @default nothing */
+  /** Returns what remains of the stored data if its write was interrupted. @default nothing */
   readonly tear?: (memory: unknown) => unknown;
   /** The node's member name, which two nodes can share. @default its name in the world */
   readonly name?: string;

@@ -1,9 +1,8 @@
 /**
- * A membership that never changes: all nodes are members from the start, and no node notices a dead
- * one.
+ * A static membership: all nodes are members from the start, and no node ever detects a dead node.
  *
- * For tests of tenants that need a membership. It reports all members once, and samples all, also
- * dead ones.
+ * Use it to test tenants that need a membership. It reports each member once, and samples from all
+ * members, including dead ones.
  * @module
  */
 import { NEVER } from "../../../hearsay/src/core/kernel/index.ts";

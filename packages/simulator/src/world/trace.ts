@@ -1,12 +1,14 @@
 /**
- * A trace: every input of every node of a world and its effects, in the format of recordings.
+ * A trace contains every input of every node in a world, with its effects, in the format of
+ * recordings.
  *
  *     5c1d8e02 {"record":"head","version":1,"kind":"world","config":{"seed":7}, …}
- *     9b60aa17 {"record":"state","at":0,"name":"a", …}            if each node has its own peer table
+ *     9b60aa17 {"record":"state","at":0,"name":"a", …}
  *     c2f4001d {"record":"input","at":0,"name":"a","input":{"type":"start"},"out":[ … ]}
  *
- * Changes of members are among the outputs, as events with their reasons. A node with a state in
- * the trace can be run again alone.
+ * Membership changes appear among the outputs, as events with their reasons. State records are
+ * written only if each node has its own peer table. A node whose state is in the trace can be
+ * replayed on its own.
  * @see core/recording/format.ts, docs/recording.md
  * @module
  */
@@ -53,7 +55,10 @@ const TRACE_OPTIONS = optionNames<TraceOptions>(
 export class Trace {
   readonly #write: (text: string) => void;
   readonly #outputs: Outputs;
-  /** A world has no functions that decide about members. */
+  /**
+   * There are never any answers to record, because a world has no application callbacks that decide
+   * about members.
+   */
   readonly #answers = new Answers();
 
   constructor(options: TraceOptions, config: Saved) {
@@ -63,7 +68,10 @@ export class Trace {
     this.#write(lineOf(headOf("world", config, options.about)));
   }
 
-  /** A run of a node begins. Only call this if the run has its own peer table. */
+  /**
+   * Records the initial state of a node's process. Call this method only if the process has its own
+   * peer table.
+   */
   start(name: string, machine: NodeMachine, peers: PeerTable, now: Instant, rng: Rng): void {
     if (!(rng instanceof Sfc32) || !machine.isSavable) return;
     this.#write(lineOf({ ...stateOf({ machine, peers, rng }, now), name }));

@@ -1,13 +1,13 @@
 /**
- * The simulated host: an address, clocks, sockets, and a process with its event loop.
+ * A simulated host, which has an address, clocks, sockets, and a process with an event loop.
  *
  *                  attach                     pause
  *     down ──────────────────▶ running ◀──────────────▶ paused
  *      ▲                          │          resume        │
  *      └────── kill, detach ──────┴────────── kill ────────┘
  *
- * Its guest is a bare `NodeMachine` (`hosted-machine.ts`), or the transport of a whole program
- * (`programs/hosted-program.ts`). The address and the clocks outlive the guest.
+ * The guest of a host is either a bare `NodeMachine` (`hosted-machine.ts`), or the transport of a
+ * whole program (`programs/hosted-program.ts`). The address and the clocks outlive the guest.
  * @module
  */
 import type { StreamInput } from "../../../hearsay/src/core/composition/index.ts";
@@ -24,33 +24,36 @@ import { HostClock, MAX_DRIFT } from "./host-clock.ts";
 
 /** The code that listens on the sockets of a host. The event loop calls it. */
 export interface Guest {
-  /** Whether it has no UDP socket. */
+  /** Whether the guest has no UDP socket. */
   readonly tcpOnly?: boolean;
   onDatagram(datagram: Datagram): void;
   onStream(socket: Socket, input: StreamInput): void;
-  /** A datagram was dropped because the receive buffer was full. */
+  /** Called when a datagram was dropped because the receive buffer was full. */
   onOverflow?(): void;
-  /** The process continues after a pause that has lasted `ms` by its own clock. */
+  /** Called when the process resumes. `ms` is the duration of the pause on the host's clock. */
   onResume?(ms: number): void;
-  /** The clock runs at another rate. */
+  /** Called when the rate of the host's clock has changed. */
   onDrift?(): void;
 }
 
-/** What a host needs of its fleet. */
+/** The services that a host needs from its fleet. */
 export interface HostSurroundings extends LoopSurroundings {
   readonly tcp: VirtualTcp;
-  /** Called when something arrives for a guest, before it waits in the event loop. */
+  /** Called when an input arrives for a guest, before the input is queued in the event loop. */
   readonly received: ((host: VirtualHost, content: Uint8Array | string) => void) | undefined;
 }
 
 export class VirtualHost implements UdpHost, TcpHost {
   readonly name: string;
   readonly index: number;
-  /** Its own random source, so that a restart does not change the random numbers of others. */
+  /**
+   * Each host has its own random source, so that a restart does not change the random numbers of
+   * other hosts.
+   */
   readonly rng: Rng;
   readonly clock: HostClock = new HostClock();
   readonly sockets: Map<StreamId, Socket> = new Map();
-  /** The address at which others see it: its own, unless NAT rewrites it. */
+  /** The address at which other hosts see this host. It equals `address` unless NAT rewrites it. */
   seenAs: Address;
   readonly #around: HostSurroundings;
   #address: Address;
@@ -75,7 +78,7 @@ export class VirtualHost implements UdpHost, TcpHost {
     return this.#address;
   }
 
-  /** Whether a guest listens here. It can be paused. */
+  /** Whether a guest is listening on this host, even if its process is paused. */
   get alive(): boolean {
     return this.#guest !== undefined;
   }
@@ -85,12 +88,12 @@ export class VirtualHost implements UdpHost, TcpHost {
     return this.#loop;
   }
 
-  /** Number of pauses so far. */
+  /** The number of times that the host has been paused. */
   get pauses(): number {
     return this.#pauses;
   }
 
-  /** What the host's monotonic clock shows. */
+  /** The time on the host's monotonic clock. */
   get now(): Instant {
     return this.clock.read(this.#around.timeline.now);
   }
@@ -101,19 +104,22 @@ export class VirtualHost implements UdpHost, TcpHost {
     return this.#loop;
   }
 
-  /** A guest listens from now on, at an address that the fleet has assigned to this host. */
+  /** Makes a guest listen at an address that the fleet has assigned to this host. */
   attach(guest: Guest, address: Address): void {
     if (this.seenAs === this.#address) this.seenAs = address;
     this.#address = address;
     this.#guest = guest;
   }
 
-  /** A guest closes its sockets. Its process goes on. */
+  /** Detaches a guest that has closed its sockets. The guest's process keeps running. */
   detach(guest: Guest): void {
     if (this.#guest === guest) this.#guest = undefined;
   }
 
-  /** As `kill -9`: the system resets the streams, and the process runs no more code. */
+  /**
+   * Kills the process, as `kill -9` does. The operating system resets the streams, and the process
+   * runs no more code.
+   */
   kill(): void {
     this.#around.tcp.kill(this);
     this.#guest = undefined;
@@ -158,7 +164,7 @@ export class VirtualHost implements UdpHost, TcpHost {
     stall.due();
   }
 
-  /** Makes the clocks fast by this share from now on. @throws HearsayError `ERR_OPTION` */
+  /** Makes the clocks run fast by this fraction from now on. @throws HearsayError `ERR_OPTION` */
   drift(share: number): void {
     if (!(Math.abs(share) <= MAX_DRIFT)) throw optionError("share", "-0.5..0.5", share);
     this.clock.drift(share, this.#around.timeline.now);
@@ -167,7 +173,7 @@ export class VirtualHost implements UdpHost, TcpHost {
     this.#guest?.onDrift?.();
   }
 
-  // Called by the network.
+  // The network calls the following methods.
 
   receive(datagram: Datagram): void {
     const guest = this.#guest;

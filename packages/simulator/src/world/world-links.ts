@@ -1,5 +1,5 @@
 /**
- * Faults of the network between the nodes of a world, by their names.
+ * Injects network faults between the nodes of a world, which are identified by name.
  *
  *     world.links.clog(way(["a"], ["b"]), 2000);
  *     world.links.block("udp", around("c"));
@@ -22,7 +22,7 @@ import { ANY_HOST, WayMap } from "../network/ways.ts";
 import type { Way } from "../network/ways.ts";
 import { checkCycle } from "../time/cycle.ts";
 
-/** What the links need from their world. */
+/** The operations that `WorldLinks` needs from its world. */
 export interface LinkSurroundings {
   /** @throws HearsayError if there is no such node */
   indexOf(name: string): number;
@@ -38,7 +38,10 @@ export interface LinkSurroundings {
 export class WorldLinks {
   readonly #network: Network;
   readonly #around: LinkSurroundings;
-  /** The latest clog of each place. An earlier one with a time limit must not end it. */
+  /**
+   * The number of the latest clog of each place. It prevents the time limit of an earlier clog from
+   * ending a later clog.
+   */
   readonly #clogs = new Map<string, number>();
   #clogCount = 0;
 
@@ -96,8 +99,9 @@ export class WorldLinks {
   }
 
   /**
-   * Makes the open TCP connections deliver nothing more, not even a reset, as when a firewall has
-   * lost its state. New connections and datagrams work. Only `calm` revives the connections.
+   * Makes the currently open TCP connections stop delivering anything, even a reset, as when a
+   * firewall has lost its state. New connections and datagrams still work. Only `calm` restores the
+   * silenced connections.
    */
   silence(place: Place = EVERYWHERE): void {
     const ways = new WayMap<true>();
@@ -106,8 +110,9 @@ export class WorldLinks {
   }
 
   /**
-   * Makes a dial that cannot get through fail with "host unreachable" after the returned time: a
-   * router answers at once, and ARP gives up after 3 s. For `undefined`, the dial gets no answer.
+   * Makes a blocked dial fail with "host unreachable" after the time that `afterMs` returns. In
+   * real networks, a router answers immediately, and ARP gives up after 3 s. If `afterMs` returns
+   * `undefined`, the dial gets no answer.
    * @internal
    */
   answerUnreachable(afterMs: (to: Address) => number | undefined): void {
@@ -271,7 +276,7 @@ export class WorldLinks {
     this.#free(({ reach }) => reach.shape(shape, hosts));
   }
 
-  /** Makes a change after which something may get through again. */
+  /** Applies a change that may unblock links, and then sends the traffic that was held on them. */
   #free(change: (obstacles: Obstacles) => void): void {
     this.#network.obstruct(change);
     this.#around.freed();

@@ -78,7 +78,7 @@ export const WORLD_OPTIONS: OptionNames<WorldOptions> = optionNames<WorldOptions
 export interface WorldSend {
   readonly node: string;
   readonly to: Address;
-  /** `undefined` for a stream. */
+  /** The packet, or `undefined` for a stream. */
   readonly packet: Packet | undefined;
 }
 

@@ -1,15 +1,15 @@
 /**
- * A virtual cluster: hosts, a network and a clock. Everything follows from a seed.
+ * A virtual cluster with hosts, a network and a clock. A seed determines every random decision.
  *
  *     const world = new World({ seed: 7, network: { latencyMs: [1, 10], loss: 0.05 } });
  *     world.add("a", { tenants: (context) => [ … ] });
  *     world.command("a", "membership", { … });
  *     world.run(1500);
- *     world.events        the events of the nodes, with times
+ *     world.events        the events of the nodes, with their times
  *
- * A world works with any tenants. The same seed and the same calls give the same events, in every
- * engine. A step is one input of a machine: a datagram, an input of a stream, a due deadline, a
- * command.
+ * A world works with any tenants. The same seed and the same calls produce the same events in every
+ * JavaScript engine. A step is one input of a machine: a datagram, an input of a stream, an expired
+ * deadline, or a command.
  * @module
  */
 import type {
@@ -55,14 +55,14 @@ import { WORLD_OPTIONS } from "./world-options.ts";
 export interface WorldNodeStats extends NodeStats, HostCounts {}
 
 /**
- * Runs protocols on virtual hosts, from a seed. Name the protocols, as in
- * `new World<RumorMongering>(…)`, to have commands checked and events narrowed.
+ * Runs protocols deterministically on virtual hosts. Pass the types of the protocols, as in
+ * `new World<RumorMongering>(…)`, so that the compiler checks commands and narrows events.
  */
 export class World<T extends Tenant = Tenant> {
   /** The events that nodes have reported, oldest first. */
   readonly events: WorldEvent<EventOf<T>>[] = [];
   readonly network: Network;
-  /** Faults of the network, by the names of nodes. */
+  /** Injects network faults between named nodes. */
   readonly links: WorldLinks;
   readonly #fleet: Fleet;
   readonly #timeline: Timeline;
@@ -124,7 +124,7 @@ export class World<T extends Tenant = Tenant> {
     return this.#node(name).inputs;
   }
 
-  /** Names of all nodes, in the order in which they were added. */
+  /** The names of all nodes, in the order in which they were added. */
   get names(): readonly string[] {
     return this.#fleet.names;
   }
@@ -277,8 +277,8 @@ export class World<T extends Tenant = Tenant> {
   }
 
   /**
-   * Blocks a node's event loop for `forMs` in every `everyMs`, by default half of the time. 0 clears
-   * the fault.
+   * Blocks a node's event loop for `forMs` in every `everyMs`, by default half of the time. 0
+   * clears the fault.
    */
   stall(name: string, forMs: number, everyMs?: number): void {
     this.#fleet.get(name).stall(forMs, everyMs);
@@ -392,7 +392,7 @@ export class World<T extends Tenant = Tenant> {
   }
 }
 
-/** It has no state, so one serves all nodes. */
+/** This envelope is stateless, so all nodes share one instance. */
 const PLAIN_PACKETS = /* @__PURE__ */ new PlainEnvelope(crc32);
 
 function plainEnvelopes(): NodeEnvelopes {

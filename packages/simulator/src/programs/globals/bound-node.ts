@@ -1,8 +1,9 @@
 /**
- * Makes the methods of a node run in the node's process, whoever calls them.
+ * Makes the methods of a node run in the node's process, regardless of who calls them.
  *
- * A promise belongs to the process that created it. Without this, a job that the test starts with
- * `node.single` would run outside all machines, as would a watcher that the test's `map.set` calls.
+ * A promise belongs to the process that created it. Without this binding, a job that the test
+ * starts with `node.single` would run outside all machines, and so would a watcher that the test
+ * triggers with `map.set`.
  * @module
  */
 import { Aggregate } from "../../../../hearsay/src/gossip/aggregation/api/aggregate.ts";
@@ -21,7 +22,7 @@ import { Topic } from "../../../../hearsay/src/gossip/topic/api/topic.ts";
 import { runIn } from "./virtual-globals.ts";
 import type { ProcessGlobals } from "./virtual-globals.ts";
 
-/** The objects of a node that have methods of their own. */
+/** The classes of the objects that a node returns and whose methods must be bound too. */
 const PARTS = [
   Aggregate,
   NodeSerf,
@@ -38,13 +39,14 @@ const PARTS = [
   Topic,
 ];
 
-/** The inserted prototype of each class. */
+/** The prototype with bound methods that is inserted for each class. */
 const bindings = new WeakMap<object, object>();
 const owners = new WeakMap<object, ProcessGlobals>();
 
 /**
- * Binds a node, and later the maps, topics and other parts that it returns. It inserts a prototype,
- * because a proxy would change the object's identity and break its private fields.
+ * Binds a node to a process, and also the maps, topics and other parts that the node returns later.
+ * The function inserts a prototype, because a proxy would change the object's identity and break
+ * its private fields.
  */
 export function bindTo(globals: ProcessGlobals, object: object): void {
   if (owners.has(object)) return;

@@ -1,6 +1,6 @@
 /**
  * The parts of Node.js that virtual globals need. They are looked up at run time, so that the
- * simulator imports no module of Node.js and loads in browsers.
+ * simulator imports no Node.js module and can be loaded in browsers.
  * @module
  */
 import { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";

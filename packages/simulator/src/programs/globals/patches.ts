@@ -6,7 +6,7 @@
 interface Patch {
   readonly target: object;
   readonly key: PropertyKey;
-  /** `undefined` if the property was inherited or missing. */
+  /** The original descriptor, or `undefined` if the property was inherited or missing. */
   readonly before: PropertyDescriptor | undefined;
   readonly after: PropertyDescriptor;
 }
@@ -14,20 +14,26 @@ interface Patch {
 export class Patches {
   #patches: Patch[] = [];
 
-  /** Replaces a value by `wrap(value)`, unless the replacement is in place already. */
+  /** Replaces a value with `wrap(value)`, unless the replacement is already in place. */
   wrap<T>(target: object, key: PropertyKey, wrap: (real: T) => unknown): void {
     if (this.#has(target, key)) return;
     this.#apply(target, key, { value: wrap(Reflect.get(target, key) as T), writable: true });
   }
 
-  /** Replaces a property by a getter. The previous value shows wherever `get` returns `undefined`. */
+  /**
+   * Replaces a property with a getter. When `get` returns `undefined`, the getter falls back to the
+   * previous value.
+   */
   shadow(target: object, key: PropertyKey, get: () => unknown): void {
     if (this.#has(target, key)) return;
     const before = Object.getOwnPropertyDescriptor(target, key);
     this.#apply(target, key, { get: () => get() ?? before?.get?.call(target) ?? before?.value });
   }
 
-  /** Restores each property that no other code, such as a test's fake timers, has replaced since. */
+  /**
+   * Restores each property, unless other code, such as the fake timers of a test, has replaced the
+   * property in the meantime.
+   */
   restore(): void {
     for (const patch of this.#patches.reverse()) {
       if (!isInPlace(patch)) continue;

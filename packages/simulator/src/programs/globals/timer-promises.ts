@@ -1,5 +1,6 @@
 /**
- * `node:timers/promises` and `AbortSignal.timeout` on the timers of a simulated process.
+ * Implements `node:timers/promises` and `AbortSignal.timeout` with the timers of a simulated
+ * process.
  * @module
  */
 import { host } from "./host.ts";
@@ -22,7 +23,7 @@ export function immediate<T>(timers: Timers, value: T, options?: TimerOptions): 
   return wait((fire) => timers.setImmediate(fire), value, options);
 }
 
-/** Like Node.js, it yields the ticks that a slow reader has missed. */
+/** As in Node.js, the iterator also yields the ticks that a slow consumer has missed. */
 export async function* interval<T>(
   timers: Timers,
   ms: unknown,

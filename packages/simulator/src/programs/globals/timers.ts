@@ -1,19 +1,22 @@
 /**
- * `setTimeout`, `setInterval` and `setImmediate` of Node.js on a simulated event loop.
+ * Implements Node.js's `setTimeout`, `setInterval` and `setImmediate` on a simulated event loop.
  * @module
  */
 import { later } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { EventLoop } from "../../world/event-loop.ts";
 
-/** Node.js replaces a longer delay by 1 ms. */
+/** The maximum delay of a timer. As in Node.js, a longer delay is replaced with 1 ms. */
 const MAX_DELAY_MS = 0x7fff_ffff;
-/** Far above the ids of real timers, which the same `clearTimeout` accepts. */
+/**
+ * The ids of simulated timers start far above those of real timers, because the same `clearTimeout`
+ * accepts both kinds.
+ */
 const FIRST_ID = 0x1_0000_0000;
 
 /** The timers of one process. */
 export class Timers {
   readonly loop: EventLoop;
-  /** Pending timers that were converted to their ids. */
+  /** The pending timers that were converted to numeric ids, so that they can be cleared by id. */
   readonly #byId = new Map<number, Timeout>();
   #nextId = FIRST_ID;
 
@@ -96,7 +99,9 @@ export class Timeout extends Handle {
     this.refresh();
   }
 
-  /** Restarts the delay, also after the timer has fired, but not after it was cleared. */
+  /**
+   * Restarts the delay. This also works after the timer has fired, but not after it was cleared.
+   */
   refresh(): this {
     const { loop } = this.#timers;
     this.#cancel?.();
@@ -129,7 +134,10 @@ export class Timeout extends Handle {
 }
 
 export class Immediate extends Handle {
-  /** Makes the real `clearImmediate` ignore this object; it would corrupt its queue otherwise. */
+  /**
+   * Makes the real `clearImmediate` ignore this object. Otherwise that function would corrupt the
+   * queue of real immediates.
+   */
   readonly "_destroyed": boolean = true;
   #task: Task | undefined;
 

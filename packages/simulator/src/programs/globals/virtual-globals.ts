@@ -1,10 +1,11 @@
 /**
- * Makes the global timers, clocks and `Math.random` belong to the simulated process that calls them.
+ * Redirects the global timers, clocks and `Math.random` to the simulated process that calls them.
  *
  *     setTimeout ─▶ which process is running? ─┬─ a simulated one ─▶ its event loop
  *                   (AsyncLocalStorage)        └─ none ────────────▶ the real function
  *
- * All clusters of a thread share one set of replacements, which the last cluster removes.
+ * All clusters of a thread share one set of replacements, which is removed when the last cluster
+ * closes.
  * @see docs/internals/testing.md#virtual-globals
  * @module
  */
@@ -25,13 +26,13 @@ let storage: ContextStorage<ProcessGlobals> | undefined;
 let patches: Patches | undefined;
 let users = 0;
 
-/** What the globals mean inside one simulated process. */
+/** The state behind the globals of one simulated process. */
 export class ProcessGlobals {
   readonly loop: EventLoop;
   readonly timers: Timers;
   readonly rng: Rng;
   readonly nodes: SimulatedNodes;
-  /** As `performance.timeOrigin`. */
+  /** The value of `performance.timeOrigin` in this process. */
   readonly originMs: number;
 
   constructor(loop: EventLoop, rng: Rng, nodes: SimulatedNodes) {
@@ -43,7 +44,10 @@ export class ProcessGlobals {
   }
 }
 
-/** Runs a task, and the promises that it starts, in a process; `undefined` is outside all processes. */
+/**
+ * Runs a task, and the promises that it creates, in the context of a process. With `undefined`, the
+ * task runs outside all processes.
+ */
 export function runIn<T>(globals: ProcessGlobals | undefined, task: () => T): T {
   return storage === undefined || users === 0 ? task() : storage.run(globals, task);
 }
@@ -55,7 +59,8 @@ export function runIn<T>(globals: ProcessGlobals | undefined, task: () => T): T 
 export function installGlobals(): () => void {
   storage ??= new (builtin("node:async_hooks").AsyncLocalStorage)<ProcessGlobals>();
   patches ??= new Patches();
-  // Also for a later cluster: fake timers may have put the real functions back in between.
+  // Every cluster applies the patches again, because fake timers may have restored the real
+  // functions since the previous cluster.
   patchTimers(patches);
   patchClocks(patches);
   divert(patches, host.Math, "random", ({ rng }) => rng.unit());
@@ -66,14 +71,17 @@ export function installGlobals(): () => void {
     if (--users > 0) return;
     patches?.restore();
     builtin("node:module").syncBuiltinESMExports();
-    // An enabled storage slows down every promise of the thread.
+    // An enabled `AsyncLocalStorage` slows down every promise of the thread.
     storage?.disable();
   };
 }
 
 type Callable = (...args: unknown[]) => unknown;
 
-/** A proxy keeps the properties of the real function, such as the one for `util.promisify`. */
+/**
+ * Redirects calls from simulated processes to `virtual`. A proxy is used because it keeps the
+ * properties of the real function, such as the symbol for `util.promisify`.
+ */
 function divert<Args extends unknown[]>(
   into: Patches,
   target: object,
@@ -90,7 +98,10 @@ function divert<Args extends unknown[]>(
   });
 }
 
-/** Any code may clear any timer, so the argument decides, not the caller. */
+/**
+ * Wraps a function that clears timers. Any code may clear any timer, so the argument, not the
+ * caller, determines whether the timer is simulated.
+ */
 function clearing(real: Callable): Callable {
   return new Proxy(real, {
     apply(_, self, [given]: unknown[]) {
@@ -139,7 +150,10 @@ function patchClocks(into: Patches): void {
   });
 }
 
-/** Its instances are real dates, so `instanceof` and subclasses keep working. */
+/**
+ * Wraps the `Date` constructor. It still creates real dates, so `instanceof` and subclasses keep
+ * working.
+ */
 function virtualDate(real: DateConstructor): DateConstructor {
   return new Proxy(real, {
     construct(_, args, subclass) {

@@ -1,5 +1,5 @@
 /**
- * Push-sum, which the lab compares with the averaging that nodes run.
+ * Push-sum, which the lab compares with the averaging protocol that real nodes use.
  * @module
  */
 export { PushSum } from "./push-sum.ts";

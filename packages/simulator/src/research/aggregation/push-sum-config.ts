@@ -18,9 +18,10 @@ export interface PushSumConfig {
 
 export const PUSH_SUM_OPTIONS: OptionTable<PushSumConfig> = optionTable<PushSumConfig>(
   {
-    // The interval of averaging.
+    // The default equals the interval of the averaging protocol.
     intervalMs: option.integer(1, 600_000, 200),
-    // Each round halves the variance (Kempe et al. 2003, section 2), so 50 leave about 1e-15.
+    // Each round halves the variance (Kempe et al. 2003, section 2), so 50 rounds reduce it by a
+    // factor of about 1e-15.
     cycles: option.integer(3, 1000, 50),
   },
   { isShared: true },

@@ -1,5 +1,5 @@
 /**
- * Push-sum on the wire, in datagrams.
+ * The wire format of push-sum, whose messages are sent as datagrams.
  *
  *     08 77 01 [name, epoch, cycle, sum, weight]    half    half of the sender's sum and weight
  *
@@ -36,7 +36,7 @@ export const PUSH_SUM_MESSAGES: readonly MessageType<Half>[] = [
     epoch: uint32(),
     cycle: CYCLE_FIELD,
     sum: VALUE_FIELD,
-    // A negative weight could turn any estimate into anything.
+    // Negative weights are rejected, because they could change an estimate to any value.
     weight: floatWithin(0, LARGEST_VALUE),
   }),
 ];

@@ -1,14 +1,18 @@
 /**
- * Push-sum: every node gives away half of what it holds, and never waits for an answer.
+ * Push-sum: in each round, every node sends half of its sum and weight to one peer, and never waits
+ * for a response.
  *
- *     round    sum, weight  ──▶ half stays, half goes to one peer      estimate = sum / weight
+ *     round   sum, weight ──▶ half stays, half goes to one peer     estimate = sum / weight
  *
- *     mean     weight 1 everywhere        sum     weight 1 at one node       count   the same, values 1
+ *     mean    every node has weight 1
+ *     sum     one node has weight 1
+ *     count   one node has weight 1, and every node has value 1
  *
- * Guarantee: without loss, the total of sums and weights stays the same, and every estimate
- * converges to total sum / total weight; each round halves the variance. A lost message loses its
- * sum and its weight, so estimates change a little but do not shrink. A message counts from the
- * next round on: a round is one instant, or an interval of the node's own.
+ * Guarantee: without message loss, the totals of the sums and of the weights stay constant, and
+ * every estimate converges to total sum / total weight. Each round halves the variance. A lost
+ * message removes both its sum and its weight, so the estimates change a little but do not shrink.
+ * A received message takes effect in the next round. A round is either one instant, when rounds are
+ * synchronous, or one interval of the node's own timer.
  * @see Kempe, Dobra, Gehrke 2003, Gossip-based computation of aggregate information, section 2
  * @module
  */
@@ -91,7 +95,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
   private cycle = 0;
   private sum: number;
   private weight: number;
-  /** The sum received at this instant, which counts from the next round. */
+  /** The sum that was received at the current instant. It takes effect in the next round. */
   private inboxSum = 0;
   private inboxWeight = 0;
   private inboxAt: Instant = -Infinity as Instant;
@@ -112,7 +116,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     return { sum: this.sum + this.inboxSum, weight: this.weight + this.inboxWeight };
   }
 
-  /** The current estimate of the sum and the mean. */
+  /** Returns the current estimate, which is this node's sum divided by its weight. */
   estimate(now: Instant): PushSumEstimate {
     const { sum, weight } = this.mass;
     const value = weight > 0 ? sum / weight : undefined;
@@ -184,7 +188,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     if (!isValue(sum) || !(weight >= 0 && isValue(weight))) return effects.drop("outOfBounds");
     if (epoch < this.epoch) return effects.drop("pastEpoch");
     if (epoch > this.epoch) this.#begin(epoch, cycle, now, effects);
-    // A half that would make the sum overflow is dropped.
+    // Drop a message that would make the sum overflow.
     if (!isValue(this.mass.sum + sum)) return effects.drop("outOfBounds");
     this.#mergeInbox(now);
     this.inboxSum += sum;

@@ -1,9 +1,12 @@
 /**
- * Entries in columns, with the two orders in which comparisons look at them.
+ * Stores entries in columns, with the two indexes that comparisons use.
  *
- *     key ─▶ slot      keys  values  stamps  origins │ position, fingerprint ─▶ tree │ time ─▶ index
+ *     key ─▶ slot    keys, values, stamps, origins    the columns
+ *                    position, fingerprint            the fingerprint tree
+ *                    time                             the time index
  *
- * About a hundred bytes an entry beside its key and value: there may be millions.
+ * An entry takes about a hundred bytes in addition to its key and value. The overhead matters
+ * because a store may have millions of entries.
  * @module
  */
 import { FingerprintTree } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
@@ -11,7 +14,7 @@ import { positionOf, versionOf } from "./entry.ts";
 import type { Certificate, Entry } from "./entry.ts";
 import { TimeIndex } from "./time-index.ts";
 
-/** Small stores stay small. */
+/** The initial capacity is low, so that small stores use little memory. */
 const FIRST_CAPACITY = 64;
 
 export class EntryTable<V> {
@@ -148,7 +151,7 @@ export class EntryTable<V> {
   }
 }
 
-/** A larger array with the contents of the smaller one. */
+/** Copies the contents of `from` into the larger array `to`, and returns `to`. */
 function grown<T extends Uint32Array | Int32Array | Float64Array>(from: T, to: T): T {
   to.set(from);
   return to;

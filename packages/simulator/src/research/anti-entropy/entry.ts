@@ -1,11 +1,14 @@
 /**
- * Entries: what a keyed store knows of one key, a value or the certificate of its death.
+ * An entry is the state of one key in a keyed store: either a value or a death certificate.
  *
- *     value         key  stamp  origin  value                                newer stamp wins, then the greater origin
- *     certificate   key  stamp  origin  ―   activation  by  sites            cancels what is older than its stamp
+ *     value         key  stamp  origin  value
+ *     certificate   key  stamp  origin  ―       activation  by  sites
  *
- * A certificate lives by its activation, not by its stamp: one that was awakened spreads once more, and cancels no more than
- * it did before.
+ * The newer stamp wins, and the greater origin breaks a tie. A certificate cancels the values that
+ * are older than its stamp.
+ *
+ * The lifetime of a certificate counts from its activation, not from its stamp. A reactivated
+ * certificate therefore spreads again, but cancels no more values than it did before.
  * @see Demers et al. 1987, section 2
  * @module
  */
@@ -32,7 +35,10 @@ export interface Certificate {
    * reactivated.
    */
   readonly activation: number;
-  /** The node that reactivated the certificate, or else its origin. */
+  /**
+   * The node that reactivated the certificate, or the certificate's origin if it was never
+   * reactivated.
+   */
   readonly by: string;
   /**
    * The names of the retention sites, which keep the certificate after other nodes have discarded
@@ -41,26 +47,29 @@ export interface Certificate {
   readonly sites: readonly string[];
 }
 
-/** Ticks of a stamp in a millisecond. Safe integers until the year 2109. */
+/**
+ * The number of stamp ticks per millisecond. At this resolution, stamps remain safe integers until
+ * the year 2109.
+ */
 export const TICKS_PER_MS = 2048;
 /**
- * Bytes of a key in a `KeyedStore`. Longer ones are refused with `ERR_OPTION`, or invalid in a
- * message (`tooLarge`). The limit is the same as in maps.
+ * The maximum size of a key in a `KeyedStore`, in bytes. A longer key is refused with `ERR_OPTION`,
+ * or makes a message invalid (`tooLarge`). The limit is the same as in maps.
  */
 export const MAX_KEY_BYTES = 1024;
 /**
- * Bytes of the name of an origin or a retention site. Longer ones are refused with `ERR_OPTION`, or
- * invalid in a message (`tooLarge`). Any name of a node fits.
+ * The maximum size of the name of an origin or a retention site, in bytes. A longer name is refused
+ * with `ERR_OPTION`, or makes a message invalid (`tooLarge`). Every node name fits.
  */
 export const MAX_ORIGIN_BYTES = 255;
 /**
- * Retention sites of a death certificate. More are refused with `ERR_OPTION`, or invalid in a
- * message (`tooMany`). The limit is four times the default.
+ * The maximum number of retention sites of a death certificate. More sites are refused with
+ * `ERR_OPTION`, or make a message invalid (`tooMany`). The limit is four times the default.
  */
 export const MAX_SITES = 16;
 /**
- * Entries of one message. A message with more is invalid (`tooMany`). At 16 bytes each, they fill
- * `MAX_BYTES`.
+ * The maximum number of entries in one message. A message with more entries is invalid (`tooMany`).
+ * At 16 bytes each, this many entries fill `MAX_BYTES`.
  */
 const MAX_SENT_ENTRIES = 1 << 20;
 
@@ -74,7 +83,7 @@ export function updateOriginOf({ origin, certificate }: Entry<unknown>): string 
   return certificate?.by ?? origin;
 }
 
-/** Whether `a` takes the place of `b`. */
+/** Whether `a` supersedes `b`. */
 export function isNewer(a: Entry<unknown>, b: Entry<unknown>): boolean {
   if (a.stamp !== b.stamp) return a.stamp > b.stamp;
   if (a.origin !== b.origin) return a.origin > b.origin;
@@ -82,12 +91,15 @@ export function isNewer(a: Entry<unknown>, b: Entry<unknown>): boolean {
   return updateOriginOf(a) > updateOriginOf(b);
 }
 
-/** Where a key lies among all others. */
+/** Returns the position of a key in the fingerprint tree, which is a hash of the key. */
 export function positionOf(key: string): number {
   return HASHER.begin(1).text(key).high;
 }
 
-/** Of the version that an entry is: value and sites go with it. */
+/**
+ * Returns the fingerprint of an entry's version. The value and the retention sites are not hashed,
+ * because the version determines them.
+ */
 export function versionOf(entry: Entry<unknown>): Fingerprint {
   const { key, stamp, origin, certificate } = entry;
   const hasher = HASHER.begin(2).text(key).number(stamp).text(origin);
@@ -95,7 +107,7 @@ export function versionOf(entry: Entry<unknown>): Fingerprint {
   return hasher.end();
 }
 
-/** Entries with such values, on the wire. */
+/** Returns the wire field for a list of entries whose values are encoded by `value`. */
 export function entriesField<V>(value: Field<V>): Field<readonly Entry<V>[]> {
   const stamp = int(0, Number.MAX_SAFE_INTEGER);
   const name = text(MAX_ORIGIN_BYTES);

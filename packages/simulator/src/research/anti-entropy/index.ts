@@ -1,5 +1,6 @@
 /**
- * Demers' keyed store and the strategies to compare two of them. No node uses them.
+ * The keyed store of Demers et al., and the strategies for comparing two such stores. Real nodes do
+ * not use them.
  * @see docs/protocols/anti-entropy.md
  * @module
  */

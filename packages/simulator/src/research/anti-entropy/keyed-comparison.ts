@@ -1,7 +1,8 @@
 /**
- * How two keyed stores are compared: one strategy to begin with, and an answer to any.
+ * Compares two keyed stores. A store starts comparisons with its configured strategy, but responds
+ * to messages of every strategy.
  *
- *     message   kind · …      01 ranges of positions    02 stretches of time    03 version vectors
+ *     message   kind · …      01 position ranges    02 time intervals    03 version vectors
  *
  * @module
  */
@@ -34,7 +35,7 @@ import { VECTOR_TAG, VectorComparison } from "./vector-comparison.ts";
  */
 export type Strategy = RangeStrategy | TimeStrategy | "vectors";
 
-/** All ways to compare two keyed stores. */
+/** All strategies for comparing two keyed stores. */
 export const STRATEGIES: readonly Strategy[] = [
   "full",
   "checksum",
@@ -68,7 +69,10 @@ export interface KeyedComparisonOptions {
   readonly recentMs?: number;
 }
 
-/** 16 sums, or 32 versions, take 256 bytes. A rumor needs far less than a minute. */
+/**
+ * The defaults keep messages small: 16 checksums, or 32 versions, take 256 bytes. The default of
+ * `recentMs` is a minute, because a rumor reaches all nodes in far less time.
+ */
 export const KEYED_COMPARISON_OPTIONS: OptionTable<Required<KeyedComparisonOptions>> = optionTable<
   Required<KeyedComparisonOptions>
 >({
@@ -91,7 +95,8 @@ export class KeyedComparison<V> implements Comparison {
   /** @throws HearsayError `ERR_OPTION` */
   constructor(store: KeyedStore<V>, options: KeyedComparisonOptions = {}) {
     const { rows, resolve } = KEYED_COMPARISON_OPTIONS;
-    // One object may also hold the options of the store.
+    // Pick only the comparison's options, because the same object may also contain the options of
+    // the store.
     const own = Object.fromEntries(Object.entries(options).filter(([name]) => name in rows));
     const { strategy, direction, fanOut, branching, listed, recentMs } = resolve(own);
     const fanOutBits = 31 - Math.clz32(fanOut);
@@ -148,7 +153,7 @@ export class KeyedComparison<V> implements Comparison {
   }
 }
 
-/** A keyed store as comparisons by ranges see it. */
+/** Adapts a keyed store to the interface that range comparisons use. */
 function rangesOf<V>(store: KeyedStore<V>): RangeStore<Entry<V>> {
   const { table, field } = store;
   return {

@@ -44,7 +44,10 @@ export interface KeyedStoreLimits {
   readonly maxDepth: number;
 }
 
-/** The defaults leave room for experiments with millions of keys, at four keys to a leaf. */
+/**
+ * The defaults allow experiments with millions of keys, with four keys in each leaf of the Merkle
+ * tree.
+ */
 export const KEYED_STORE_LIMIT_OPTIONS: OptionTable<KeyedStoreLimits> =
   optionTable<KeyedStoreLimits>(
     {
@@ -61,9 +64,16 @@ export const KEYED_STORE_LIMIT_OPTIONS: OptionTable<KeyedStoreLimits> =
 export const KEYED_STORE_LIMITS: KeyedStoreLimits = KEYED_STORE_LIMIT_OPTIONS.defaults;
 
 export interface KeyedStoreOptions<V> {
-  /** This node's name, which its writes carry. `replica` is the same option under the name that CRDTs use. */
+  /**
+   * This node's name, which is recorded in its writes. The option can also be given as `replica`,
+   * which is the name that CRDTs use.
+   */
   readonly origin: string;
-  /** The codec for values, such as `text` or `text(100)`. An encoded value may have at most `maxValueBytes`. @default bytes */
+  /**
+   * The codec for values, such as `text` or `text(100)`. An encoded value may have at most
+   * `maxValueBytes`.
+   * @default bytes
+   */
   readonly value?: Field<V> | ValueField<V>;
   /** Limits that differ from the defaults. */
   readonly limits?: Partial<KeyedStoreLimits>;
@@ -93,7 +103,7 @@ export interface KeyedStoreOptions<V> {
   readonly maxAheadMs?: number;
 }
 
-/** A century: stamps stay safe integers. */
+/** Durations are limited to a century, so that stamps remain safe integers. */
 const LONGEST_MS = 100 * 365 * DAY_MS;
 
 export type KeyedStoreConfig = Required<
@@ -102,7 +112,10 @@ export type KeyedStoreConfig = Required<
   readonly limits: KeyedStoreLimits;
 };
 
-/** Two lifetimes and retention sites are from Demers et al. 1987, section 2.1. */
+/**
+ * The two lifetimes of a certificate, and the retention sites, come from Demers et al. 1987,
+ * section 2.1.
+ */
 export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<KeyedStoreConfig>(
   {
     activeMs: option.integer(1, LONGEST_MS, DAY_MS),

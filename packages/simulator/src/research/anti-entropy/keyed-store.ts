@@ -1,17 +1,21 @@
 /**
- * A keyed store with last-writer-wins, in which deleted keys stay deleted: Demers' database.
+ * The replicated database of Demers et al.: a last-writer-wins keyed store in which death
+ * certificates keep deleted keys deleted.
  *
- *     set, delete ──▶ ┌─────────────────────┐ ◀── entries of others
- *                     │ values certificates │ ── what is young enough to be compared
- *                     └─────────┬───────────┘
- *                 older than activeMs │           at a retention site of the certificate
- *                               ▼                 ┌─────────┐ meets an older value: awakened, young again
- *                           forgotten    or ────▶ │ dormant │ after dormantMs: forgotten
- *                                                 └─────────┘
+ *     set, delete ──▶ ┌──────────────────────┐ ◀── entries from other replicas
+ *                     │ values, certificates │ ── only these entries are compared
+ *                     └─────────┬────────────┘
+ *                               │ a certificate is older than activeMs
+ *                       ┌───────┴───────┐
+ *                       ▼               ▼ on a retention site of the certificate
+ *                    removed       ┌─────────┐ reactivated when an older value arrives
+ *                                  │ dormant │ removed after dormantMs
+ *                                  └─────────┘
  *
- * Promise: of each key the entry with the greatest stamp. A deletion cancels older values wherever
- * they turn up, for `activeMs` at every node and for `dormantMs` more as long as one retention site
- * lives; then it is forgotten, and a copy that was hidden for so long comes back.
+ * Guarantee: for each key, the entry with the greatest stamp wins. A deletion cancels older values
+ * wherever they appear: for `activeMs` on every node, and for a further `dormantMs` as long as one
+ * retention site is alive. After that, the certificate is removed, and an old copy that was
+ * isolated for so long restores the key.
  * @see Demers et al. 1987, sections 1.1 and 2
  * @module
  */
@@ -46,7 +50,7 @@ export interface EntryChanged<V> extends NodeEvent {
   readonly value: V | undefined;
 }
 
-/** Certificates that are looked at in one round. It keeps a round short. */
+/** The number of certificates that one round examines at most, which keeps the round short. */
 const EXPIRED_PER_ROUND = 4096;
 
 export class KeyedStore<V = Uint8Array | undefined> implements Store {
@@ -150,7 +154,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return this.takeAll(readField(this.field, delta), turn);
   }
 
-  /** Merges newer entries; returns whether there were any. */
+  /** Merges the entries that are newer than the local ones, and returns whether there were any. */
   takeAll(entries: readonly Entry<V>[], turn: StoreTurn): boolean {
     let gained = false;
     for (const entry of entries) if (this.take(entry, turn)) gained = true;
@@ -175,8 +179,8 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.last = Math.max(this.last, updateTimeOf(entry));
     this.dormant.delete(key);
     if (certificate !== undefined && turn.wallMs >= this.#expiryOf(entry)) {
-      // All nodes forget the certificate by now; the old entry is removed all the same, without
-      // an update.
+      // The certificate has already expired on all nodes. It still removes an older local entry,
+      // but it does not spread any further.
       if (known === undefined) return false;
       this.#put(entry);
       this.#expire(key, turn.wallMs);
@@ -239,7 +243,10 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return entry;
   }
 
-  /** Later than all that it has seen, and than the wall clock. */
+  /**
+   * Returns a new stamp that is later than every stamp that this store has seen, and not earlier
+   * than the wall clock.
+   */
   #tick(wallMs: number): number {
     this.last = Math.max(this.last + 1, Math.floor(wallMs) * TICKS_PER_MS);
     this.knownUntil.set(this.origin, this.last);
@@ -257,7 +264,10 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return (updateTimeOf(entry) / TICKS_PER_MS + this.#config.activeMs) as Instant;
   }
 
-  /** A certificate's time has come: to sleep, or to be forgotten. */
+  /**
+   * Handles a certificate whose lifetime has ended: makes it dormant on a retention site, and
+   * otherwise removes it.
+   */
   #expire(key: string, wallMs: number): void {
     if (this.dormant.delete(key)) return;
     const entry = this.table.get(key);
@@ -270,7 +280,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   #sleep(entry: Entry<V>): void {
     if (this.dormant.size >= this.#config.limits.maxDormant) {
-      // The one that has slept longest is nearest to its end.
+      // Evict the certificate that has been dormant longest, because it would expire first.
       const [longest] = this.dormant.keys();
       this.dormant.delete(longest as string);
       this.expiries.delete(longest as string);
@@ -280,8 +290,9 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   /**
-   * The certificate has met an old copy, so it spreads again. Its stamp stays, or it would delete
-   * later writes.
+   * Reactivates a dormant certificate after an old copy of its key has arrived, so that the
+   * certificate spreads again. The stamp is unchanged, because a newer stamp would delete later
+   * writes.
    */
   #awaken(dormant: Entry<V>, turn: StoreTurn): void {
     const { sites } = dormant.certificate as { readonly sites: readonly string[] };

@@ -1,12 +1,18 @@
 /**
- * Comparison by time, newest first, as long as the checksums of all differ.
+ * Compares two stores by time, starting with the newest entries, for as long as the checksums of
+ * the whole stores differ.
  *
- *     recent     entries younger than recentMs, sum ──▶        ◀── theirs of that age, sum      and if they differ still: full
- *     peelBack   the newest 16, sum ──▶   ◀── theirs of that age, sum   the next 32, sum ──▶ …  until the sums agree
+ *     recent     entries younger than recentMs, checksum ──▶
+ *                ◀── the peer's entries of that age, checksum
+ *                if the checksums still differ, a full comparison follows
  *
- * If little has changed since two nodes agreed, both find it at once. `recentMs` must exceed the
- * time in which an update reaches all nodes, or everything is compared too often; peeling back needs no
- * such number.
+ *     peelBack   the newest 16 entries, checksum ──▶
+ *                ◀── the peer's entries of that age, checksum
+ *                the next 32 entries, checksum ──▶ …    until the checksums agree
+ *
+ * If little has changed since two nodes last agreed, both strategies find the changes immediately.
+ * `recentMs` must exceed the time that an update needs to reach all nodes, or full comparisons
+ * become too frequent. Peel back needs no such parameter.
  * @see Demers et al. 1987, section 1.3
  * @module
  */
@@ -26,19 +32,19 @@ import type { KeyedStore } from "./keyed-store.ts";
 
 export type TimeStrategy = "recent" | "peelBack";
 
-/** What a message of this comparison is. */
+/** The kinds of message in this comparison. */
 const KINDS = ["recent", "recentReply", "batch", "next"] as const;
 
 interface TimeMessage<V> {
   readonly kind: number;
   readonly gives: boolean;
   readonly wants: boolean;
-  /** The stretch of time that it is about: from `floor` to before `below`. */
+  /** The time interval that the message covers, from `floor` (inclusive) to `below` (exclusive). */
   readonly below: number;
   readonly floor: number;
-  /** Entries of the next batch, about. */
+  /** The approximate number of entries in the next batch. */
   readonly size: number;
-  /** Sum of all that is here. */
+  /** The checksum of the sender's whole store, split into `high` and `low`. */
   readonly high: number;
   readonly low: number;
   readonly entries: readonly Entry<V>[];
@@ -48,10 +54,13 @@ type Flags = Pick<TimeMessage<unknown>, "gives" | "wants">;
 
 export const TIME_TAG = 2;
 const END_OF_TIME = Number.MAX_SAFE_INTEGER;
-/** Entries of the first batch; each further one doubles, up to what a message can have. */
+/**
+ * The number of entries in the first batch. Each further batch is twice as large, up to the limit
+ * of a message.
+ */
 const FIRST_BATCH = 16;
 const LARGEST_BATCH = 1 << 20;
-/** The fields of a message beside its entries, rounded up. */
+/** The size of a message without its entries, rounded up. */
 const OVERHEAD_BYTES = 64;
 
 export class TimeComparison<V> {
@@ -60,7 +69,7 @@ export class TimeComparison<V> {
   readonly #beginFull: (flags: Flags, turn: StoreTurn) => Uint8Array;
   readonly #field: Field<TimeMessage<V>>;
 
-  /** `beginFull` makes the message that compares everything. */
+  /** `beginFull` creates the message that starts a full comparison. */
   constructor(
     store: KeyedStore<V>,
     recentMs: number,
@@ -128,15 +137,16 @@ export class TimeComparison<V> {
     return { sums: 1, listed: 0, asked: 0, entries: readField(this.#field, bytes).entries.length };
   }
 
-  /** The newest entries before an instant. */
+  /** Encodes a batch with the newest entries that are older than `below`. */
   #batch(flags: Flags, below: number, size: number, maxBytes: number): Uint8Array {
     const { entries, reached } = this.#newest(below, 0, size, maxBytes);
     return this.#write("batch", flags, below, reached, entries, size);
   }
 
   /**
-   * From before `below` down to `floor`, some `size` of them, those of one instant together. `reached` is down to where all
-   * are there.
+   * Returns about `size` of the newest entries that are older than `below` and not older than
+   * `floor`. Entries with the same time stay together. The result contains all entries from the
+   * time `reached` up to `below`.
    */
   #newest(
     below: number,
@@ -155,7 +165,8 @@ export class TimeComparison<V> {
       const entry = table.at(slot);
       room -= field.sizeOf([entry]);
       if (room < 0 && entries.length > 0) {
-        // If an instant is not complete here, all its entries come with the older ones.
+        // If only some entries of one instant fit, the next batch includes all entries of that
+        // instant.
         const isTorn = time === reached && reached + 1 < below;
         return { entries, reached: isTorn ? reached + 1 : reached };
       }
@@ -165,7 +176,7 @@ export class TimeComparison<V> {
     return { entries, reached: floor };
   }
 
-  /** The own entries of the received period that were not in it. */
+  /** Returns the local entries of the message's time interval that the message does not contain. */
   #lacked({ below, floor, entries }: TimeMessage<V>, maxBytes: number): Entry<V>[] {
     const { table, field } = this.#store;
     const theirs = new Set<number>();

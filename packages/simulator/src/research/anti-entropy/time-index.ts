@@ -1,15 +1,19 @@
 /**
- * Slots in the order of their times: an inverted index by timestamp, which peeling back and lists of recent changes read
- * from its end.
+ * An inverted index by timestamp, which keeps slots sorted by their times. Peel back and
+ * recent-update lists read the index from its end.
  *
- *     chunks   │ 3 8 1 │ 4 9 │ 2 7 5 … │      what is newest is appended; what is not is put into one chunk
+ *     chunks   │ 3 8 1 │ 4 9 │ 2 7 5 … │
  *
+ * The newest slot is appended, and any other slot is inserted into a single chunk.
  * @see Demers et al. 1987, section 1.3
  * @module
  */
 import { stateClass } from "../../../../hearsay/src/core/kernel/index.ts";
 
-/** Slots of a chunk; one that is full is halved. An insertion moves at most 2 KiB. */
+/**
+ * The number of slots in a chunk. A full chunk is split in half, so an insertion moves at most 2
+ * KiB.
+ */
 const CHUNK = 512;
 
 class Chunk {
@@ -36,7 +40,7 @@ class Chunk {
     this.length--;
   }
 
-  /** Takes the upper half away. */
+  /** Moves the upper half of the slots into a new chunk, and returns that chunk. */
   halve(): Chunk {
     const upper = new Chunk();
     const kept = this.length >> 1;
@@ -49,7 +53,7 @@ class Chunk {
 }
 
 export class TimeIndex {
-  /** The time of a slot; it must not change while the slot is in here. */
+  /** Returns the time of a slot. The time must not change while the slot is in the index. */
   readonly #timeOf: (slot: number) => number;
   private readonly chunks: Chunk[] = [];
 
@@ -60,7 +64,7 @@ export class TimeIndex {
   add(slot: number): void {
     const last = this.chunks.at(-1);
     if (last === undefined || (last.length === CHUNK && this.#isAfter(slot, last))) {
-      // Most come in order: full chunks stay full.
+      // Most slots arrive in time order, so start a new chunk instead of splitting the full chunk.
       const chunk = new Chunk();
       chunk.insert(0, slot);
       this.chunks.push(chunk);
@@ -114,7 +118,10 @@ export class TimeIndex {
     return this.#isBefore(chunk.slots[chunk.length - 1] as number, slot);
   }
 
-  /** The chunk that a slot is in, or belongs into: the last one that does not begin after it. */
+  /**
+   * Returns the index of the chunk that contains a slot or should contain it, which is the last
+   * chunk that does not begin after the slot.
+   */
   #chunkOf(slot: number): number {
     let [low, high] = [0, this.chunks.length - 1];
     while (low < high) {
@@ -126,7 +133,7 @@ export class TimeIndex {
     return low;
   }
 
-  /** Where a slot is in a chunk, or belongs. */
+  /** Returns the index of a slot in a chunk, or the index at which the slot should be inserted. */
   #indexIn({ slots, length }: Chunk, slot: number): number {
     let [low, high] = [0, length];
     while (low < high) {

@@ -1,15 +1,18 @@
 /**
- * Comparison by per-origin version vectors: for each origin, the time up to which this replica
- * has all of its updates.
+ * Compares two stores by version vectors. For each origin, a vector contains the time up to which
+ * the replica has all updates of that origin.
  *
- *     sum, vector ──▶                 if the sums agree, both have all that either vector says
- *     ◀── entries, up to, vector      what is newer than that vector, oldest first; a vector, if that one is ahead
- *     entries, up to ──▶              in parts: after each but the last, the receiver sends its vector again
+ *     checksum, vector ──▶         if the checksums agree, the receiver merges the vector
+ *     ◀── entries, upTo, vector    the entries newer than the received vector, oldest first;
+ *                                  the reply includes a vector if the other side is ahead
+ *     entries, upTo ──▶            sent in parts: after each part except the last, the receiver
+ *                                  sends its vector again
  *
- * A vector that would fill a quarter of a message is not sent; ranges are compared instead.
+ * A vector that would fill a quarter of a message is not sent, and ranges are compared instead.
  *
- * A vector may be wrong: its owner has lost its state and started again, or a node lies. If vectors
- * agree and sums do not, that is counted, and ranges are compared instead.
+ * A vector can be wrong, because its owner lost its state and restarted, or because a node lies. If
+ * the vectors agree but the checksums do not, the mismatch is counted (`vectorsDisagree`), and
+ * ranges are compared instead.
  * @see Demers et al. 1987, section 1.3; Golding 1992, timestamped anti-entropy
  * @module
  */
@@ -41,13 +44,13 @@ interface OriginTime {
 interface VectorMessage<V> {
   readonly gives: boolean;
   readonly wants: boolean;
-  /** Sum of all that is here. */
+  /** The checksum of the sender's whole store, split into `high` and `low`. */
   readonly high: number;
   readonly low: number;
-  /** Whether a vector is sent. */
+  /** Whether the message contains a vector. */
   readonly tells: boolean;
   readonly vector: readonly OriginTime[];
-  /** Up to where the entries complete the receiver's vector. */
+  /** The times to which the receiver can raise its vector after it has merged the entries. */
   readonly upTo: readonly OriginTime[];
   readonly more: boolean;
   readonly entries: readonly Entry<V>[];
@@ -58,13 +61,16 @@ type Part<V> = Pick<VectorMessage<V>, "upTo" | "more" | "entries">;
 
 export const VECTOR_TAG = 3;
 /**
- * Origins in a version vector. A message with more is invalid (`tooMany`). The limit is the default
- * of `maxOrigins`.
+ * The maximum number of origins in a version vector. A message with more origins is invalid
+ * (`tooMany`). The limit is the default of `maxOrigins`.
  */
 const MAX_VECTOR = 65_536;
-/** The fields of a message beside its lists, rounded up. */
+/** The size of a message without its lists, rounded up. */
 const OVERHEAD_BYTES = 64;
-/** Of a row of a vector, beside its name. A number of nine bytes, and headers. */
+/**
+ * The size of one row of a vector without the origin's name: a number of nine bytes, and the
+ * headers.
+ */
 const ROW_BYTES = 13;
 const NOTHING: Part<never> = { upTo: [], more: false, entries: [] };
 
@@ -73,7 +79,7 @@ export class VectorComparison<V> {
   readonly #beginRanges: (flags: Flags, turn: StoreTurn) => Uint8Array;
   readonly #field: Field<VectorMessage<V>>;
 
-  /** `beginRanges` makes the message that compares without vectors. */
+  /** `beginRanges` creates the message that starts a range comparison, which needs no vectors. */
   constructor(store: KeyedStore<V>, beginRanges: (flags: Flags, turn: StoreTurn) => Uint8Array) {
     this.#store = store;
     this.#beginRanges = beginRanges;
@@ -94,7 +100,8 @@ export class VectorComparison<V> {
 
   begin(gives: boolean, wants: boolean, turn: StoreTurn): Uint8Array {
     const told = this.#write({ gives, wants }, true, NOTHING);
-    // A large vector waits until the sums are known to differ.
+    // A vector that does not fit into a packet is sent only after the checksums are known to
+    // differ.
     if (told.length <= turn.packetBytes) return told;
     return this.#write({ gives, wants }, false, NOTHING);
   }
@@ -136,7 +143,10 @@ export class VectorComparison<V> {
     return { sums: 1 + vector.length + upTo.length, listed: 0, asked: 0, entries: entries.length };
   }
 
-  /** The entries newer than the other side's vector, the oldest first. */
+  /**
+   * Returns the next part of the entries that are newer than the peer's vector, starting with the
+   * oldest.
+   */
   #part(theirs: ReadonlyMap<string, number>, maxBytes: number): Part<V> {
     const { table, field, vector } = this.#store;
     const ahead = [...vector].filter(([origin, time]) => time > (theirs.get(origin) ?? 0));
@@ -166,7 +176,10 @@ export class VectorComparison<V> {
     };
   }
 
-  /** About: a vector of too many writers would leave no room for entries. */
+  /**
+   * The approximate encoded size of the vector. With too many writers, the vector would leave no
+   * space for entries.
+   */
   get #vectorBytes(): number {
     let bytes = 0;
     for (const origin of this.#store.vector.keys()) bytes += utf8Size(origin) + ROW_BYTES;

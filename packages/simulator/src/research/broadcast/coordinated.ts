@@ -1,11 +1,12 @@
 /**
- * Centralised multicast: a publisher sends to one coordinator, which sends to all.
+ * Centralised multicast: a publisher sends its message to one fixed coordinator, which forwards the
+ * message to all nodes.
  *
  *     origin ── post ──▶ coordinator ── copy ──▶ b, c, d, the origin …
  *
- * Guarantee: best effort, and none without the coordinator: while it is away, nothing is delivered.
- * A baseline: n packets at one node, a latency of two hops, and nodes need to know only the
- * coordinator.
+ * Guarantee: delivery is best effort, and nothing is delivered while the coordinator is
+ * unavailable. The protocol serves as a baseline: one node sends n packets, the latency is two
+ * hops, and the other nodes need to know only the coordinator.
  * @module
  */
 import { channelMessage } from "../../../../hearsay/src/core/codec/index.ts";
@@ -58,7 +59,7 @@ export interface CoordinatedOptions {
   readonly epoch: number;
   /** The node that sends to all other nodes, or `NO_PEER` on the coordinator itself. */
   readonly coordinator: PeerId;
-  /** Supplies all receivers of the coordinator. */
+  /** The sampler that supplies all nodes to which the coordinator forwards messages. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MailConfig>;

@@ -1,14 +1,17 @@
 /**
- * A fixed spanning tree: a message from one branch goes to all others.
+ * Broadcast on a fixed spanning tree: a node forwards a message from one branch to all its other
+ * branches.
  *
- *     ack    each copy is acknowledged, and sent again until it is
- *     nak    a node that sees a gap in an origin's numbers requests it; a quiet origin's last number is repeated
+ *     ack    each copy is resent until it is acknowledged
+ *     nak    a node that sees a gap in an origin's sequence numbers requests the missing messages;
+ *            the last sequence number of an idle origin is repeated
  *     none   each copy is sent once
  *
- * Guarantee: every node connected by this tree, eventually. With ack or nak, lost messages are
- * repeated, up to `maxTries` in a row; a dead node cuts off all nodes behind it, and nothing
- * repairs the tree. The order is not guaranteed, and later joiners get nothing. A baseline: n − 1
- * copies, the minimum.
+ * Guarantee: a message eventually reaches every node that the tree connects. With ack or nak, a
+ * lost message is resent, with up to `maxTries` attempts. A dead node disconnects all nodes behind
+ * it, and the tree is never repaired. The order is not guaranteed, and nodes that join later do not
+ * receive earlier messages. The protocol serves as a baseline, because it sends the minimum of n −
+ * 1 copies.
  * @module
  */
 import {
@@ -79,7 +82,8 @@ export function branchesOf(place: number, count: number, degree: number): number
 type Effects = TenantEffects<TreeMessage, Delivered | PublishRefused>;
 
 /**
- * A message to repeat: an unacknowledged copy, the request for a gap, or an origin's last number.
+ * A message to resend: an unacknowledged copy, a request for a missing message, or an origin's last
+ * sequence number.
  */
 interface Retransmission {
   readonly peer: PeerId;
@@ -189,7 +193,10 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     this.#spread(leaf, leaf.hops, from, now, effects);
   }
 
-  /** Delivers it and sends it on. `hops` are those that it has crossed until here. */
+  /**
+   * Delivers a publication and forwards it. `hops` is the number of hops that it took to reach this
+   * node.
+   */
   #spread(
     publication: Publication,
     hops: number,
@@ -213,8 +220,8 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
   }
 
   /**
-   * Repeats an origin's last number until a later one follows: a loss at the end leaves no visible
-   * gap.
+   * Repeats an origin's last sequence number until a later message follows, because the loss of the
+   * last message leaves no visible gap.
    */
   #repeatTail(
     { origin, epoch, number }: PublicationId,
@@ -229,7 +236,10 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     this.#begin(key, peer, { type: "tail", origin, epoch, number }, now, effects);
   }
 
-  /** Requests missing numbers below this one, and this one if it is missing. */
+  /**
+   * Requests the missing messages below this sequence number. If `itself` is true, also requests
+   * the message with this number if it is missing.
+   */
   #requestGaps(
     { origin, epoch, number }: PublicationId,
     from: PeerId,
@@ -291,7 +301,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
       if (key === undefined || retransmission === undefined) return;
       if (retransmission.tries >= maxTries) {
         this.retransmissions.delete(key);
-        // A tail gets no answer, so its end is no failure.
+        // A `tail` message is never acknowledged, so running out of attempts is not a failure.
         if (retransmission.message.type !== "tail") effects.drop("gaveUp");
         continue;
       }

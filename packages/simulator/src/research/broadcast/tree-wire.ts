@@ -1,10 +1,10 @@
 /**
- * The spanning tree on the wire, in datagrams.
+ * The wire format of the spanning tree, whose messages are sent as datagrams.
  *
- *     08 61 01 [origin, epoch, number, topic, hops, payload]     leaf     a publication
- *     08 61 02 [[[origin, epoch, number], …]]                    ack      these have come
- *     08 61 03 [[[origin, epoch, number], …]]                    nak      these have not: send them again
- *     08 61 04 [origin, epoch, number]                           tail     this was the last of that origin
+ *     08 61 01 [origin, epoch, number, topic, hops, payload]   leaf   a publication
+ *     08 61 02 [[[origin, epoch, number], …]]                  ack    these messages have arrived
+ *     08 61 03 [[[origin, epoch, number], …]]                  nak    resend these messages
+ *     08 61 04 [origin, epoch, number]                         tail   the origin's latest number
  *
  * @module
  */
@@ -24,9 +24,9 @@ import type {
 export const TREE_CHANNEL: Channel = registeredChannel("tree");
 
 /**
- * Names in an ack or nak of a spanning tree, and how far back a node requests missing numbers.
- * Older gaps stay. A message with more is invalid (`tooMany`). The limit bounds the requests that
- * one gap causes.
+ * The maximum number of message ids in an ack or nak of a spanning tree. A message with more ids is
+ * invalid (`tooMany`). A node also requests missing messages only this far back, so older gaps are
+ * never filled. The limit bounds the requests that one gap causes.
  */
 export const MAX_NAMED = 64;
 

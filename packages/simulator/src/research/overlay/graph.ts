@@ -1,9 +1,8 @@
 /**
- * Measures of the graph of an overlay.
+ * Metrics of an overlay's graph.
  *
- *     graph[i]    the nodes that node i has in its view; only numbers in 0..n-1 count, others are dead links
- *
- * All are exact but the path length, which can be taken from a sample of starting points.
+ * `graph[i]` lists the nodes in the view of node i. Numbers outside `0..n-1` are dead links. All
+ * metrics are exact, except that the path length can be estimated from a sample of starting nodes.
  * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling,
  * section 4
  * @module
@@ -182,7 +181,7 @@ export function strongComponents(graph: Graph): number[] {
   let visited = 0;
   for (const start of graph.keys()) {
     if (order[start] !== -1) continue;
-    // An explicit stack: paths can be longer than the engine's stack is deep.
+    // Use an explicit stack, because a long path would overflow the call stack.
     const path = [{ node: start, next: 0 }];
     while (path.length > 0) {
       const step = path[path.length - 1] as { node: number; next: number };

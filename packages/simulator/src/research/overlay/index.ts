@@ -1,5 +1,5 @@
 /**
- * Fixed topologies, their samplers, and measures of graphs.
+ * Fixed topologies, their samplers, and graph metrics.
  * @module
  */
 export * from "./graph.ts";

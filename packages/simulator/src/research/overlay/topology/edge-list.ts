@@ -1,12 +1,13 @@
 /**
- * Topologies from files: one link a line, as most collections of graphs have them.
+ * Reads topologies from edge lists with one link per line, which is the format of most graph
+ * collections.
  *
- *     # the old backbone          a comment, also behind a link
- *     berlin oslo                 a link both ways between two names
- *     oslo, lyon                  commas do, too
- *     rome                        a node without a link of its own
+ *     # the old backbone          a comment, which may also follow a link
+ *     berlin oslo                 an undirected link between two named nodes
+ *     oslo, lyon                  a comma also separates names
+ *     rome                        a node, declared without a link
  *
- * Nodes are numbered in the order in which they are first named.
+ * Nodes are numbered in the order in which their names first appear.
  * @module
  */
 import { HearsayError } from "../../../../../hearsay/src/core/kernel/index.ts";
@@ -15,14 +16,14 @@ import { MAX_NODES } from "./topologies.ts";
 
 /** A graph with named nodes. */
 export interface NamedGraph {
-  /** The name of each node, by its number. */
+  /** The name of each node, indexed by the node's number. */
   readonly names: readonly string[];
   readonly graph: Graph;
 }
 
 /**
  * Parses an edge list. A link that appears twice, in either direction, counts once.
- * @throws HearsayError `ERR_OPTION` that names the line and the expected text
+ * @throws HearsayError `ERR_OPTION`, with the line number and the expected text
  */
 export function parseEdgeList(text: string): NamedGraph {
   const numbers = new Map<string, number>();

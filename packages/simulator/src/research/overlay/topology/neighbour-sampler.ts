@@ -1,5 +1,5 @@
 /**
- * Draws from the neighbours that a fixed topology gives a node.
+ * Samples from a node's neighbours in a fixed topology.
  * @module
  */
 import type { PeerId, PeerSampler, Rng } from "../../../../../hearsay/src/core/kernel/index.ts";
@@ -13,8 +13,8 @@ export class NeighbourSampler implements PeerSampler {
   readonly #isAlive: ((peer: PeerId) => boolean) | undefined;
 
   /**
-   * @param isAlive lets the neighbours of a dead node notice immediately; without it, they never
-   *   notice
+   * @param isAlive if given, dead neighbours are excluded immediately. Otherwise they are never
+   * excluded
    */
   constructor(neighbours: readonly PeerId[], isAlive?: (peer: PeerId) => boolean) {
     this.#neighbours = neighbours;

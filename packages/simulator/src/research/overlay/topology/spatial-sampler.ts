@@ -1,11 +1,13 @@
 /**
- * A sampler that chooses near peers often, and distant ones rarely.
+ * A sampler that chooses nearby peers often and distant peers rarely.
  *
- *     "distance"   a site at distance d weighs d^-a
- *     "rank"       the i-th nearest weighs i^-a, equally far ones the mean of theirs: fair if sites are clustered
+ *     "distance"   a site at distance d has the weight d^-a
+ *     "rank"       the i-th nearest site has the weight i^-a, and equidistant sites get the mean
+ *                  of their weights; this is fair if sites are clustered
  *
- * So links in the middle of a network carry less: with a = 2 on a line the traffic between halves
- * falls from n to log n, while an update still takes a time that is a polynomial of log n.
+ * The links in the middle of a network therefore carry less traffic. With a = 2 on a line, the
+ * traffic between the two halves falls from n to log n, while an update still spreads in a time
+ * that is polynomial in log n.
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 3
  * @module
  */
@@ -25,10 +27,13 @@ export interface Site {
 export type SpatialWeighting = "distance" | "rank";
 
 export class SpatialSampler implements PeerSampler {
-  /** By distance. */
+  /** The peers, sorted by distance. */
   readonly #sites: readonly PeerId[];
   readonly #places = new Map<PeerId, number>();
-  /** Sum of the weights of all before a place; one longer than the sites. */
+  /**
+   * The prefix sums of the weights: element i is the total weight of the sites before index i. The
+   * array has one more element than `#sites`.
+   */
   readonly #sums: Float64Array;
   readonly #isAlive: ((peer: PeerId) => boolean) | undefined;
 
@@ -89,7 +94,8 @@ export class SpatialSampler implements PeerSampler {
       if ((sums[middle + 1] as number) <= at) low = middle + 1;
       else high = middle;
     }
-    // Rounding of the sums may point at a taken one: then its neighbour, at the same distance.
+    // Rounding errors in the sums may select a site that is already taken. In that case, use the
+    // next free site.
     while (taken.includes(low)) low = low + 1 < this.#sites.length ? low + 1 : 0;
     return low;
   }
@@ -107,7 +113,7 @@ export function sitesByHops(graph: Graph, self: PeerId): Site[] {
   return sites;
 }
 
-/** Weights of sites in the order of their distances. */
+/** Returns the weights of sites that are sorted by distance. */
 export function spatialWeights(
   sorted: readonly Site[],
   exponent: number,
@@ -117,7 +123,7 @@ export function spatialWeights(
 }
 
 function distanceWeights(sorted: readonly Site[], exponent: number): number[] {
-  // A distance of 0 counts as the smallest positive one, so that no weight is infinite.
+  // A distance of 0 is treated as the smallest positive distance, so that no weight is infinite.
   const least = sorted.find(({ distance }) => distance > 0)?.distance ?? 1;
   return sorted.map(({ distance }) => exp(-exponent * ln(Math.max(distance, least) / least)));
 }

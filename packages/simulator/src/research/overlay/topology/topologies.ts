@@ -1,13 +1,13 @@
 /**
- * Fixed topologies: graphs of links that do not change.
+ * Fixed topologies, which are graphs whose links do not change.
  *
  *     line          0 ─ 1 ─ 2 ─ 3
- *     ring          0 ─ 1 ─ 2 ─ 3 ─ 0, with `reach` neighbours to either side
- *     grid          rows of a width, neighbours above, below and beside; as a torus without borders
- *     regular       every node has as many random neighbours
- *     small world   a ring, in which each link leads to a random node with some probability
+ *     ring          0 ─ 1 ─ 2 ─ 3 ─ 0, with `reach` neighbours on each side
+ *     grid          neighbours above, below, left and right; a torus joins opposite borders
+ *     regular       every node has the same number of random neighbours
+ *     small world   a ring in which each link is rewired to a random node with some probability
  *
- * Links go both ways, each neighbour is once in a list, and no node is its own.
+ * Links are undirected, and there are no duplicate links or self-loops.
  * @see Watts, Strogatz 1998, Collective dynamics of small-world networks
  * @module
  */
@@ -15,7 +15,10 @@ import { optionError, shuffle } from "../../../../../hearsay/src/core/kernel/ind
 import type { Rng } from "../../../../../hearsay/src/core/kernel/index.ts";
 import type { Graph } from "../graph.ts";
 
-/** Nodes in a line: each is connected to the next. @param n nodes, 1 or more */
+/**
+ * Returns a line of nodes, each of which is connected to the next.
+ * @param n the number of nodes, at least 1
+ */
 export function line(n: number): Graph {
   checkCount("n", n, 1);
   const links = new Links(n);
@@ -24,8 +27,8 @@ export function line(n: number): Graph {
 }
 
 /**
- * Nodes in a ring, each connected to the nearest `reach` nodes on both sides.
- * @param reach neighbours to either side, in `1..(n - 1) / 2`
+ * Returns a ring of nodes, each of which is connected to the nearest `reach` nodes on both sides.
+ * @param reach the number of neighbours on each side, in `1..(n - 1) / 2`
  */
 export function ring(n: number, reach = 1): Graph {
   checkCount("n", n, 3);
@@ -36,9 +39,9 @@ export function ring(n: number, reach = 1): Graph {
 }
 
 /**
- * Nodes in a grid, each connected to the nodes above, below, left and right.
+ * Returns a grid of nodes, each of which is connected to the nodes above, below, left and right.
  * @param torus whether opposite borders are joined; a side with fewer than three nodes is never
- *   joined
+ * joined
  */
 export function grid(width: number, height: number, torus = false): Graph {
   checkCount("width", width, 1);
@@ -66,7 +69,7 @@ export function randomRegular(n: number, degree: number, rng: Rng): Graph {
   if (!Number.isInteger(degree) || degree < 0 || degree >= n || (n * degree) % 2 === 1) {
     throw optionError("degree", "a whole number in 0..n - 1, n * degree even", degree);
   }
-  // For a node that lacks few of the others, the missing ones are the sparse graph.
+  // Generate a dense graph as the complement of a sparse graph.
   if (2 * degree > n) return complement(randomRegular(n, n - 1 - degree, rng));
   for (let attempt = 0; attempt < PAIRINGS; attempt++) {
     const links = pairEnds(n, degree, rng);
@@ -103,7 +106,7 @@ export function smallWorld(n: number, reach: number, rewiring: number, rng: Rng)
   return links.graph;
 }
 
-/** Attempts at a random pairing. Hardly any fails. */
+/** The number of attempts at a random pairing. An attempt rarely fails. */
 const PAIRINGS = 100;
 
 function ringLinks(n: number, reach: number): Links {
@@ -121,7 +124,10 @@ function complement(graph: Graph): Graph {
   });
 }
 
-/** Pairs the ends of all links; nothing if the last ones cannot be mended. */
+/**
+ * Pairs the ends of all links at random. Returns `undefined` if the remaining self-loops and
+ * duplicate links cannot be fixed.
+ */
 function pairEnds(n: number, degree: number, rng: Rng): Links | undefined {
   const ends = Array.from({ length: n * degree }, (_, i) => Math.floor(i / degree));
   shuffle(ends, rng);
@@ -188,5 +194,8 @@ function checkCount(option: string, value: number, least: number): void {
   }
 }
 
-/** Nodes of a graph, as many as a simulated crowd can have. */
+/**
+ * The maximum number of nodes in a graph, which is about as many as a simulated crowd can have. A
+ * larger graph is refused with `ERR_OPTION`.
+ */
 export const MAX_NODES: number = 1 << 24;
