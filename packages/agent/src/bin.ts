@@ -1,5 +1,5 @@
 /**
- * The `hearsay` command as a process.
+ * The entry point of the `hearsay` executable.
  * @module
  */
 import { EXIT } from "@hearsay/terminal";
@@ -7,18 +7,24 @@ import type { Terminal } from "@hearsay/terminal";
 import { runCommand } from "./cli.ts";
 
 /**
- * After a command has ended, an open connection keeps the process alive for this long at most.
- * Enough to flush the output.
+ * The maximum time for which an open connection keeps the process alive after a command has
+ * finished. The time is long enough to flush the output.
  */
 const LINGER_MS = 500;
 
-/** The reader may exit first, as in `hearsay members | head -1`. */
+/**
+ * The error codes that mean that the reader of the output has exited, as in
+ * `hearsay members | head -1`.
+ */
 const READER_GONE = new Set(["EPIPE", "ECONNRESET"]);
 
 const args = process.argv.slice(2);
 let hasLostOutput = false;
 
-/** An agent outlives a full disk, and its exit status must not depend on its log. */
+/**
+ * Fails a command whose output cannot be written. The agent is exempt, because it must survive a
+ * full disk, and its exit status must not depend on its log.
+ */
 function onOutputError({ code = "", message }: NodeJS.ErrnoException): void {
   if (READER_GONE.has(code) || args[0] === "agent" || hasLostOutput) return;
   hasLostOutput = true;
@@ -27,7 +33,8 @@ function onOutputError({ code = "", message }: NodeJS.ErrnoException): void {
 }
 
 let stderr: NodeJS.WriteStream | undefined;
-// Node.js opens a standard stream when it is first used.
+// The getters avoid opening unused streams, because Node.js opens a standard stream on first
+// access.
 const terminal: Terminal = {
   env: process.env,
   stdout: process.stdout.on("error", onOutputError),

@@ -1,8 +1,9 @@
 /**
- * The command line of the agent's package.
+ * The command line of the agent package.
  *
- *     hearsay members … ──▶ commands/index.ts loads commands/members.ts ──▶ its action loads what it needs, and runs
- *     hearsay --help    ──▶ all files of commands/, and nothing of what they need
+ *     hearsay members … ──▶ commands/index.ts loads commands/members.ts
+ *                       ──▶ its action loads its dependencies, and runs
+ *     hearsay --help    ──▶ loads all files in commands/, but none of their dependencies
  *
  * @module
  */
@@ -13,13 +14,15 @@ import { runProgram } from "@hearsay/terminal/program";
 import { CommandContext } from "./commands/command.ts";
 import { loadCommands, withoutHelp } from "./commands/index.ts";
 
-/** A flag after a non-breaking space becomes part of the previous value, which may still be valid. */
+/**
+ * A flag after a non-breaking space becomes part of the previous value, which may still be valid.
+ */
 const HIDDEN_FLAG = /[\u00A0\u2007\u202F]--?[a-z]/u;
 
 /**
- * Runs one command to its end.
- * @param args without the program's own name
- * @returns the exit status; never rejects for what a user did
+ * Runs one command to completion.
+ * @param args the arguments, without the program's name
+ * @returns the exit status; the promise never rejects because of a user error
  */
 export async function runCommand(args: readonly string[], terminal: Terminal): Promise<number> {
   const given = withoutHelp(args);
@@ -42,7 +45,10 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
   return status;
 }
 
-/** A shell does not split words at a non-breaking space, so a pasted command can fail in many ways. */
+/**
+ * Reports invisible characters in the arguments. A shell does not split words at a non-breaking
+ * space, so a pasted command can fail in many ways.
+ */
 async function reportInvisible(args: readonly string[], { stderr }: Terminal): Promise<void> {
   const { invisibleAdvice } = await import("./files/invisible.ts");
   const advices = args.map((arg) => invisibleAdvice(arg));

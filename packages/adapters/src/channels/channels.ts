@@ -1,7 +1,8 @@
 /**
- * Channels with JSON messages between instances, as libraries for caches want them.
+ * Channels that carry JSON messages between instances, in the form that cache libraries expect.
  *
- * An instance that was cut off, or paused, drops its copies of what others have changed meanwhile.
+ * When an instance returns after a partition or a pause, it receives invalidations for the keys
+ * that other instances changed in the meantime.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -17,8 +18,8 @@ import { RecentChanges } from "./recent-changes.ts";
 /** Options of a message bus for caches. */
 export interface ChannelsOptions {
   /**
-   * Instances with the same name share their messages. If several applications share a cluster, give each application
-   * its own name.
+   * Instances with the same name share their messages. If several applications share a cluster,
+   * give each application its own name.
    * @default "cache"
    */
   readonly name?: string;
@@ -38,25 +39,31 @@ export type Envelope = readonly [channel: string, message: unknown];
 
 /** The callbacks of a cache library. */
 export interface ChannelsUser {
-  /** Another instance has published a message. The messages of each instance come in their order. */
+  /**
+   * Called when another instance has published a message. The messages of each instance arrive in
+   * the order in which they were published.
+   */
   receive(channel: string, message: unknown): void;
-  /** Messages that make others drop their copies of what a message has changed, by key. */
+  /**
+   * Returns an invalidation for each key that the message changes. An invalidation makes the other
+   * instances drop their cached copy of the key.
+   */
   dropping(channel: string, message: unknown): Iterable<readonly [key: string, notice: Envelope]>;
-  /** A lost instance is back. */
+  /** Called when an unreachable instance is reachable again. */
   returned?(): void;
-  /** The adapter or its node closes. */
+  /** Called when the adapter or its node closes. */
   closed(): void;
 }
 
 /**
- * The name in the options.
+ * Validates the options and returns the name of the message bus.
  * @throws HearsayError `ERR_OPTION`
  */
 export function channelsName(options: ChannelsOptions): string {
   return CHANNELS_OPTIONS.resolve(options).name;
 }
 
-/** Stands in for channels that were closed before their first use. */
+/** Returns a placeholder for channels that were closed before their first use. */
 export function closedChannels(
   program: ProgramNode,
   name: string,
@@ -67,13 +74,13 @@ export function closedChannels(
 }
 
 export class Channels {
-  /** Sends the last messages, and closes the node if it is the adapter's own. */
+  /** Flushes the pending messages, and closes the node if the adapter created it. */
   readonly close: () => Promise<void>;
   readonly #channel: ReliableChannel<Envelope>;
   readonly #user: ChannelsUser;
   readonly #changes: RecentChanges<Envelope>;
   readonly #unsent: (error: unknown) => void;
-  /** Whether the channel itself brings an instance all that was published so far. */
+  /** Returns whether the channel itself delivers all messages published so far to the instance. */
   #getsAll: (instance: string) => boolean = () => true;
   #isClosing = false;
 
@@ -92,24 +99,24 @@ export class Channels {
       user.closed();
       return this.#channel.close();
     });
-    // Both waits reject only at the end of the channel.
+    // The promise rejects only if the channel has closed, so the error can be ignored.
     this.#trackInitialMembers(program).catch(() => {});
   }
 
-  /** To all other instances. A write never waits for them. */
+  /** Sends a message to all other instances, without waiting for them to receive it. */
   publish(channel: string, message: unknown): void {
     const notices = [...this.#user.dropping(channel, message)];
     for (const [key, notice] of notices) this.#changes.add(key, notice);
     this.#channel.publish([channel, message]).catch((error: unknown) => {
       this.#unsent(error);
-      // If the value is too large or is no JSON, the others must still drop their copies.
+      // If the value is too large or is not JSON, the other instances must still drop their copies.
       for (const [, notice] of notices) this.#channel.publish(notice).catch(this.#unsent);
     });
   }
 
   /**
-   * The initial members get all messages through the channel. Extra invalidations would make them
-   * drop what this instance has just filled.
+   * Records the initial members, which receive all messages through the channel. Sending them extra
+   * invalidations would make them drop the entries that this instance has just cached.
    */
   async #trackInitialMembers({ node }: ProgramNode): Promise<void> {
     await node.ready();
@@ -121,8 +128,8 @@ export class Channels {
   }
 
   #onUp(instance: string): void {
-    // A closing channel takes no more. It still delivers what was published before the instance was
-    // up.
+    // A closing channel accepts no new messages. It still delivers the messages that were published
+    // before the instance came up.
     if (this.#isClosing) return;
     const wasLost = this.#changes.isLost(instance);
     if (!wasLost && this.#getsAll(instance)) return;

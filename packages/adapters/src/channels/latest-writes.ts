@@ -1,23 +1,27 @@
 /**
- * The latest write of each key that this instance knows of. Messages of different instances can overtake each other.
+ * Tracks the latest known write of each key, because messages from different instances can arrive
+ * out of order.
  *
  *     a sets 1 ─────────────────────────▶ arrives late: c drops its copy
- *              b sets 2 ──▶ c takes 2
+ *              b sets 2 ──▶ c stores 2
  *
- * A wrong clock can make a new write seem late. That costs a miss, and keeps no old value.
+ * Clock skew can make a new write look late. The result is a cache miss, never a stale value.
  * @module
  */
 
 /**
- * Keys whose latest write a provider of cacheable remembers. Of more, the oldest is forgotten. A
- * bound on memory; only recent writes can be overtaken.
+ * The number of keys whose latest write a cacheable provider remembers. Beyond the limit, the
+ * oldest key is forgotten. The limit bounds memory use; only recent writes can arrive out of order.
  */
 const MAX_WRITTEN_KEYS = 100_000;
 
 export class LatestWrites {
   readonly #writes = new Map<string, { readonly at: number; readonly writer: string }>();
 
-  /** `at` is ms since 1970. Returns whether another writer has changed the key at that time or later. */
+  /**
+   * Records a write, unless another writer has changed the key at the same time or later. Returns
+   * `true` for such a late write. `at` is in milliseconds since 1970.
+   */
   add(key: string, at: number, writer: string): boolean {
     const known = this.#writes.get(key);
     if (known !== undefined && known.writer !== writer && known.at >= at) return true;

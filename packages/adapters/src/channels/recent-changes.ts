@@ -1,10 +1,10 @@
 /**
- * The recent changes of this instance, kept for instances that missed them.
+ * The recent changes made by this instance, kept for instances that missed them.
  *
- *     set "a" ─ set "b" ─ web-2 is lost ─ set "a" ─ web-2 is back ──▶ it drops its copies of "a" and "b"
+ *     set "a" ─ set "b" ─ web-2 is lost ─ set "a" ─ web-2 is back ──▶ web-2 drops "a" and "b"
  *
- * A paused instance is lost some seconds after it has taken its last message. So changes from
- * before that count, too.
+ * A paused instance is reported as lost only some seconds after it processed its last message, so
+ * the changes from shortly before the loss are resent too.
  * @module
  */
 
@@ -13,27 +13,42 @@ interface Change<T> {
   readonly notice: T;
 }
 
-/** Changes from so long before a loss are repeated. Longer than failure detection takes. */
+/**
+ * Changes made up to this long before an instance was lost are resent. The period is longer than
+ * failure detection takes.
+ */
 const BEFORE_LOSS_MS = 60_000;
-/** The same for an instance that is new. Longer than a join takes. */
+/**
+ * Changes made up to this long before a new instance came up are resent. The period is longer than
+ * a join takes.
+ */
 const BEFORE_FIRST_UP_MS = 10_000;
-/** Changes that are remembered, one for each key. Of more, the oldest is forgotten. */
+/**
+ * The number of recent changes that are remembered, one for each key. Beyond the limit, the oldest
+ * change is forgotten.
+ */
 const MAX_CHANGES = 100_000;
-/** Instances whose loss is remembered. More instances than an application has. */
+/**
+ * The number of lost instances that are remembered. Beyond the limit, the oldest entry is
+ * forgotten. The limit exceeds the number of instances in an application.
+ */
 const MAX_LOST = 1000;
 
 export class RecentChanges<T> {
   readonly #now: () => number;
-  /** By key, the latest last. */
+  /** The latest change of each key, ordered from oldest to newest. */
   readonly #changes = new Map<string, Change<T>>();
-  /** When each missing instance was lost. */
+  /** The time at which each unreachable instance was lost. */
   readonly #lost = new Map<string, number>();
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** A key has changed. `notice` makes others drop their copies. */
+  /**
+   * Records that a key has changed. `notice` is the invalidation that makes other instances drop
+   * their copies.
+   */
   add(key: string, notice: T): void {
     const at = this.#now();
     this.#changes.delete(key);
@@ -50,7 +65,9 @@ export class RecentChanges<T> {
     return this.#lost.has(instance);
   }
 
-  /** An instance is there. Returns the notices that it may have missed. */
+  /**
+   * Records that an instance is reachable, and returns the invalidations that it may have missed.
+   */
   onUp(instance: string): T[] {
     const lostAt = this.#lost.get(instance);
     this.#lost.delete(instance);

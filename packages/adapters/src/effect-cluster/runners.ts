@@ -1,7 +1,8 @@
 /**
- * Which runners of an Effect cluster are alive, by the members of a hearsay cluster.
+ * Derives which runners of an Effect cluster are alive from the membership of a hearsay cluster.
  *
- *     runner 10.0.0.1:34431 ── tag of its node ──▶ all members        member dead ──▶ its runner is dead
+ *     runner 10.0.0.1:34431 ── tag of its node ──▶ all members
+ *     member is dead ──▶ its runner is dead
  *
  * @module
  */
@@ -14,7 +15,7 @@ export interface RunnerPlace {
   readonly port: number;
 }
 
-/** The tag of a member that has its runner's address. */
+/** The member tag that holds the address of the member's runner. */
 const RUNNER_TAG = "effect-runner";
 
 export class Runners {
@@ -31,13 +32,13 @@ export class Runners {
       this.#isClosed = true;
     });
     this.ready = this.#announce(runner);
-    // A node that does not start reports that itself.
+    // The node reports a failed start itself.
     this.ready.catch(() => {});
   }
 
   /**
-   * Returns whether a runner is alive. Before this node knows its cluster and after `close`, all runners count as
-   * alive, because a false report would move shards away from a working runner.
+   * Returns whether a runner is alive. Before this node knows its cluster and after `close`, all
+   * runners count as alive, because a false report would move shards away from a working runner.
    */
   isAlive(runner: RunnerPlace): boolean {
     if (!this.#isReady || this.#isClosed) return true;
@@ -48,8 +49,9 @@ export class Runners {
   }
 
   /**
-   * Marks the dead runners in the result of `RunnerStorage.getRunners` as unhealthy. Without this, a single runner
-   * checks the health of all runners, and its own crash goes unnoticed for half a minute.
+   * Marks the dead runners in the result of `RunnerStorage.getRunners` as unhealthy. Without this,
+   * a single runner checks the health of all runners, and its own crash goes unnoticed for half a
+   * minute.
    */
   withHealth<R extends { readonly address: RunnerPlace }>(
     listed: readonly (readonly [runner: R, isHealthy: boolean])[],

@@ -7,7 +7,10 @@
  * import { BentoCache, bentostore } from "bentocache";
  * import { memoryDriver } from "bentocache/drivers/memory";
  *
- * const main = bentostore().useL1Layer(memoryDriver({})).useL2Layer(hearsayDriver()).useBus(hearsayBus());
+ * const main = bentostore()
+ *   .useL1Layer(memoryDriver({}))
+ *   .useL2Layer(hearsayDriver())
+ *   .useBus(hearsayBus());
  * const cache = new BentoCache({ default: "main", stores: { main } });
  * ```
  * @module
@@ -54,7 +57,7 @@ export class HearsayTransport {
     }
     this.#channels = new Channels(program, name, {
       receive: (channel, payload) => this.#deliver(channel, payload),
-      // bentocache only reports which copies are old, so its messages may arrive again at any time.
+      // All of bentocache's messages are invalidations, so it is safe to resend them at any time.
       dropping: (channel, payload) => [[JSON.stringify(payload), [channel, payload]]],
       returned: () => {
         for (const callback of this.#returned)
@@ -110,8 +113,9 @@ export class HearsayTransport {
   }
 
   /**
-   * Invalidates the first layer when a change arrives in the second layer. After `clear` or a failure, the writer's
-   * own invalidation can arrive earlier, and a read in between would cache the old value indefinitely.
+   * Invalidates the first layer when a change arrives in the second layer. After `clear` or a
+   * failure, the writer's own invalidation can arrive earlier, and a read in between would cache
+   * the old value indefinitely.
    */
   #follow({ type, key: stored, isLocal }: StoreChange): void {
     if (isLocal && type === "set") return;
@@ -123,7 +127,7 @@ export class HearsayTransport {
 
 /** The value for `useBus`. */
 export interface HearsayBus {
-  /** Used by bentocache. */
+  /** The options that bentocache reads. */
   options: object;
   /** Called by bentocache when the store is first used. */
   factory: () => HearsayTransport;
@@ -133,27 +137,32 @@ export interface HearsayBus {
 
 /** The value for `useL2Layer`. */
 export interface HearsaySecondLayer {
-  /** Used by bentocache. */
+  /** The options that bentocache reads. */
   options: object;
   /** Called by bentocache when the store is first used. */
   factory: (config?: { readonly prefix?: string }) => SecondLayer;
-  /** Resolves when this instance has a copy of the values. Reads and writes wait for that automatically. */
+  /**
+   * Resolves when this instance has a copy of the values. Reads and writes wait for that
+   * automatically.
+   */
   ready: (options?: ReadyOptions) => Promise<void>;
   /**
-   * Waits for pending writes and closes the store. The other instances keep the values. Also closes the node if the
-   * adapter created it.
+   * Waits for pending writes and closes the store. The other instances keep the values. Also closes
+   * the node if the adapter created it.
    */
   close: () => Promise<void>;
 }
 
 /**
  * Creates a bus for `useBus`. Each bentocache store needs its own `name`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}): HearsayBus {
   const name = channelsName(options);
-  // At once: bentocache calls the factory late, and an idle instance must meet the others too.
+  // Start the node immediately, because bentocache calls the factory only on first use, and an idle
+  // instance must join the cluster too.
   const program = programNode(node);
   const transports: HearsayTransport[] = [];
   let isClosed = false;
@@ -161,7 +170,9 @@ export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}):
   return {
     options: {},
     factory() {
-      // An earlier transport may have closed the bus's own node. And `disconnectAll` may be the first use, after the node's end.
+      // Only the first transport reuses the node, because an earlier transport may have closed a
+      // node that the bus created. `isClosed` is passed because `disconnectAll` may be the first
+      // use of the bus, after the node has closed.
       const transport =
         transports.length === 0
           ? new HearsayTransport(node, options, program, isClosed)
@@ -176,8 +187,10 @@ export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}):
 }
 
 /**
- * Creates a shared second layer for `useL2Layer`. Give it the same node and `name` as the store's bus.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * Creates a shared second layer for `useL2Layer`. Give it the same node and `name` as the store's
+ * bus.
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function hearsayDriver(
@@ -186,12 +199,12 @@ export function hearsayDriver(
 ): HearsaySecondLayer {
   const resolved = STORE_OPTIONS.resolve(options);
   const program = programNode(node);
-  // At once: an idle instance keeps a copy, too.
+  // Open the store immediately, so that an idle instance holds a replica too.
   const open = new OpenStore(program, "bentocache", resolved);
   const refused = unsentReporter(program, `bentocache ${resolved.name}`);
   return {
     options: {},
-    // Notices name the prefix without its last colons.
+    // bentocache's invalidations contain the prefix without its trailing colons.
     factory: ({ prefix = "" } = {}) =>
       secondLayer(open, prefixOf(prefix.replace(/:+$/u, "")), refused),
     ready: async (asked) => open.store.ready(asked),

@@ -1,5 +1,6 @@
 /**
- * `@hearsay/adapters/cacheable`: keeps `cacheable` caches on several instances in sync, without Redis.
+ * `@hearsay/adapters/cacheable`: keeps `cacheable` caches on several instances in sync, without
+ * Redis.
  *
  * @example
  * ```ts
@@ -7,7 +8,10 @@
  * import { createKeyvStore } from "@hearsay/adapters/keyv";
  * import { Cacheable } from "cacheable";
  *
- * const cache = new Cacheable({ secondary: createKeyvStore(), sync: { qified: createProvider() } });
+ * const cache = new Cacheable({
+ *   secondary: createKeyvStore(),
+ *   sync: { qified: createProvider() },
+ * });
  * ```
  * @module
  */
@@ -47,7 +51,7 @@ export interface QifiedHandler {
 export class HearsayProvider {
   /** Identifies this provider in its messages. */
   readonly id: string = `hearsay ${randomUUID()}`;
-  /** Handlers by topic. */
+  /** The handlers that are subscribed to each topic. */
   subscriptions: Map<string, QifiedHandler[]> = new Map();
   readonly #node: HearsayNode;
   readonly #channels: Channels;
@@ -114,19 +118,20 @@ export class HearsayProvider {
   }
 
   /**
-   * Drops the primary copy of a key that has changed in the secondary store. cacheable sends nothing for `clear`, and
-   * after a failure an invalidation can arrive before the store has the change.
+   * Drops the primary copy of a key that has changed in the secondary store. cacheable sends
+   * nothing for `clear`, and after a failure an invalidation can arrive before the store has the
+   * change.
    */
   #follow({ type, key: stored, isLocal }: StoreChange): void {
     const [namespace, prefixed] = splitKey(stored);
     const named = `${namespace}::cache:delete`;
-    // Keyv has this namespace by default.
+    // "keyv" is the default namespace of Keyv.
     const isUnnamed = (namespace === "keyv" || namespace === "") && !this.subscriptions.has(named);
     const topic = isUnnamed ? "cache:delete" : named;
     if (!this.subscriptions.has(topic)) return;
     this.#followed.add(topic);
     const key = prefixed.slice(prefixed.startsWith(`${namespace}:`) ? namespace.length + 1 : 0);
-    // The message for a value of another instance follows.
+    // A value set by another instance is not recorded here, because its message follows.
     if (isLocal || type === "delete") this.#writes.add(`${topic} ${key}`, this.#now(), this.id);
     if (isLocal && type === "set") return;
     this.#deliver(topic, { id: "secondary", providerId: this.id, data: { key } });
@@ -136,14 +141,17 @@ export class HearsayProvider {
     const { timestamp = this.#now(), providerId } = message;
     for (const [key, [deletion, notice]] of dropping(topic, message)) {
       const isLate = this.#writes.add(key, timestamp, providerId);
-      // The store may have a later value already, whose message is still on its way.
+      // The secondary store may already have a newer value whose message is still in flight.
       if (isLate || this.#followed.has(deletion))
         return this.#deliver(deletion, notice as QifiedMessage);
     }
     this.#deliver(topic, message);
   }
 
-  /** Changes of one key run one after another: Keyv deletes at once and sets later, so a deletion would overtake the value before it. */
+  /**
+   * Calls the handlers of a topic. Changes of the same key run sequentially, because Keyv deletes
+   * immediately but sets asynchronously, so a deletion would overtake the preceding write.
+   */
   #deliver(topic: string, message: QifiedMessage): void {
     const call = (): Promise<unknown> => {
       const handlers = this.subscriptions.get(topic) ?? [];
@@ -161,7 +169,10 @@ export class HearsayProvider {
   }
 }
 
-/** A missed value may be stale when it is resent, so the receivers only delete their copy. */
+/**
+ * Yields the invalidation for a message that sets or deletes a key. A missed value may be stale by
+ * the time it is resent, so the receivers only delete their copy.
+ */
 function* dropping(
   topic: string,
   message: unknown,
@@ -175,7 +186,8 @@ function* dropping(
 
 /**
  * Creates a provider for the cache option `sync.qified`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createProvider(

@@ -1,5 +1,6 @@
 /**
- * `@hearsay/adapters/effect-cluster`: an Effect cluster learns within seconds which runners are dead, without Kubernetes.
+ * `@hearsay/adapters/effect-cluster`: an Effect cluster learns within seconds which runners are
+ * dead, without Kubernetes.
  *
  * @example
  * ```ts
@@ -25,7 +26,8 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 
 /**
  * Tracks which runners are alive, for the `RunnerHealth` service. Call it on every runner.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @param runner the address at which other runners reach this runner
  * @throws HearsayError `ERR_OPTION`
  */
@@ -34,7 +36,7 @@ export function createRunners(node: NodeOrOptions, runner: RunnerPlace): Runners
 export function createRunners(runner: RunnerPlace): Runners;
 export function createRunners(...args: [NodeOrOptions, RunnerPlace] | [RunnerPlace]): Runners {
   const [node, runner] = args.length === 1 ? [undefined, ...args] : args;
-  // The others would take a runner with a wrong address for dead.
+  // The other runners would consider a runner with a wrong address dead.
   if (typeof runner?.host !== "string") {
     throw optionError("runner.host", "the host of this runner's RunnerAddress", runner?.host);
   }

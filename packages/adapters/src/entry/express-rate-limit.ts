@@ -28,18 +28,18 @@ export interface ClientHits {
 /** The limiter options that the store receives. */
 export interface LimiterOptions {
   readonly windowMs: number;
-  /** Unused, because the limiter itself compares the hits with the limit. */
+  /** The store ignores the limit, because the limiter itself compares the hits with it. */
   readonly limit?: unknown;
 }
 
 /** The value for the option `store`. */
 export class HearsayStore {
-  /** Keys are counted by all instances. */
+  /** Tells express-rate-limit that the counts are shared by all instances. */
   readonly localKeys = false;
   /** Tells express-rate-limit that the stores of two limiters have different counts. */
   readonly prefix: string;
   readonly #hits: SharedHits;
-  // The default of express-rate-limit, until `init` gives the real one.
+  // The window length. express-rate-limit's default applies until `init` sets the configured value.
   #windowMs = 60_000;
 
   /** @internal */
@@ -90,7 +90,7 @@ export class HearsayStore {
     return this.close();
   }
 
-  /** @internal Only versions before 6 call it. */
+  /** @internal Only express-rate-limit 5 and earlier call this method. */
   incr(): void {
     requireVersion("express-rate-limit", "5 or earlier", "6.0.0");
   }
@@ -102,7 +102,8 @@ function clientHits(totalHits: number, leftMs: number): ClientHits {
 
 /**
  * Creates a store for one limiter.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createExpressStore(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStore {

@@ -6,7 +6,8 @@
  * import { createExpressSessionStore } from "@hearsay/adapters/express-session";
  * import session from "express-session";
  *
- * app.use(session({ secret, resave: false, saveUninitialized: false, store: createExpressSessionStore() }));
+ * const store = createExpressSessionStore();
+ * app.use(session({ secret, resave: false, saveUninitialized: false, store }));
  * ```
  * @module
  */
@@ -25,23 +26,29 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 export type { SessionOptions } from "../sessions/sessions.ts";
 
 /**
- * An express-session store with all optional methods. `all` returns an array. Session ids are not stored, so the `id` of a listed
- * session is an opaque handle that only `destroy` accepts.
+ * An express-session store with all optional methods. `all` returns an array. Session ids are not
+ * stored, so the `id` of a listed session is an opaque handle that only `destroy` accepts.
  */
 export interface ExpressSessionStore
   extends Omit<session.Store, Optional>, Required<Pick<session.Store, Optional>> {
-  /** Calls back with an array. The type also has express-session's other results, so narrow it with `Array.isArray`. */
+  /**
+   * Calls back with an array of sessions. The declared type also includes the other results that
+   * express-session allows, so narrow it with `Array.isArray`.
+   */
   all(
     callback: (
       error: any,
       sessions?: ListedSession[] | { [id: string]: SessionData } | null,
     ) => void,
   ): void;
-  /** Resolves when this instance can serve requests and, without a database, has a copy of all sessions. */
+  /**
+   * Resolves when this instance can serve requests and, without a database, has a copy of all
+   * sessions.
+   */
   ready(options?: ReadyOptions): Promise<void>;
   /**
-   * Transfers the sessions to the other instances and closes the store. Also closes the node if the adapter created
-   * it.
+   * Transfers the sessions to the other instances and closes the store. Also closes the node if the
+   * adapter created it.
    */
   close(): Promise<void>;
 }
@@ -49,7 +56,10 @@ export interface ExpressSessionStore
 type Optional = "all" | "length" | "clear" | "touch";
 
 type ListedSession = SessionData & {
-  /** Always a string: the handle for `destroy`. The type is loose so that your own implementation of the store can omit it. */
+  /**
+   * The handle for `destroy`, which is always a string. The type is loose so that your own
+   * implementation of the store can omit the handle.
+   */
   id?: any;
 };
 
@@ -68,7 +78,10 @@ class Store extends session.Store {
     return this.#generate;
   }
 
-  /** express-session gives its store the function that creates each new session, also for `regenerate`. */
+  /**
+   * express-session assigns the function that creates each new session, including those from
+   * `regenerate`. The setter wraps the function to learn of new sessions.
+   */
   set generate(generate: Generate) {
     this.#generate = (request) => {
       generate(request);
@@ -126,7 +139,8 @@ class Store extends session.Store {
 
 /**
  * Creates a store for the option `store` of express-session.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createExpressSessionStore(

@@ -31,7 +31,10 @@ export interface LimitOptions {
   readonly timeWindow?: unknown;
   /** The limit, or a function that returns it for each request. */
   readonly max?: unknown;
-  /** Whether each hit above the limit restarts the window. Takes precedence over `exponentialBackoff`. */
+  /**
+   * Whether each hit above the limit restarts the window. Takes precedence over
+   * `exponentialBackoff`.
+   */
   readonly continueExceeding?: boolean;
   /** Whether each hit above the limit doubles the window, starting with the second such hit. */
   readonly exponentialBackoff?: boolean;
@@ -39,25 +42,34 @@ export interface LimitOptions {
 
 /** The options of a route with its own limit. */
 export interface RouteOptions extends LimitOptions {
-  /** Empty for a limiter that belongs to no route. */
+  /**
+   * The method and URL of the route. The object is empty for a limiter that belongs to no route.
+   */
   readonly routeInfo: { readonly method?: string | readonly string[]; readonly url?: string };
 }
 
 /** A store, as @fastify/rate-limit uses it. */
 export interface FastifyStore {
-  /** Counts a hit. Version 9 passes different arguments, and has the window in its options. */
+  /**
+   * Counts a hit. Version 9 of the plugin passes different arguments, and supplies the window in
+   * the options.
+   */
   incr(key: string, callback: HitsCallback, timeWindow?: number, max?: number): void;
   /** Reports the hits without counting a new hit, for `{ increment: false }`. */
   read(key: string, callback: HitsCallback): void;
   /** Refunds a hit, for `{ refund: true }`. */
   decr(key: string, callback: HitsCallback, timeWindow?: number): void;
-  /** Returns the store for a route with its own limit. The plugin's types declare the argument as the route itself. */
+  /**
+   * Returns the store for a route with its own limit. The plugin's types declare the argument as
+   * the route itself.
+   */
   child(options: RouteOptions | { readonly url: string }): FastifyStore;
 }
 
 /**
  * Creates a store class for the option `store` of @fastify/rate-limit.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createFastifyStore(
@@ -66,7 +78,7 @@ export function createFastifyStore(
 ): (new (options?: LimitOptions) => FastifyStore) & { close(): Promise<void> } {
   const hits = sharedHits(node, options);
   return class Store implements FastifyStore {
-    /** Of a route. */
+    /** The key prefix that identifies the route. */
     #prefix = "";
     readonly #options: LimitOptions;
 
@@ -107,7 +119,8 @@ function answer(counted: Promise<Hits | undefined>, callback: HitsCallback): voi
 }
 
 /**
- * A limiter without a route is identified by its limit and window, because a program may create it for each request.
+ * A limiter without a route is identified by its limit and window, because a program may create it
+ * for each request.
  */
 function nameOf({ routeInfo: { method, url }, max, timeWindow }: RouteOptions): string {
   if (url !== undefined) return `${String(method)} ${url}`;

@@ -6,7 +6,8 @@
  * import session from "@fastify/session";
  * import { createFastifySessionStore } from "@hearsay/adapters/fastify-session";
  *
- * await app.register(session, { secret, saveUninitialized: false, store: createFastifySessionStore() });
+ * const store = createFastifySessionStore();
+ * await app.register(session, { secret, saveUninitialized: false, store });
  * ```
  * @module
  */
@@ -23,13 +24,20 @@ export type { SessionOptions } from "../sessions/sessions.ts";
 
 /** A store of `@fastify/session`. */
 export interface FastifySessionStore {
-  /** Calls back with the session, or with `null`. Its type is the one that your program declares to Fastify. */
+  /**
+   * Calls back with the session, or with `null`. The session has the type that your program
+   * declares to Fastify.
+   */
   get(id: string, callback: (error: unknown, session?: any) => void): void;
-  /** Calls back when every instance can read the session, or with the code `ENOENT` if a logout has ended it. */
+  /**
+   * Calls back when every instance can read the session, or with an `ENOENT` error if a logout has
+   * ended the session.
+   */
   set(id: string, session: object, callback: (error?: unknown) => void): void;
   /**
-   * Replaces a session atomically, if it exists and has the expected generation. Otherwise the callback gets an error with the
-   * code `ENOENT`. `@fastify/session` 11.2 and later use it for every session that was saved before.
+   * Replaces a session atomically, if it exists and has the expected generation. Otherwise the
+   * callback gets an error with the code `ENOENT`. `@fastify/session` 11.2 and later use it for
+   * every session that was saved before.
    */
   compareAndSet(
     id: string,
@@ -39,18 +47,22 @@ export interface FastifySessionStore {
   ): void;
   /** Calls back when no instance accepts the session any more. */
   destroy(id: string, callback: (error?: unknown) => void): void;
-  /** Resolves when this instance can serve requests and, without a database, has a copy of all sessions. */
+  /**
+   * Resolves when this instance can serve requests and, without a database, has a copy of all
+   * sessions.
+   */
   ready(options?: ReadyOptions): Promise<void>;
   /**
-   * Transfers the sessions to the other instances and closes the store. Also closes the node if the adapter created
-   * it.
+   * Transfers the sessions to the other instances and closes the store. Also closes the node if the
+   * adapter created it.
    */
   close(): Promise<void>;
 }
 
 /**
  * Creates a store for the option `store` of `@fastify/session`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createFastifySessionStore(
@@ -61,7 +73,8 @@ export function createFastifySessionStore(
   const sessions = new Sessions(programNode(node), checked);
   const load = async (id: string): Promise<object | null> => {
     const session = await sessions.get(id);
-    // Fastify builds its own session object from the enumerable fields, and offers no hook for that.
+    // Fastify builds its own session object from the enumerable fields, and offers no hook for
+    // that.
     return session && sessions.loaded(id, session).attachTo({ ...session }, true);
   };
   const save = async (id: string, session: object): Promise<void> => {

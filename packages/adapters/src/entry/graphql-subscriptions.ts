@@ -1,5 +1,6 @@
 /**
- * `@hearsay/adapters/graphql-subscriptions`: events reach the GraphQL subscriptions of all instances, without Redis.
+ * `@hearsay/adapters/graphql-subscriptions`: events reach the GraphQL subscriptions of all
+ * instances, without Redis.
  *
  * @example
  * ```ts
@@ -20,7 +21,8 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 
 /**
  * Creates a `PubSubEngine` for graphql-subscriptions 2 and 3.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createPubSub(node?: NodeOrOptions, options: PubSubOptions = {}): HearsayPubSub {

@@ -1,5 +1,6 @@
 /**
- * `@hearsay/adapters/graphql-yoga`: events reach the subscriptions of all instances of GraphQL Yoga, without Redis.
+ * `@hearsay/adapters/graphql-yoga`: events reach the subscriptions of all instances of GraphQL
+ * Yoga, without Redis.
  *
  * @example
  * ```ts
@@ -19,12 +20,13 @@ import { requireVersion } from "../node/versions.ts";
 export type { EventTargetOptions, HearsayEventTarget } from "../graphql/event-target.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
 
-// Before 5.2.0, a subscription that ends with an error ends the process.
+// Before graphql-yoga 5.2.0, a subscription that ends with an error crashes the process.
 requireVersion("graphql-yoga", installedVersion("graphql-yoga"), "5.2.0");
 
 /**
  * Creates an event target for the option `eventTarget` of Yoga's `createPubSub`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createEventTarget(

@@ -1,5 +1,6 @@
 /**
- * `@hearsay/adapters/hocuspocus`: clients of several Hocuspocus servers edit the same Yjs documents, without Redis.
+ * `@hearsay/adapters/hocuspocus`: clients of several Hocuspocus servers edit the same Yjs
+ * documents, without Redis.
  *
  * @example
  * ```ts
@@ -25,12 +26,16 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 /** Options of `createExtension`. Use the same options on every instance. */
 export interface ExtensionOptions {
   /**
-   * Instances with the same key share their documents. If several applications share a cluster, give each application its own key.
-   * A key has up to 64 letters, digits and the characters `_.:/-`.
+   * Instances with the same key share their documents. If several applications share a cluster,
+   * give each application its own key. A key has up to 64 letters, digits and the characters
+   * `_.:/-`.
    * @default "hocuspocus"
    */
   readonly key?: string;
-  /** Which side of a partition stores documents. Clients edit on all sides. @default the arbiter of the node's `database`, or else "all" */
+  /**
+   * Decides which side of a partition stores documents. Clients can edit on all sides.
+   * @default the arbiter of the node's `database`, or else "all"
+   */
   readonly policy?: RingOptions["policy"];
 }
 
@@ -48,15 +53,22 @@ const EXTENSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
 export interface HearsayExtension {
   /** The name that Hocuspocus prints at startup. */
   readonly extensionName: string;
-  /** Higher than the priority of other extensions, so that this extension loads a document first. */
+  /**
+   * The priority is higher than that of other extensions, so that this extension loads a document
+   * first.
+   */
   readonly priority: number;
-  /** Stores unsaved edits and closes the extension, as `server.destroy()` does. Also closes the node if the adapter created it. */
+  /**
+   * Stores unsaved edits and closes the extension, as `server.destroy()` does. Also closes the node
+   * if the adapter created it.
+   */
   close(): Promise<void>;
 }
 
 /**
  * Creates an extension for Hocuspocus 2.15.3, 3 or 4.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`, also for a second extension with the same key on one node
  */
 export function createExtension(

@@ -28,10 +28,11 @@ export type { DurableStoreOptions, SharedStoreOptions } from "../stores/store-op
 /* oxlint-disable typescript/no-explicit-any -- Keyv 5 and 6 declare different results */
 
 /**
- * A storage adapter for Keyv 5 and 6. Give each Keyv its own store, because Keyv writes its namespace into the store.
+ * A storage adapter for Keyv 5 and 6. Give each Keyv its own store, because Keyv writes its
+ * namespace into the store.
  */
 export class HearsayKeyvStore {
-  /** Set by Keyv. */
+  /** The namespace of the keys, which Keyv sets. */
   namespace: string | undefined = undefined;
   /** Asks Keyv 6 to pass expiry times instead of times to live. */
   readonly capabilities: any = { expires: true };
@@ -47,19 +48,25 @@ export class HearsayKeyvStore {
     const program = programNode(node);
     this.#open = new OpenStore(program, "keyv", resolved);
     this.#toOwnClock = (text, ttlMs) => {
-      // A test that fakes `Date` expects Keyv to expire values by it.
+      // A test that fakes `Date` expects Keyv to expire values according to the fake time.
       if (fakeDateOffsetMs(program.node) !== 0) return text;
       return withKeyvExpiry(text, program.platform.wallMs() + ttlMs);
     };
   }
 
-  /** Keyv 5 reads this property when it receives a store, and Keyv 6 does not, which reveals the version. */
+  /**
+   * Keyv 5 reads this property when it receives a store, and Keyv 6 does not, which reveals the
+   * version.
+   */
   get opts(): any {
     this.#isKeyv5 = true;
     return this.#opts;
   }
 
-  /** Resolves when this instance has a copy of the values. Reads and writes wait for that automatically. */
+  /**
+   * Resolves when this instance has a copy of the values. Reads and writes wait for that
+   * automatically.
+   */
   async ready(options?: ReadyOptions): Promise<void> {
     await this.#open.store.ready(options);
   }
@@ -86,8 +93,10 @@ export class HearsayKeyvStore {
 
   /**
    * Resolves when the other instances have the value.
-   * @param time the time to live in milliseconds (Keyv 5), or the expiry in milliseconds since 1970 (Keyv 6)
-   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`, `ERR_DATABASE`
+   * @param time the time to live in milliseconds (Keyv 5), or the expiry in milliseconds since 1970
+   * (Keyv 6)
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`,
+   * `ERR_STATE`, `ERR_DATABASE`
    */
   async set(key: string, value: unknown, time?: number): Promise<boolean> {
     const isExpiry = !this.#isKeyv5 && typeof time === "number";
@@ -109,7 +118,10 @@ export class HearsayKeyvStore {
     return this.#open.store.delete(this.#prefix + key);
   }
 
-  /** Deletes the keys. Resolves with a result for each key, or for Keyv 5 with whether any key had a value. */
+  /**
+   * Deletes the keys. Resolves with a result for each key, or for Keyv 5 with whether any key had a
+   * value.
+   */
   async deleteMany(keys: string[]): Promise<any> {
     const results = await inBatches(keys, (key) => this.delete(key));
     return this.#isKeyv5 ? results.includes(true) : results;
@@ -129,14 +141,17 @@ export class HearsayKeyvStore {
     }
   }
 
-  /** Keyv registers an error listener here. The store emits no events, because each error rejects its call. */
+  /**
+   * Keyv registers an error listener here. The store emits no events, because each error rejects
+   * its call.
+   */
   on(_event: string, _listener: (...values: any[]) => void): this {
     return this;
   }
 
   /**
-   * Waits for pending writes and closes the store. The other instances keep the values. Also closes the node if the
-   * adapter created it.
+   * Waits for pending writes and closes the store. The other instances keep the values. Also closes
+   * the node if the adapter created it.
    */
   close(): Promise<void> {
     return this.#open.close();
@@ -154,7 +169,8 @@ export class HearsayKeyvStore {
 
 /**
  * Creates a store for the option `store` of Keyv, or the option `secondary` of cacheable.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createKeyvStore(

@@ -36,8 +36,8 @@ const TRANSPORTER_OPTIONS: OptionTable<Required<TransporterOptions>> = optionTab
 
 /**
  * Creates a transporter for the broker option `transporter`. Each broker needs its own transporter.
- * @param node your node, or options for a node that is named after the broker, and starts and closes with it; by
- * default, `sharedNode()`
+ * @param node your node, or options for a node that is named after the broker, and starts and
+ * closes with it; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createTransporter(

@@ -44,9 +44,9 @@ export class HearsayStorage {
   }
 
   /**
-   * Counts a hit. A client above the limit is blocked on all instances for `blockMs`, or until its window ends if
-   * `blockMs` is 0. Further hits do not extend the block. Throttler 5 passes only the first two arguments, and checks
-   * the limit itself.
+   * Counts a hit. A client above the limit is blocked on all instances for `blockMs`, or until its
+   * window ends if `blockMs` is 0. Further hits do not extend the block. Throttler 5 passes only
+   * the first two arguments, and checks the limit itself.
    * @throws HearsayError `ERR_OPTION` with a version before 5
    */
   async increment(
@@ -86,7 +86,7 @@ export class HearsayStorage {
     return this.close();
   }
 
-  /** @internal Only versions before 4 call it. */
+  /** @internal Only @nestjs/throttler 3 and earlier call this method. */
   getRecord(): void {
     requireVersion("@nestjs/throttler", "3 or earlier", "5.0.0");
   }
@@ -94,11 +94,13 @@ export class HearsayStorage {
 
 /**
  * Creates a storage for `ThrottlerModule`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createStorage(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStorage {
-  // With `enableShutdownHooks([], { useProcessExit: true })`.
+  // Nest exits the process itself if the application uses `enableShutdownHooks([], {
+  // useProcessExit: true })`.
   expectFrameworkExit();
   return new HearsayStorage(sharedHits(node, options));
 }

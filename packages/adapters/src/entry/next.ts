@@ -28,12 +28,13 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 /** Options of `createCacheHandler`. */
 export interface CacheHandlerOptions {
   /**
-   * Instances with the same key are connected. If several applications share a cluster, give each application its own key.
+   * Instances with the same key are connected. If several applications share a cluster, give each
+   * application its own key.
    * @default "next"
    */
   readonly key?: string;
   /**
-   * Bytes of `"use cache"` values that this instance keeps in memory.
+   * The number of bytes of `"use cache"` values that this instance keeps in memory.
    * @default 52428800, as in Next.js
    */
   readonly maxMemoryBytes?: number;
@@ -57,17 +58,20 @@ const CACHE_HANDLER_OPTIONS: OptionTable<Required<CacheHandlerOptions>> = option
 requireVersion("next", installedVersion("next"), "16.0.0");
 
 /**
- * Creates a handler for the Next.js option `cacheHandlers`: an in-memory cache that applies the revalidations of other instances.
- * Resolves when the handler has their earlier revalidations. Starts no node in `next build` and `next dev`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
- * @throws HearsayError `ERR_OPTION`, and the error of a node that does not start
+ * Creates a handler for the Next.js option `cacheHandlers`: an in-memory cache that applies the
+ * revalidations of other instances. Resolves when the handler has received their earlier
+ * revalidations. Starts no node in `next build` and `next dev`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
+ * @throws HearsayError `ERR_OPTION`, or the error with which the node fails to start
  */
 export async function createCacheHandler(
   node?: NodeOrOptions,
   options: CacheHandlerOptions = {},
 ): Promise<CacheHandler & { close(): Promise<void> }> {
   const { key, maxMemoryBytes } = CACHE_HANDLER_OPTIONS.resolve(options);
-  // Not imported above: unsupported versions of Next.js lack these files, and the import would fail before the version is checked.
+  // These imports are dynamic because unsupported versions of Next.js lack the files, so a static
+  // import would fail before the version is checked.
   const [{ createDefaultCacheHandler }, { tagsManifest }] = await Promise.all([
     import("next/dist/server/lib/cache-handlers/default.js"),
     import("next/dist/server/lib/incremental-cache/tags-manifest.external.js"),
@@ -77,11 +81,13 @@ export async function createCacheHandler(
   const { NEXT_PHASE, NODE_ENV } = process.env;
   if (NEXT_PHASE === "phase-production-build" || NODE_ENV === "development")
     return { ...own, close: async () => {} };
-  // Without a listener, no request outlives the signal.
+  // Without a SIGTERM listener, the signal terminates the process and there are no requests to
+  // drain.
   if (process.listenerCount("SIGTERM") > 0) expectFrameworkDrain("Next.js");
   else expectFrameworkExit();
   const program = programNode(node);
-  // A cache of 0 bytes ignores revalidations, but pages and `fetch` need them.
+  // A handler with a size of 0 bytes ignores revalidations, but pages and `fetch` need them, so
+  // this handler has a size of 1.
   const manifest = createDefaultCacheHandler(1);
   const tags = new SharedTags(program, key, manifest, () => earlyRevalidations(tagsManifest));
   await program.started;

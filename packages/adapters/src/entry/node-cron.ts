@@ -1,5 +1,6 @@
 /**
- * `@hearsay/adapters/node-cron`: scheduled tasks that run on one of several instances, without Redis.
+ * `@hearsay/adapters/node-cron`: scheduled tasks that run on one of several instances, without
+ * Redis.
  *
  * @example
  * ```ts
@@ -22,12 +23,15 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 export { Coordinator } from "../node-cron/coordinator.ts";
 export type { CoordinatorOptions } from "../node-cron/coordinator.ts";
 
-// Versions before 4.4.0 ignore the options `distributed` and `runCoordinator`, so every instance would run every task.
+// Versions before 4.4.0 ignore the options `distributed` and `runCoordinator`, so every instance
+// would run every task.
 requireVersion("node-cron", installedVersion("node-cron"), "4.4.0");
 
 /**
- * Creates a coordinator for node-cron's `setRunCoordinator`, or for the task option `runCoordinator`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * Creates a coordinator for node-cron's `setRunCoordinator`, or for the task option
+ * `runCoordinator`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`, also for a second coordinator with the same key on one node
  */
 export function createCoordinator(

@@ -22,7 +22,10 @@ import { pointsOf } from "../rate-limit/node-points.ts";
 import type { SharedHits } from "../rate-limit/shared-hits.ts";
 import type { PointsStep } from "../rate-limit/window-steps.ts";
 
-/** The options of rate-limiter-flexible's store limiters, with a node in place of the store's client. */
+/**
+ * The options of rate-limiter-flexible's store limiters, with a node in place of the store's
+ * client.
+ */
 export interface RateLimiterHearsayOptions extends Omit<IRateLimiterStoreOptions, "storeClient"> {
   /**
    * The node through which the instances share their counts.
@@ -31,7 +34,10 @@ export interface RateLimiterHearsayOptions extends Omit<IRateLimiterStoreOptions
   storeClient?: HearsayNode | undefined;
 }
 
-/** Replaces `RateLimiterRedis`. Limiters with the same `keyPrefix` share their counts across all instances. */
+/**
+ * Replaces `RateLimiterRedis`. Limiters with the same `keyPrefix` share their counts across all
+ * instances.
+ */
 export class RateLimiterHearsay extends BaseLimiter {
   readonly #counters: SharedHits;
 
@@ -41,7 +47,10 @@ export class RateLimiterHearsay extends BaseLimiter {
     this.#counters = pointsOf(options.storeClient);
   }
 
-  /** @internal Adds points, or with `replaces` sets them. A duration of 0 never expires. */
+  /**
+   * @internal Adds points, or sets them if `replaces` is true. A key with a duration of 0 never
+   * expires.
+   */
   async _upsert(key: string, given: unknown, ms: number, replaces = false): Promise<unknown> {
     const points = typeof given === "string" ? Number(given) : given;
     if (typeof points !== "number" || !Number.isFinite(points)) {
@@ -63,14 +72,17 @@ export class RateLimiterHearsay extends BaseLimiter {
     return (await this.#apply(key, { type: "delete" })) !== undefined;
   }
 
-  /** @internal The same values as `RateLimiterRedis` returns: -1 ms for a key that never expires. */
+  /**
+   * @internal Returns the same values as `RateLimiterRedis`, including -1 ms for a key that never
+   * expires.
+   */
   _getRateLimiterRes(_: string, changed: unknown, { total, leftMs }: Hits): RateLimiterRes {
     const remaining = Math.max(0, this.points - total);
     const msBeforeNext = leftMs > LONGEST_MS / 2 ? -1 : leftMs;
     return new library.RateLimiterRes(remaining, msBeforeNext, total, total === Number(changed));
   }
 
-  /** The base class turns to the `insuranceLimiter` when this rejects. */
+  /** The base class falls back to the `insuranceLimiter` when this method rejects. */
   #apply(key: string, step: PointsStep): Promise<Hits | undefined> {
     return this.#counters.points(key, step, this.insuranceLimiter === undefined);
   }

@@ -28,18 +28,20 @@ export type { Namespace } from "../socket.io/adapter.ts";
 /** Options of `createAdapter`. */
 export interface AdapterOptions {
   /**
-   * Servers with the same key are connected. If several applications share a cluster, give each application its own key.
+   * Servers with the same key are connected. If several applications share a cluster, give each
+   * application its own key.
    * @default "socket.io"
    */
   readonly key?: string;
 }
 
-/** What `createAdapter` returns. socket.io calls it for each namespace. */
+/** The function that `createAdapter` returns. socket.io calls it for each namespace. */
 export interface AdapterFactory {
   (namespace: Namespace): HearsayAdapter;
   /**
-   * Flushes the last events and disconnects from the other servers. Also closes the node if the adapter created it.
-   * `io.close()` does the same if the adapter created the node. Otherwise it only flushes, and the server can still emit.
+   * Flushes the last events and disconnects from the other servers. Also closes the node if the
+   * adapter created it. `io.close()` does the same if the adapter created the node. Otherwise
+   * `io.close()` only flushes, and the server can still emit.
    */
   close(): Promise<void>;
 }
@@ -55,14 +57,15 @@ const ADAPTER_OPTIONS: OptionTable<Required<AdapterOptions>> = optionTable<
 
 /**
  * Creates the value for the option `adapter` of a socket.io server.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createAdapter(node?: NodeOrOptions, options: AdapterOptions = {}): AdapterFactory {
   const { key } = ADAPTER_OPTIONS.resolve(options);
   const program = programNode(node);
   const cluster = Cluster.open(program, key);
-  // socket.io calls it with `new`, which an arrow function does not allow.
+  // socket.io calls this function with `new`, which an arrow function does not allow.
   function adapter(namespace: Namespace): HearsayAdapter {
     closeWithServer(namespace, cluster, program);
     return new HearsayAdapter(namespace, cluster);

@@ -36,11 +36,14 @@ export interface ItemOptions {
 
 /** A driver of unstorage. Writes resolve when the other instances have them. */
 export interface HearsayDriver {
-  /** "hearsay" */
+  /** The name of the driver, which is "hearsay". */
   readonly name: string;
-  /** The driver lets items expire by itself. */
+  /** Tells unstorage that the driver expires items itself. */
   readonly flags: { ttl: boolean };
-  /** Resolves when this instance has a copy of the items. Reads and writes wait for that automatically. */
+  /**
+   * Resolves when this instance has a copy of the items. Reads and writes wait for that
+   * automatically.
+   */
   ready(options?: ReadyOptions): Promise<void>;
   /** Whether the key has an item. */
   hasItem(key: string): Promise<boolean>;
@@ -48,13 +51,20 @@ export interface HearsayDriver {
   getItem(key: string): Promise<string | null>;
   /** Returns a string if a string was stored, and otherwise a `Buffer`. */
   getItemRaw(key: string): Promise<string | Uint8Array | null>;
-  /** Returns the item's modification time, its size in bytes, and its remaining time to live in seconds. */
+  /**
+   * Returns the item's modification time, its size in bytes, and its remaining time to live in
+   * seconds.
+   */
   getMeta(key: string): Promise<{ mtime: Date; size: number; ttl?: number } | null>;
-  /** The keys below a base. */
+  /** Returns the keys under a base prefix. */
   getKeys(base?: string): Promise<string[]>;
-  /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`, `ERR_DATABASE` */
+  /**
+   * Stores an item.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`,
+   * `ERR_STATE`, `ERR_DATABASE`
+   */
   setItem(key: string, value: string, options?: ItemOptions): Promise<void>;
-  /** Accepts a string, an `ArrayBuffer`, or a view of one. */
+  /** Stores a raw item: a string, an `ArrayBuffer`, or an `ArrayBuffer` view. */
   setItemRaw(key: string, value: unknown, options?: ItemOptions): Promise<void>;
   /** Sets each item as `setItem` does. After an error, some items may have been set. */
   setItems(
@@ -63,11 +73,17 @@ export interface HearsayDriver {
   ): Promise<void>;
   /** Removes an item. */
   removeItem(key: string): Promise<void>;
-  /** Removes the items below a base. */
+  /** Removes the items under a base prefix. */
   clear(base?: string): Promise<void>;
-  /** Reports the changes of all instances, including expiry and eviction, until the returned function is called. */
+  /**
+   * Reports the changes of all instances, including expiry and eviction, until the returned
+   * function is called.
+   */
   watch(callback: (event: "update" | "remove", key: string) => unknown): () => void;
-  /** Waits for pending writes and closes the driver. The other instances keep the items. Also closes the node if the adapter created it. */
+  /**
+   * Waits for pending writes and closes the driver. The other instances keep the items. Also closes
+   * the node if the adapter created it.
+   */
   close(): Promise<void>;
   /** The same as `close`. */
   dispose(): Promise<void>;
@@ -75,7 +91,7 @@ export interface HearsayDriver {
 
 type Settings = ResolvedStoreOptions & { readonly ttl: ReturnType<typeof ttlMsOf> };
 
-/** It converts `ttl` to milliseconds. */
+/** The option table of the driver, which converts `ttl` to milliseconds. */
 const DRIVER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
   {
     ...DURABLE_STORE_OPTIONS.rows,
@@ -86,7 +102,8 @@ const DRIVER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
 
 /**
  * Creates a driver for the option `driver` of `createStorage`, or for `mount`.
- * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param node your node, or options for a node that the adapter starts and closes; by default,
+ * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}): HearsayDriver {
@@ -95,7 +112,7 @@ export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}):
   const set = async (key: string, value: unknown, { ttl }: ItemOptions = {}): Promise<void> => {
     await open.store.set(key, bytesOrText(value), ttl === undefined ? usualMs : ttlMsOf(ttl));
   };
-  // unstorage calls these without `this`.
+  // unstorage calls these methods without `this`.
   return {
     name: "hearsay",
     flags: { ttl: true },
@@ -134,13 +151,15 @@ export interface NitroMount extends DriverOptions {
 
 /**
  * Creates the driver for a mount in the option `storage` of Nitro or Nuxt, using the default node.
- * @throws HearsayError `ERR_OPTION`, also during a build if the option `devStorage` does not replace the mount
+ * @throws HearsayError `ERR_OPTION`, also during a build if the option `devStorage` does not
+ * replace the mount
  */
 export default function createNitroDriver({
   driver: _driver,
   ...options
 }: NitroMount = {}): HearsayDriver {
-  // A server has Nitro's code in its own bundle. Nothing else tells the driver that the builder has loaded it.
+  // A built server has Nitro's code in its own bundle, so these paths appear in the stack trace
+  // only during a build. The driver has no other way to detect that the builder has loaded it.
   if (NITRO_BUILDER.test(new Error("caller").stack ?? "")) {
     const message =
       "Nitro has loaded the driver during a build, where its node would keep the build from ending: " +

@@ -1,12 +1,13 @@
 /**
- * The events of some triggers for one reader, which is one GraphQL subscription.
+ * An async iterator that delivers the events of one or more triggers to one GraphQL subscription.
  *
- * It never skips events: after a loss, it yields the earlier events and then throws.
+ * The iterator never skips events: if an event is lost, it yields the events before the loss and
+ * then throws.
  * @module
  */
 import type { TriggerListener, Triggers } from "./triggers.ts";
 
-/** Memory of a queued event beside its text. An estimate. */
+/** The estimated memory overhead of a queued event, in addition to its text. */
 const QUEUED_OVERHEAD_BYTES = 64;
 const DONE = { done: true, value: undefined } as const;
 
@@ -16,7 +17,7 @@ export class EventIterator<T> implements AsyncIterableIterator<T> {
   readonly #maxBytes: number;
   readonly #listeners = new Map<string, TriggerListener>();
   readonly #readers: ((result: Promise<IteratorResult<T>>) => void)[] = [];
-  /** A queue of two stacks: `shift` is slow for a long array. */
+  /** The queue consists of two stacks, because `shift` is slow on a long array. */
   #newer: (readonly [value: T, bytes: number])[] = [];
   #older: (readonly [value: T, bytes: number])[] = [];
   #bytes = 0;
@@ -29,7 +30,10 @@ export class EventIterator<T> implements AsyncIterableIterator<T> {
     this.#maxBytes = maxBytes;
   }
 
-  /** The first call subscribes, as in graphql-subscriptions: an iterator that is never read needs no `return`. */
+  /**
+   * The first call subscribes, as in graphql-subscriptions, so an iterator that is never read needs
+   * no call of `return`.
+   */
   async next(): Promise<IteratorResult<T>> {
     if (this.#state === "new") this.#subscribe();
     if (this.#older.length === 0) this.#older = this.#newer.splice(0).reverse();

@@ -1,8 +1,9 @@
 /**
  * The event target for `createPubSub` of GraphQL Yoga.
  *
- * Yoga's listener pushes `event.detail` into the iterator of a subscription, which throws if that
- * is a rejected promise. An event target has no other way to report a loss to a subscriber.
+ * Yoga's listener pushes `event.detail` into the iterator of a subscription, and the iterator
+ * throws if the value is a rejected promise. That is the only way for an event target to report
+ * lost events to a subscriber.
  * @module
  */
 import { option, optionTable } from "hearsay/kernel";
@@ -81,8 +82,8 @@ export class HearsayEventTarget {
   }
 
   /**
-   * Sends an event to the listeners of its type on all instances. If the event cannot be sent, the node emits
-   * `trouble`.
+   * Sends an event to the listeners of its type on all instances. If the event cannot be sent, the
+   * node emits `trouble`.
    * @throws what the serializer throws
    */
   dispatchEvent(event: { readonly type: string; readonly detail?: unknown }): boolean {
@@ -90,14 +91,20 @@ export class HearsayEventTarget {
     return true;
   }
 
-  /** Removes all listeners and flushes the last events. Also closes the node if the adapter created it. */
+  /**
+   * Removes all listeners and flushes the last events. Also closes the node if the adapter created
+   * it.
+   */
   close(): Promise<void> {
     this.#listeners.clear();
     return this.#triggers.close();
   }
 
   #listenerFor(type: string, callback: YogaListener): TriggerListener {
-    /** The error for the subscriber, kept until its iterator has room. */
+    /**
+     * The error for the subscriber, which is kept until the subscriber's iterator has capacity for
+     * it.
+     */
     let failure: Promise<never> | undefined;
     const fail = (error: Error): void => {
       failure ??= Promise.reject(error);
@@ -111,7 +118,7 @@ export class HearsayEventTarget {
         failure = undefined;
         return result;
       } catch (error) {
-        // A slow client is no mistake of the application.
+        // A slow client is not an application error, so an overflow is not rethrown.
         if ((error as Error | undefined)?.name !== "RepeaterOverflowError") throw error;
         if (failure === undefined) fail(this.#triggers.reportSlowReader(type));
         return undefined;

@@ -1,5 +1,5 @@
 /**
- * The options of the adapters for GraphQL, checked once.
+ * The options that the GraphQL adapters share, and their validation.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -9,8 +9,8 @@ import { topicKeyOption } from "../node/option-rows.ts";
 /** The options that both GraphQL adapters have. */
 export interface TriggerOptions {
   /**
-   * Instances with the same key share their events. If several applications share a cluster, give each application
-   * its own key. A key has up to 64 letters, digits and the characters `_.:/-`.
+   * Instances with the same key share their events. If several applications share a cluster, give
+   * each application its own key. A key has up to 64 letters, digits and the characters `_.:/-`.
    * @default "graphql"
    */
   readonly key?: string;

@@ -21,10 +21,14 @@ export interface PubSubOptions extends TriggerOptions {
   readonly serializer?: (payload: any) => string;
   /** Converts a string to a payload. `channel` is the trigger. @default JSON.parse */
   readonly deserializer?: (text: string, context: { channel: string }) => unknown;
-  /** The second argument of `JSON.parse`, for example to restore dates. Cannot be combined with `deserializer`. */
+  /**
+   * The second argument of `JSON.parse`, for example to restore dates. Cannot be combined with
+   * `deserializer`.
+   */
   readonly reviver?: (key: string, value: any) => unknown;
   /**
-   * The bytes of events that can wait in one iterator. Above this limit, the iterator throws `ERR_MISSED`.
+   * The number of bytes of events that can be queued in one iterator. Above this limit, the
+   * iterator throws `ERR_MISSED`.
    * @default 16 MiB
    */
   readonly maxQueuedBytes?: number;
@@ -63,8 +67,8 @@ export class HearsayPubSub {
     if (deserializer !== undefined && reviver !== undefined) {
       throw refusedArgument("reviver", "no reviver when a deserializer is set", "both");
     }
-    // The same as the default of a node's `eventBuffer`. More survives a longer stall of a reader,
-    // and takes more memory for each.
+    // The default equals that of a node's `eventBuffer`. A higher limit tolerates a longer stall of
+    // a reader, but uses more memory per reader.
     this.#maxQueuedBytes = maxQueuedBytes;
     this.#triggers = new Triggers(programNode(node), key, {
       stringify: serializer ?? stringifyChecked,
@@ -74,17 +78,18 @@ export class HearsayPubSub {
   }
 
   /**
-   * Sends an event to the subscribers of its trigger on all instances. Resolves when there is room for the next
-   * event.
-   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION`, `ERR_STATE`; what the serializer throws
+   * Sends an event to the subscribers of its trigger on all instances. Resolves when the send queue
+   * has capacity for the next event.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION`, `ERR_STATE`; what
+   * the serializer throws
    */
   async publish(trigger: string, payload: unknown): Promise<void> {
     return this.#triggers.publish(nameOf(trigger), payload);
   }
 
   /**
-   * Calls `onMessage` for each event from now on. Resolves with an id for `unsubscribe` when the other instances know
-   * about the subscription.
+   * Calls `onMessage` for each event from now on. Resolves with an id for `unsubscribe` when the
+   * other instances know about the subscription.
    * @throws HearsayError `ERR_OPTION`, also for the option `pattern`; `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   async subscribe(
@@ -113,15 +118,18 @@ export class HearsayPubSub {
   }
 
   /**
-   * Iterates over the events of one or more triggers, starting at the first `next()`. The iterator throws
-   * `ERR_MISSED` if an event is lost.
+   * Iterates over the events of one or more triggers, starting at the first `next()`. The iterator
+   * throws `ERR_MISSED` if an event is lost.
    * @throws HearsayError `ERR_OPTION`
    */
   asyncIterableIterator<T>(
     triggers: string | readonly string[],
     options?: object,
   ): AsyncIterableIterator<T>;
-  /** For the type `PubSubEngine`, which asks for a class with private members. */
+  /**
+   * This overload satisfies the type `PubSubEngine`, whose return type is a class with private
+   * members.
+   */
   asyncIterableIterator(triggers: string | readonly string[]): any;
   asyncIterableIterator(triggers: string | readonly string[], options?: object): unknown {
     refusePatterns(options);
@@ -137,20 +145,26 @@ export class HearsayPubSub {
     return this.asyncIterableIterator<T>(triggers, options);
   }
 
-  /** Ends all subscriptions and flushes the last events. Also closes the node if the adapter created it. */
+  /**
+   * Ends all subscriptions and flushes the last events. Also closes the node if the adapter created
+   * it.
+   */
   close(): Promise<void> {
     this.#subscriptions.clear();
     return this.#triggers.close();
   }
 }
 
-/** Programs also use numbers, such as ids and enums. */
+/** Accepts numbers too, because programs use ids and enums as triggers. */
 function nameOf(trigger: unknown): string {
   if (typeof trigger === "string" || typeof trigger === "number") return `${trigger}`;
   throw refusedArgument("trigger", "a text", trigger);
 }
 
-/** A program that comes from Redis would wait for events that never come. */
+/**
+ * Rejects pattern subscriptions, because a program migrated from Redis would otherwise wait for
+ * events that never arrive.
+ */
 function refusePatterns(options: { readonly pattern?: unknown } | undefined): void {
   if (!options?.pattern) return;
   const expected = "no pattern (list the triggers, or use one trigger and withFilter)";

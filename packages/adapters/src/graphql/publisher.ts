@@ -1,6 +1,6 @@
 /**
- * Publishes events on their topics. It buffers them until the node knows its cluster, and closes
- * topics that have no subscriber here.
+ * Publishes events on their topics. The publisher buffers events until the node has joined its
+ * cluster, and closes topics that have no local subscriber.
  * @module
  */
 import { HearsayError, textEncoding } from "hearsay";
@@ -10,29 +10,33 @@ import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
 /**
- * How long events and subscriptions wait for the other instances. Those that come later get the
- * events from the log of the topic. Longer than a usual join.
+ * How long events and subscriptions wait for the other instances, which is longer than a typical
+ * join takes. Instances that join later get the events from the topic's log.
  */
 export const READY_TIMEOUT_MS: number = CONVERGENCE_MS;
 /**
- * A topic without a subscriber stays open for so long, because closing it costs a round trip. A
- * burst of events opens it only once.
+ * How long a topic without a subscriber stays open. Closing a topic costs a round trip, and the
+ * delay lets a burst of events open the topic only once.
  */
 const IDLE_MS = 1000;
 /**
- * Topics of an adapter for GraphQL that are open without a subscriber. At this number, it closes
- * them at once. A small part of a node's limit.
+ * The number of topics that a GraphQL adapter keeps open without a subscriber. At the limit, the
+ * adapter closes them immediately. The limit is a small fraction of a node's topic limit.
  */
 const MAX_IDLE_TOPICS = 1024;
 /**
- * Bytes of GraphQL events that wait until the node knows its cluster. More are refused with
- * `ERR_QUEUE_FULL`. The same limit as for publications that wait in a node.
+ * The bytes of GraphQL events that are buffered until the node has joined its cluster. Further
+ * events are rejected with `ERR_QUEUE_FULL`. The limit equals the limit for publications that are
+ * queued in a node.
  */
 const MAX_BUFFERED_EVENT_BYTES: number = 64 << 20;
-/** Memory of a buffered event beside its text. An estimate. */
+/** The estimated memory overhead of a buffered event, in addition to its text. */
 const BUFFERED_OVERHEAD_BYTES = 512;
 
-/** Adapters on one node share the topic, so it is open while one of them subscribes. */
+/**
+ * Opens the topic of a trigger. Adapters on the same node share the topic, so it stays open while
+ * any of them subscribes.
+ */
 export function openTriggerTopic(node: HearsayNode, name: string): Topic<string> {
   return node.topic(name, { encoding: textEncoding, history: false, order: "sender" });
 }
@@ -45,7 +49,7 @@ export class EventPublisher {
   readonly #program: ProgramNode;
   readonly #recent = new Set<Topic<string>>();
   readonly #closings = new Set<Promise<unknown>>();
-  /** `undefined` when events wait no more. */
+  /** The buffered sends, or `undefined` once buffering has ended. */
   #buffered: (() => void)[] | undefined = [];
   #bufferedBytes = 0;
   #readyWait: Promise<void> | undefined;
@@ -57,7 +61,7 @@ export class EventPublisher {
     program.node.ready().then(release, release);
   }
 
-  /** Resolves when there is room for the next event. */
+  /** Resolves when the send queue has capacity for the next event. */
   async publish(name: string, text: string): Promise<void> {
     const { node, platform } = this.#program;
     const buffered = this.#buffered;
@@ -73,14 +77,19 @@ export class EventPublisher {
     return new Promise((resolve) => buffered.push(() => resolve(this.#send(name, text))));
   }
 
-  /** Resolves when the subscribers have the events of all topics that it closes. */
+  /**
+   * Closes the topics that have no subscriber. Resolves when their events have reached the remote
+   * subscribers.
+   */
   async close(): Promise<void> {
     await this.#readyWait;
     this.#sweep();
     await Promise.all(this.#closings);
   }
 
-  /** Closes topics unless they have a subscriber. `close` waits for that. */
+  /**
+   * Closes the given topics unless they have a subscriber. `close` waits until they have closed.
+   */
   retire(topics: readonly Topic<string>[]): void {
     const closing = Promise.all(topics.map((topic) => closeUnusedTopic(topic)));
     this.#closings.add(closing);
@@ -89,7 +98,7 @@ export class EventPublisher {
 
   #release(): void {
     const buffered = this.#buffered ?? [];
-    // A subscriber at this node may publish meanwhile, which makes the list longer.
+    // A local subscriber may publish during this loop, which appends to the list.
     for (const send of buffered) send();
     this.#buffered = undefined;
   }

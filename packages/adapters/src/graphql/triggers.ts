@@ -1,5 +1,6 @@
 /**
- * Events by the name of their trigger, for both adapters for GraphQL. Each trigger is a topic, which is open while it is used.
+ * Routes events by trigger name, for both GraphQL adapters. Each trigger maps to a topic, which is
+ * open while it is in use.
  * @see docs/adapters/README.md#graphql-subscriptions
  * @module
  */
@@ -23,9 +24,9 @@ export interface EventFormat {
 export interface TriggerListener {
   /** @param size the length of the event's text */
   event(value: unknown, size: number): unknown;
-  /** Events will not come. Later ones do. */
+  /** Called when events have been lost. Later events are still delivered. */
   missed?(error: HearsayError): unknown;
-  /** The adapter has closed. */
+  /** Called when the adapter has closed. */
   closed?(): void;
 }
 
@@ -35,11 +36,11 @@ interface Subscribed {
   readonly unsubscribe: () => void;
 }
 
-/** The longest name of a topic. The library's `MAX_TOPIC_BYTES`. */
+/** The maximum length of a topic name, which equals the library's `MAX_TOPIC_BYTES`. */
 const TOPIC_BYTES = 128;
 
 export class Triggers {
-  /** Sends the last events, and closes the node if it is the adapter's own. */
+  /** Flushes the pending events, and closes the node if the adapter created it. */
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #key: string;
@@ -60,7 +61,8 @@ export class Triggers {
   }
 
   /**
-   * Subscribers here get the value through its text, as all others do.
+   * Publishes an event. Local subscribers receive the value after serialization and parsing, like
+   * remote subscribers.
    * @throws what the serializer throws; HearsayError `ERR_OPTION`
    */
   publish(trigger: string, value: unknown): Promise<void> {
@@ -85,12 +87,13 @@ export class Triggers {
     this.#publisher.retire([subscribed.topic]);
   }
 
-  /** Resolves when the other instances know that this one subscribes. */
+  /** Resolves when the other instances know that this instance subscribes to the trigger. */
   known(trigger: string): Promise<void> {
     const { node, platform } = this.#program;
     const ready = async (options: AbortOptions): Promise<void> => {
       await node.ready(options);
-      // A topic is never ready on a lone node. Members without channels are not of hearsay.
+      // A topic never becomes ready on a node without peers. Members without channels are not
+      // hearsay nodes, so they do not count.
       const isAlone = node.members().every((one) => one.name === node.name || one.channels === 0);
       if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready(options);
     };
@@ -131,7 +134,7 @@ export class Triggers {
     this.#callEach(listeners, (listener) => listener.event(value, text.length));
   }
 
-  /** A listener that is added meanwhile is not called. */
+  /** Calls each listener, except those that are added during the iteration. */
   #callEach(listeners: Set<TriggerListener>, call: (one: TriggerListener) => unknown): void {
     for (const listener of Array.from(listeners)) {
       if (!listeners.has(listener)) continue;
@@ -174,7 +177,7 @@ export class Triggers {
   }
 }
 
-/** A client may see the message, so it names neither the trigger nor a member. */
+/** A client may see the error message, so the message names neither the trigger nor a member. */
 function missedEvents(trigger: string, why: string, cause?: unknown): HearsayError {
   const message = `a subscription has missed events, because ${why}: subscribe again, and load the current data`;
   return new HearsayError("ERR_MISSED", message, { received: trigger, cause });

@@ -1,10 +1,12 @@
 /**
- * Decides whether one document is stored here, and runs the hooks that do it.
+ * Decides whether this instance stores a document, and runs the hooks that store it.
  *
- *     a change ──▶ Hocuspocus's debounce ──▶ the lock ──▶ ask the replicas ──▶ stored already? ──▶ hooks ──▶ notify the replicas
+ *     change ──▶ Hocuspocus's debounce ──▶ take the lock ──▶ sync with the replicas
+ *            ──▶ skip if already stored ──▶ run the hooks ──▶ notify the replicas
  *
- * A store begins where the change was made, so its hooks get the context of that change. Other replicas store the change only if
- * that instance goes, or if they unload the document first.
+ * A store starts on the instance where the change was made, so its hooks get the context of that
+ * change. Other replicas store the change only if that instance leaves, or if they unload the
+ * document first.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -16,14 +18,14 @@ import type { DocumentReplicas } from "./replicas.ts";
 import type { StorageFacts } from "./messages.ts";
 import type { IsExclusive, StoreLocks } from "./store-locks.ts";
 
-/** What all documents of an extension share. */
+/** The dependencies that all documents of an extension share. */
 export interface DocumentDependencies {
   readonly replicas: DocumentReplicas;
   readonly locks: StoreLocks;
   readonly remoteOrigin: unknown;
-  /** The hooks of Hocuspocus, without the extension's part in them. */
+  /** Runs the hooks of Hocuspocus, bypassing this extension's own handling of them. */
   readonly runHooks: RunHooks;
-  /** A hook that no call of Hocuspocus waits for has thrown. */
+  /** Reports an error from a hook that no Hocuspocus call is awaiting. */
   failed(hook: string, document: string, error: unknown): void;
   /** Emits a `trouble` event. */
   report(error: HearsayError): void;
@@ -39,7 +41,10 @@ interface LoadedCopy {
   readonly before: string;
 }
 
-/** Documents into which the storage is read for a comparison. They are not shared. */
+/**
+ * The temporary documents into which the stored state is loaded for comparison. They are not
+ * replicated.
+ */
 export const STORED_COPIES: WeakSet<object> = new WeakSet();
 
 export class DocumentStorage {
@@ -50,14 +55,14 @@ export class DocumentStorage {
   readonly #share: (update: Uint8Array) => void;
   /** The fingerprint of the latest state in the storage, if that is known. */
   #stored: string | undefined;
-  /** Counts the stores of other instances, which outdate `#stored`. */
+  /** The number of stores by other instances. Each such store supersedes `#stored`. */
   #remoteStores = 0;
-  /** `replicas.changes` when the storage was read last. */
+  /** The value of `replicas.changes` when the storage was last read. */
   #readAt: number;
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
-  /** @param share applies edits from the storage, and sends the new ones to the replicas */
+  /** @param share applies edits from the storage, and sends those that are new to the replicas */
   constructor(
     load: DocumentPayload,
     dependencies: DocumentDependencies,
@@ -73,20 +78,29 @@ export class DocumentStorage {
     return { isEdited: this.isEdited, stored: this.#stored };
   }
 
-  /** Another instance has stored this state. `undefined` if it may have stored any. */
+  /**
+   * Records the state that another instance has stored. `fingerprint` is `undefined` if the stored
+   * state is unknown.
+   */
   noteStored(fingerprint: string | undefined): void {
     this.#stored = fingerprint;
     this.#remoteStores++;
   }
 
-  /** The document is unloaded. Returns whether its edits are stored for sure: a store without the lock may have replaced a newer one. */
+  /**
+   * Marks the document as unloaded. Returns whether its edits are known to be stored, which is not
+   * the case if a store without the lock may have overwritten a newer state.
+   */
   close(): boolean {
     this.#isClosed = true;
     if (!this.isEdited) return true;
     return !this.#dependencies.locks.isOver && this.#stored === fingerprintOf(this.#load.document);
   }
 
-  /** Runs the hooks `onStoreDocument`, unless the storage has the present state. Resolves with whether they have run. */
+  /**
+   * Runs the `onStoreDocument` hooks, unless the storage already has the current state. Resolves
+   * with whether the hooks ran.
+   */
   store(payload: DocumentPayload): Promise<boolean> {
     const { document } = this.#load;
     const done = this.#queue.then(() => {
@@ -100,35 +114,43 @@ export class DocumentStorage {
     return done;
   }
 
-  /** Stores edits for which Hocuspocus starts no store here. It never rejects. */
+  /**
+   * Stores edits for which Hocuspocus starts no store on this instance. The promise never rejects.
+   */
   async storeOrphaned(): Promise<void> {
     const { document } = this.#load;
     const { remoteOrigin, runHooks, failed } = this.#dependencies;
     await this.#queue;
-    // A document that is loading may lack what the storage has.
+    // A document that is still loading may lack edits that are in the storage.
     if (!this.isEdited || document.isLoading) return;
     const payload = storePayloadOf(this.#load, remoteOrigin);
     try {
       if (await this.store(payload)) await runHooks("afterStoreDocument", payload);
     } catch (error) {
-      // An error without a message is how a hook skips the later ones.
+      // A hook throws an error without a message to skip the remaining hooks.
       const { message, name } = (error ?? {}) as Partial<Error>;
       if (message && name !== "SkipFurtherHooksError") failed("storing", document.name, error);
     }
   }
 
-  /** Resolves when no store is under way or waits. */
+  /** Resolves when no store is running or queued. */
   async idle(): Promise<void> {
     for (let awaited; awaited !== this.#queue;) await (awaited = this.#queue);
   }
 
-  /** Whether the hooks `onLoadDocument` would change the present document. They run on a copy. */
+  /**
+   * Returns whether the `onLoadDocument` hooks would change the current document. The hooks run on
+   * a copy.
+   */
   async wouldLoadChange(): Promise<boolean> {
     const { fingerprint, before } = await this.#read(Y.encodeStateAsUpdate(this.#load.document));
     return fingerprint !== before;
   }
 
-  /** Whether the storage has a binary state of Yjs, which merges with the document. Content that a hook builds would be doubled. */
+  /**
+   * Returns whether the storage holds a binary Yjs state, which can be merged into the document.
+   * Merging content that a hook generates would duplicate that content.
+   */
   async hasBinaryState(): Promise<boolean> {
     return this.#isBinary((await this.#read()).writers, []);
   }
@@ -137,22 +159,25 @@ export class DocumentStorage {
     const { document } = this.#load;
     const { name } = document;
     const { replicas, locks, runHooks } = this.#dependencies;
-    // A request would make the others count this instance as a replica again.
+    // A sync request would make the other instances count this instance as a replica again.
     if (this.#isClosed) return false;
-    // The store before this one may have had edits that are still on their way here.
+    // The previous store may have included edits that are still in flight to this instance.
     await replicas.ask(locks.isOver ? [] : replicas.of(name), name, Y.encodeStateVector(document));
     if (this.#readAt !== replicas.changes || !isExclusive()) await this.#mergeStorage();
     const fingerprint = fingerprintOf(document);
     if (this.#stored === fingerprint) return false;
     const remoteStores = this.#remoteStores;
     await runHooks("onStoreDocument", payload);
-    // If two stores have overlapped, either can have been the later one.
+    // If two stores overlapped, it is unknown which of them finished last.
     this.#stored = remoteStores === this.#remoteStores ? fingerprint : undefined;
     replicas.send(replicas.of(name), { type: "stored", name, fingerprint });
     return true;
   }
 
-  /** An instance that this one could not reach may have stored edits, and closed the document. A store must not erase them. */
+  /**
+   * Merges the stored state into the document. An unreachable instance may have stored edits and
+   * closed the document, and the next store must not erase those edits.
+   */
   async #mergeStorage(): Promise<void> {
     const { document } = this.#load;
     const { replicas, failed } = this.#dependencies;
@@ -169,14 +194,20 @@ export class DocumentStorage {
     }
   }
 
-  /** A hook that builds content, from a template or from stored text, has different writers at each call. */
+  /**
+   * Distinguishes a stored binary state from generated content: a hook that generates content, from
+   * a template or from stored text, produces different Yjs client ids (writers) on each call.
+   */
   async #isBinary(writers: readonly number[], known: readonly number[]): Promise<boolean> {
     if (writers.length === 0) return false;
     if (writers.every((writer) => known.includes(writer))) return true;
     return (await this.#read()).writers.some((writer) => writers.includes(writer));
   }
 
-  /** Runs the hooks `onLoadDocument` on a copy, which starts empty or with `initial`. */
+  /**
+   * Runs the `onLoadDocument` hooks on a copy of the document. The copy starts with the state
+   * `initial`, or empty.
+   */
   async #read(initial?: Uint8Array): Promise<LoadedCopy> {
     const { document } = this.#load;
     const Document = document.constructor as new (name: string) => HocuspocusDocument;
@@ -203,7 +234,10 @@ export class DocumentStorage {
   }
 }
 
-/** The same on all instances that have the same edits. The state vector alone would miss deletions. */
+/**
+ * Returns a hash that is equal on all instances that have the same edits. It covers a snapshot,
+ * because the state vector alone would miss deletions.
+ */
 function fingerprintOf(document: Y.Doc): string {
   return createHash("sha256")
     .update(Y.encodeSnapshot(Y.snapshot(document)))

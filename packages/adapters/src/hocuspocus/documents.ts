@@ -1,5 +1,5 @@
 /**
- * The open documents of one Hocuspocus, and the hooks by which it reports them.
+ * The open documents of one Hocuspocus server, and the hooks through which the server reports them.
  * @see docs/adapters/README.md#hocuspocus
  * @module
  */
@@ -21,7 +21,7 @@ import { SharedDocument } from "./shared-document.ts";
 import { StoreLocks } from "./store-locks.ts";
 
 export class SharedDocuments {
-  /** Stores what is not stored yet, and closes the node if it is the extension's own. */
+  /** Stores the unsaved edits, and closes the node if the extension created it. */
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #replicas: DocumentReplicas;
@@ -52,7 +52,10 @@ export class SharedDocuments {
     });
   }
 
-  /** @throws HearsayError `ERR_OPTION` for a version that cannot work, or a second Hocuspocus */
+  /**
+   * @throws HearsayError `ERR_OPTION` for an unsupported version of Hocuspocus, or for a second
+   * server
+   */
   configure(instance: HocuspocusInstance, version: string): void {
     if (this.#instance === instance) return;
     if (this.#instance !== undefined) {
@@ -79,14 +82,18 @@ export class SharedDocuments {
   }
 
   /**
-   * Gets the edits of the replicas. That must come before the storage is read: a replica could store and close in between.
+   * Fetches the edits from the replicas. This must happen before the storage is read, because in
+   * the opposite order a replica could store and close the document between the two steps.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_MESSAGE_TOO_LARGE`
    */
   async load(payload: DocumentPayload): Promise<void> {
     if (!STORED_COPIES.has(payload.document)) await this.#openOnce(payload);
   }
 
-  /** The instance that has made an edit may be killed before it stores, so no replica drops an edit that is not stored. */
+  /**
+   * Stores unsaved edits before the document is unloaded. Every replica does so, because the
+   * instance that made an edit may be killed before it has stored the edit.
+   */
   async unload(name: string): Promise<void> {
     const storage = this.#documents.get(name)?.storage;
     await storage?.storeOrphaned();
@@ -129,15 +136,17 @@ export class SharedDocuments {
     };
     this.#documents.set(name, shared);
     document.on("destroy", forget);
-    // Version 3 does not destroy a document whose loading has failed.
+    // Hocuspocus 3 does not destroy a document that failed to load.
     instance.loadingDocuments.get(name)?.then(() => shared.loaded(), forget);
     await shared.open();
     return shared;
   }
 
   /**
-   * A hook of the extension could not do this. It never learns that a later hook has thrown, so it could not release its lock. And it
-   * can skip later hooks only by throwing, which versions 2 and 3 log as an error, and after which version 2 never unloads.
+   * Wraps Hocuspocus's hook runner, because an ordinary extension hook is not sufficient. A hook
+   * never learns that a later hook has thrown, so it could not release its lock. A hook can also
+   * skip later hooks only by throwing: Hocuspocus 2 and 3 log that as an error, and version 2 then
+   * never unloads the document.
    */
   #guarded(runHooks: RunHooks): RunHooks {
     const skipped = new WeakSet<object>();
@@ -150,7 +159,8 @@ export class SharedDocuments {
       payload: DocumentPayload,
       run: () => Promise<unknown>,
     ): Promise<unknown> => {
-      // The extension's own hook rethrows an error, so that Hocuspocus logs it.
+      // The error is ignored here because the extension's own hook rethrows it, so that Hocuspocus
+      // logs it.
       const shared = await this.#openOnce(payload).catch(() => undefined);
       return shared === undefined ? run() : shared.load(run);
     };

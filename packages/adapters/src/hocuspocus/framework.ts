@@ -1,5 +1,5 @@
 /**
- * What the extension uses of Hocuspocus, and what differs between its versions 2, 3 and 4.
+ * The parts of Hocuspocus that the extension uses, and the differences between versions 2, 3 and 4.
  * @module
  */
 import type { Awareness } from "y-protocols/awareness";
@@ -13,7 +13,7 @@ export interface HocuspocusDocument extends Doc {
   getConnectionsCount(): number;
 }
 
-/** Runs one hook of all extensions in turn, and gives each result to `callback`. */
+/** Runs the named hook of each extension in sequence, and passes each result to `callback`. */
 export type RunHooks = (
   name: string,
   payload: object,
@@ -25,7 +25,7 @@ export interface HocuspocusInstance {
   readonly loadingDocuments: ReadonlyMap<string, Promise<unknown>>;
 }
 
-/** What the hooks for loading and storing get. */
+/** The payload of the hooks that load and store a document. */
 export interface DocumentPayload {
   readonly instance: HocuspocusInstance;
   readonly document: HocuspocusDocument;
@@ -34,14 +34,18 @@ export interface DocumentPayload {
 }
 
 /**
- * The origin of changes from other instances. Hocuspocus starts no store for it. It is that of its Redis extension, which is the only
- * one that Hocuspocus knows, and which applications test for.
+ * Returns the transaction origin for changes from other instances. Hocuspocus starts no store for
+ * changes with this origin. The value is the origin of its Redis extension, because that is the
+ * only one that Hocuspocus recognizes, and applications test for it.
  */
 export function remoteOriginOf(version: string): unknown {
   return Number.parseInt(version, 10) >= 4 ? { source: "redis" } : "__hocuspocus__redis__origin__";
 }
 
-/** The payload for a store that no change at this instance has started. It has the context of the client that opened the document. */
+/**
+ * Returns the payload for a store that was not triggered by a local change. The payload has the
+ * context of the client that opened the document.
+ */
 export function storePayloadOf(load: DocumentPayload, origin: unknown): DocumentPayload {
   const facts = {
     clientsCount: load.document.getConnectionsCount(),

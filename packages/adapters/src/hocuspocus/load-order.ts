@@ -1,15 +1,18 @@
 /**
- * Lets one instance at a time run the hooks that load a document. Two hooks that build it from stored text would double its content.
+ * Lets one instance at a time run the hooks that load a document. If two instances built the
+ * document from stored text concurrently, its content would be duplicated.
  *
- * An instance asks all others before it loads. While its hooks run, it withholds its answers. Of two instances that are both still
- * asking, the one with the lower name withholds its answer, and the other one answers and asks again.
+ * An instance sends a request to all other instances before it loads, and withholds its own
+ * responses while its hooks run. If two instances are both still waiting for responses, the
+ * instance with the lower name withholds its response. The instance with the higher name responds
+ * and repeats its request.
  * @module
  */
 
 export class LoadOrder {
   readonly #ownName: string;
   #phase: "asking" | "loading" | "done" = "asking";
-  /** Instances that load first, and have to be asked again. */
+  /** The instances that load before this instance and must be asked again. */
   readonly #ahead = new Set<string>();
   readonly #withheld: (() => void)[] = [];
 
@@ -31,7 +34,7 @@ export class LoadOrder {
     if (this.#phase === "asking") this.#phase = "loading";
   }
 
-  /** Calls `answer` now, or when this instance has loaded the document. */
+  /** Calls `answer` immediately, or after loading if this instance loads the document first. */
   onAsk(member: string, isOpening: boolean, answer: () => void): void {
     const isRace = this.#phase === "asking" && isOpening;
     if (this.#phase === "loading" || (isRace && this.#ownName < member)) {
@@ -42,7 +45,7 @@ export class LoadOrder {
     answer();
   }
 
-  /** The document has loaded, or has failed to load. */
+  /** Releases the withheld responses once the document has loaded or has failed to load. */
   finish(): void {
     this.#phase = "done";
     for (const answer of this.#withheld.splice(0)) answer();

@@ -1,24 +1,27 @@
 /**
- * The messages between the extensions of two instances.
+ * The messages that the extensions on two instances exchange.
  *
- *     length of the head (4 bytes) │ head (JSON) │ body (bytes of Yjs, or text)
+ *     header length (4 bytes) │ header (JSON) │ body (Yjs data or text)
  *
  * @module
  */
 
-/** What the replica of a document knows of its storage. */
+/** What a replica knows about the stored state of its document. */
 export interface StorageFacts {
-  /** Whether it has changes that must be stored. Those from loading need not be. */
+  /** Whether the document has changes that must be stored. Changes made by loading do not count. */
   readonly isEdited: boolean;
   /** The fingerprint of the latest state that an instance has stored. */
   readonly stored?: string | undefined;
 }
 
 export type DocumentHead = { readonly name: string } &
-  /** The sender has the document open, and wants what its state vector lacks. With an `id`, it wants an answer in any case. */
+  /**
+   * The sender has the document open, and requests the updates that its state vector lacks. A
+   * request with an `id` is answered even if the receiver does not have the document open.
+   */
   (
     | { readonly type: "ask"; readonly id?: number; readonly isOpening?: boolean }
-    /** It has `facts` and a body if the sender has the document open. */
+    /** The response has `facts` and a body if the sender has the document open. */
     | {
         readonly type: "answer";
         readonly id?: number | undefined;
@@ -27,7 +30,10 @@ export type DocumentHead = { readonly name: string } &
       }
     | { readonly type: "update"; readonly isEdited: boolean }
     | { readonly type: "stored"; readonly fingerprint: string }
-    /** The sender has unloaded the document. `isStored` if it is sure that the storage has its edits. */
+    /**
+     * The sender has unloaded the document. `isStored` is true if the sender is certain that its
+     * edits are in the storage.
+     */
     | { readonly type: "close"; readonly isStored: boolean }
     | { readonly type: "awareness" | "stateless" | "nothing" }
   );
@@ -44,7 +50,7 @@ export function encodeDocumentMessage(head: DocumentHead, body: Uint8Array = NO_
   return bytes;
 }
 
-/** @throws for bytes that are no message, which the channel reports */
+/** @throws if the message is malformed; the channel reports the error */
 export function decodeDocumentMessage(message: Uint8Array): [DocumentHead, Uint8Array] {
   const bytes = Buffer.from(message.buffer, message.byteOffset, message.length);
   const end = 4 + bytes.readUInt32BE();

@@ -1,8 +1,10 @@
 /**
- * Which other instances have which document open, and the one channel to them. Such an instance is a replica of the document.
+ * Tracks which other instances have each document open, and owns the channel to them. An instance
+ * that has a document open is a replica of that document.
  *
- * All instances learn when a document opens and closes. Everything else goes to its replicas only. The channel keeps the order of
- * each sender, so an answer also proves that all earlier messages of its sender have arrived.
+ * All instances are notified when a document opens or closes. All other messages go only to the
+ * document's replicas. The channel preserves the order of each sender's messages, so a response
+ * also proves that all earlier messages from that sender have arrived.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -13,15 +15,15 @@ import { decodeDocumentMessage, encodeDocumentMessage } from "./messages.ts";
 import type { DocumentHead } from "./messages.ts";
 
 /**
- * Documents that an instance of Hocuspocus has open. Further ones fail to load with
- * `ERR_QUEUE_FULL`. A bound on memory, far above normal use.
+ * The number of documents that a Hocuspocus instance can have open. Further documents fail to load
+ * with `ERR_QUEUE_FULL`. The limit bounds memory use and is far above normal use.
  */
 export const MAX_OPEN_DOCUMENTS = 131_072;
 
 export interface ReplicasListener {
-  /** An instance is new, or is back. */
+  /** Called when an instance has joined or is reachable again. */
   up(member: string): void;
-  /** An instance is gone, and had this document open. */
+  /** Called when an instance that had this document open is lost. */
   lost(name: string, member: string): void;
   message(head: DocumentHead, body: Uint8Array, member: string): void;
 }
@@ -35,14 +37,17 @@ interface PendingRequest {
 }
 
 export class DocumentReplicas {
-  /** Counts the instances that have come or gone. One that was away may have stored what this one never got. */
+  /**
+   * The number of membership changes so far. An instance that was unreachable may have stored edits
+   * that this instance never received.
+   */
   changes = 0;
   readonly #node: HearsayNode;
   readonly #listener: ReplicasListener;
   readonly #channel: ReliableChannel<Uint8Array>;
   readonly #unsent: (error: unknown) => void;
   readonly #unlisten: readonly (() => void)[];
-  /** The names of the open documents, by instance. */
+  /** The names of the documents that each instance has open. */
   readonly #open = new Map<string, Set<string>>();
   readonly #requests = new Map<number, PendingRequest>();
   #ready: Promise<void> | undefined;
@@ -61,12 +66,12 @@ export class DocumentReplicas {
     });
     this.#unlisten = [
       node.on("suspect", () => this.#settleAll()),
-      // A member that is back can grant a store before its channel is up.
+      // A member that has rejoined can grant a store lock before its channel is up.
       node.on("join", () => void this.changes++),
     ];
   }
 
-  /** Resolves when the instances are known, or the channel has closed. */
+  /** Resolves when the other instances are known, or when the channel has closed. */
   ready(): Promise<void> {
     return (this.#ready ??= this.#channel.ready().catch(() => {}));
   }
@@ -94,8 +99,9 @@ export class DocumentReplicas {
   }
 
   /**
-   * Asks for the changes that a state vector lacks. Resolves when each instance has answered or is gone. An instance that is
-   * suspect is not waited for, unless it holds the document.
+   * Requests the changes that a state vector lacks. Resolves when each instance has responded or is
+   * lost. The request does not wait for a suspect instance, unless that instance has the document
+   * open.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`
    */
   ask(
@@ -112,7 +118,7 @@ export class DocumentReplicas {
     });
   }
 
-  /** From now on, requests wait for no answer. */
+  /** Closes the channel. Pending and future requests resolve without waiting for responses. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const unlisten of this.#unlisten) unlisten();
@@ -142,7 +148,8 @@ export class DocumentReplicas {
     const [head, body] = decodeDocumentMessage(message);
     if (head.type === "ask" && names.size < MAX_OPEN_DOCUMENTS) names.add(head.name);
     if (head.type === "close") names.delete(head.name);
-    // The waiter goes on after this call, also if an observer of the application throws in it.
+    // Settle the request first. Its caller resumes only after this method has returned, and resumes
+    // even if an application observer throws in the listener below.
     if (head.type === "answer" && head.id !== undefined) {
       const request = this.#requests.get(head.id);
       request?.awaited.delete(member);
@@ -169,14 +176,15 @@ export class DocumentReplicas {
   }
 
   #onRefused(member: string, head: DocumentHead, error: HearsayError): void {
-    // The member's `down` is on its way.
+    // A `down` event for this member will follow.
     if (error.code === "ERR_UNKNOWN_MEMBER") return;
     this.#unsent(error);
     const { name } = head;
     if (error.code === "ERR_MESSAGE_TOO_LARGE" && head.type === "answer") {
       this.send([member], { type: "answer", name, id: head.id, isTooLarge: true });
     }
-    // `publish` gives up a member that is so far behind. Both sides compare all documents when it is up again.
+    // `publish` disconnects a member that is this far behind. When the member is up again, both
+    // sides resynchronize all documents.
     if (error.code === "ERR_QUEUE_FULL" && this.#open.has(member)) {
       this.#channel.publish(encodeDocumentMessage({ type: "nothing", name })).catch(this.#unsent);
     }

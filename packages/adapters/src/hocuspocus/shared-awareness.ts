@@ -1,5 +1,6 @@
 /**
- * The awareness of one document across instances. Each instance sends only the states of its own clients.
+ * Shares the Yjs awareness states of one document across instances. Each instance sends only the
+ * states of its own clients.
  * @module
  */
 import {
@@ -14,18 +15,19 @@ type Changes = Readonly<Record<"added" | "updated" | "removed", number[]>>;
 export class SharedAwareness {
   readonly #awareness: Awareness;
   readonly #origin: unknown;
-  /** The instance of each client that is connected elsewhere. */
+  /** The instance to which each remote client is connected. */
   readonly #instanceOfClient = new Map<number, string>();
   /** The instance whose update is being applied. */
   #sender = "";
 
-  /** @param send gets the changes of this instance's clients */
+  /** @param send receives the awareness changes of this instance's clients */
   constructor(awareness: Awareness, remoteOrigin: unknown, send: (update: Uint8Array) => void) {
     this.#awareness = awareness;
     this.#origin = remoteOrigin;
     awareness.on("update", ({ added, updated, removed }: Changes, origin: unknown) => {
       const present = [...added, ...updated];
-      // A removal of another instance's client is a timeout here, or the end of a connection that the client has replaced.
+      // The removal of a remote client is not sent, because it results from a local timeout or from
+      // the end of a connection that the client has already replaced.
       const gone = removed.filter((client) => !this.#instanceOfClient.delete(client));
       if (origin === remoteOrigin) {
         for (const client of present) this.#instanceOfClient.set(client, this.#sender);
@@ -37,7 +39,7 @@ export class SharedAwareness {
     });
   }
 
-  /** The states of this instance's clients; `undefined` if there are none. */
+  /** Returns the states of this instance's clients, or `undefined` if there are none. */
   own(): Uint8Array | undefined {
     const clients = [...this.#awareness.getStates().keys()].filter(
       (id) => !this.#instanceOfClient.has(id),

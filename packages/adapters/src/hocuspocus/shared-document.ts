@@ -1,5 +1,6 @@
 /**
- * One document that is open at this instance: it sends its changes to the other replicas, and applies theirs.
+ * A document that is open on this instance. It sends local changes to the other replicas and
+ * applies their changes.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -22,11 +23,17 @@ export class SharedDocument {
   readonly #replicas: DocumentReplicas;
   readonly #awareness: SharedAwareness;
   readonly #order: LoadOrder;
-  /** Updates of the hooks `onLoadDocument` that may double the content, and are not sent yet. */
+  /**
+   * Updates from the `onLoadDocument` hooks that are held back because they may duplicate the
+   * content.
+   */
   #unverified: Uint8Array[] | undefined;
-  /** Whether the update that is being applied comes from the storage, so that other replicas lack it. */
+  /**
+   * Whether the update that is being applied comes from the storage, in which case the other
+   * replicas lack it.
+   */
   #isFromStorage = false;
-  /** Whether a replica has gone while the document was loading. */
+  /** Whether a replica went away while the document was loading, possibly leaving unsaved edits. */
   #hasOrphanedEdits = false;
   #isClosed = false;
 
@@ -44,14 +51,19 @@ export class SharedDocument {
     document.on("update", (update, origin) => this.#onUpdate(update, origin));
   }
 
-  /** Notifies all instances that the document is open here. Resolves when it has the edits of the replicas. */
+  /**
+   * Notifies all instances that the document is open on this instance. Resolves when the edits of
+   * the replicas have been applied.
+   */
   open(): Promise<void> {
     return this.#order.wait(this.#replicas.all(), (members) => this.#ask(members, true));
   }
 
   /**
-   * Runs the hooks `onLoadDocument`, unless they would build the content that the replicas have sent a second time.
-   * @throws HearsayError `ERR_STATE` if the first store of such content overlaps with the hooks
+   * Runs the `onLoadDocument` hooks, unless they would duplicate content that the replicas have
+   * already sent.
+   * @throws HearsayError `ERR_STATE` if another instance stores that content for the first time
+   * while the hooks are running
    */
   async load(runHooks: () => Promise<unknown>): Promise<unknown> {
     const { storage } = this;
@@ -64,7 +76,7 @@ export class SharedDocument {
     if (updates.length > 0 && !(await storage.hasBinaryState())) {
       const message = `another instance stored the document ${JSON.stringify(this.#name)} while onLoadDocument was building it, which would duplicate its content: open the document again`;
       const error = new HearsayError("ERR_STATE", message);
-      // Hocuspocus logs only the errors of hooks.
+      // Report the error, because Hocuspocus logs only errors that are thrown by hooks.
       this.#dependencies.report(error);
       throw error;
     }
@@ -85,16 +97,19 @@ export class SharedDocument {
     this.#replicas.send(this.#replicas.all(), { type: "close", name: this.#name, isStored });
   }
 
-  /** Both sides ask, so each gets what the other has done meanwhile. */
+  /**
+   * Requests the missing changes from a member that is up again. The member does the same, so both
+   * sides catch up.
+   */
   resync(member: string): void {
     const stateVector = Y.encodeStateVector(this.document);
     this.#replicas.send([member], { type: "ask", name: this.#name }, stateVector);
   }
 
-  /** A replica is gone without closing the document. */
+  /** Handles a replica that was lost without closing the document. */
   lose(member: string): void {
     this.#awareness.removeClientsOf(member);
-    // Its last edits may have reached only some of the replicas.
+    // The last edits of the lost replica may have reached only some of the other replicas.
     this.#ask(this.#replicas.of(this.#name)).catch(() => {});
     this.#storeOrphaned();
   }
@@ -162,7 +177,8 @@ export class SharedDocument {
     const { storage, document } = this;
     storage.isEdited ||= facts.isEdited;
     if (id === undefined) {
-      // The two were apart, so each may have overwritten what the other had stored.
+      // The two instances were disconnected, so each may have overwritten what the other had
+      // stored.
       storage.noteStored(undefined);
       this.#storeOrphaned();
     } else if (document.isLoading) storage.noteStored(facts.stored);

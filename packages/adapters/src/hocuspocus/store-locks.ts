@@ -1,27 +1,31 @@
 /**
  * Lets one instance at a time store a document.
  *
- * The lock is a singleton job that lasts for one store, and all jobs share one ring. `node.lock` would not do: it needs a policy, and with
- * `"majority"` one of two instances could store nothing after the crash of the other.
+ * The lock is a singleton job that lasts for one store, and all such jobs share one ring.
+ * `node.lock` is unsuitable because it requires a policy: with `"majority"` and two instances, the
+ * survivor of a crash could no longer store anything.
  * @module
  */
 import { createHash } from "node:crypto";
 import type { HearsayNode, Ring, RingOptions } from "hearsay";
 
 /**
- * Documents that an instance of Hocuspocus stores at a time, or has asked to. Others wait: the
- * program needs jobs, too. A quarter of a node's limit.
+ * The number of store locks that a Hocuspocus instance holds or has requested at a time. Further
+ * stores wait. The limit is a quarter of a node's job limit, because the application needs jobs
+ * too.
  */
 const MAX_STORE_LOCKS = 256;
 
-/** Returns whether no other instance has had the lock since this one took it. */
+/** Returns whether this instance has held the lock without interruption since it acquired it. */
 export type IsExclusive = () => boolean;
 
 export class StoreLocks {
   readonly #node: HearsayNode;
   readonly #ring: Ring;
   readonly #options: Pick<RingOptions, "policy">;
-  /** Calls that wait for a free slot, and for their job. */
+  /**
+   * The calls that are waiting for a free slot (`#queued`) and for their job to start (`#asking`).
+   */
   readonly #queued = new Set<() => void>();
   readonly #asking = new Set<() => void>();
   readonly #unlisten: () => void;
@@ -29,7 +33,7 @@ export class StoreLocks {
   #freeSlots = MAX_STORE_LOCKS;
   #isOver = false;
 
-  /** @throws HearsayError `ERR_OPTION` for a bad policy */
+  /** @throws HearsayError `ERR_OPTION` for an invalid policy */
   constructor(node: HearsayNode, ring: string, options: Pick<RingOptions, "policy">) {
     this.#node = node;
     this.#options = options;
@@ -39,12 +43,15 @@ export class StoreLocks {
     });
   }
 
-  /** Whether stores go on without the lock. */
+  /** Whether locking has ended, so that stores proceed without the lock. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** Runs `store` while this instance has the document's lock. A document takes one call at a time. */
+  /**
+   * Runs `store` while this instance holds the document's lock. Calls for the same document must
+   * not overlap.
+   */
   async take<T>(document: string, store: (isExclusive: IsExclusive) => Promise<T>): Promise<T> {
     this.#watchNode();
     if (--this.#freeSlots < 0 && !this.#isOver) {
@@ -59,7 +66,10 @@ export class StoreLocks {
     }
   }
 
-  /** Lets all stores go on without the lock. A node that ends gets none, and must not lose edits by waiting. */
+  /**
+   * Lets all stores proceed without the lock. A node that is shutting down is granted no locks, and
+   * would lose edits if it waited for them.
+   */
   giveUp(): void {
     this.#isOver = true;
     for (const wake of [...this.#queued, ...this.#asking]) wake();
@@ -73,8 +83,8 @@ export class StoreLocks {
   }
 
   /**
-   * A node runs its `onClose` hooks last to first. This hook must run before that of a server that
-   * waits for its stores, so it registers again each time.
+   * A node runs its `onClose` hooks in reverse order of registration. This hook must run before the
+   * hook of a server that waits for its stores, so it is registered again for every store.
    */
   #watchNode(): void {
     if (this.#isOver) return;

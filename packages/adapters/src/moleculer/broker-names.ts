@@ -1,6 +1,6 @@
 /**
- * Which broker is at which member. A broker has the name of its member, unless it has announced
- * another.
+ * Maps brokers to cluster members. A broker has the name of its member, unless it has announced a
+ * different `nodeID`.
  * @module
  */
 export class BrokerNames {
@@ -16,7 +16,10 @@ export class BrokerNames {
     return this.#members.get(nodeID) ?? nodeID;
   }
 
-  /** Returns the broker that is gone with this member; none if it has come back at another one. */
+  /**
+   * Forgets a lost member and returns the `nodeID` of its broker, or `undefined` if that broker has
+   * since reappeared on another member.
+   */
   forget(member: string): string | undefined {
     const nodeID = this.#brokers.get(member) ?? member;
     this.#brokers.delete(member);

@@ -1,6 +1,6 @@
 /**
- * The acknowledgements that a broker waits for: one for each stream that it sends, and one of each
- * broker when it starts.
+ * The acknowledgements that a broker is waiting for: one for each stream that it sends and, at
+ * startup, one from each other broker.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -16,7 +16,10 @@ export class PendingAcks {
   readonly #waits = new Map<number, Wait>();
   #count = 0;
 
-  /** Rejects if `ask` does, or if the member is gone first. */
+  /**
+   * Waits for an acknowledgement. Rejects if `ask` rejects, or if the member is lost before it
+   * acknowledges.
+   */
   await(member: string, ask: (ticket: number) => Promise<void>): Promise<void> {
     const ticket = ++this.#count;
     return waitFor<void>(({ resolve, reject }) => {

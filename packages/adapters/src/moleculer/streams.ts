@@ -1,52 +1,65 @@
 /**
- * Back-pressure for each stream of moleculer.
+ * Back-pressure for each moleculer stream.
  *
- * moleculer's receiver writes every chunk into a buffer, however full that is. To hold up the whole channel instead would stop the
- * calls of the very action that reads the stream. So the sender asks now and then whether the reader wants more, and waits.
+ * moleculer's receiver writes every chunk into a buffer, even if the buffer is full. Pausing the
+ * whole channel would also block the calls made by the action that reads the stream. Instead, the
+ * sender periodically requests an acknowledgement and waits until the reader is ready for more
+ * data.
  * @module
  */
 import type { Transform } from "node:stream";
 
 /**
- * About so many bytes of a stream of moleculer are sent before the sender waits for their reader.
- * More would cost memory, and less would cost round trips.
+ * The approximate number of bytes of a moleculer stream that are sent before the sender waits for
+ * the reader. A higher limit would cost memory, and a lower limit would cost round trips.
  */
 const MAX_UNREAD_BYTES: number = 1 << 20;
 /**
- * Chunks of a stream of moleculer that are sent before the sender waits for their reader. The same
- * trade-off, for small chunks.
+ * The number of chunks of a moleculer stream that are sent before the sender waits for the reader.
+ * This limit applies to small chunks, and also trades memory against round trips.
  */
 const MAX_UNREAD_CHUNKS = 64;
 
-/** The stream of a call, or of its answer. */
+/** Identifies the stream of a request or of its response. */
 export interface StreamName {
   readonly type: "REQ" | "RES";
   readonly id: string;
 }
 
-/** How one chunk is sent. */
+/** The operations with which one chunk is sent. */
 export interface ChunkDependencies {
-  /** Resolves when the channel has room. */
+  /** Sends the chunk. Resolves when the channel has capacity for more. */
   send(): Promise<void>;
-  /** Resolves when the reader wants more. */
+  /** Resolves when the reader is ready for more data. */
   ask(): Promise<void>;
 }
 
-/** A stream that moleculer writes into, with the number of its last chunk, and the chunks that have come too early. */
+/**
+ * A stream that moleculer writes into, with the sequence number of its last chunk and the chunks
+ * that arrived out of order.
+ */
 type Incoming = Transform & { $prevSeq: number; readonly $pool: Map<number, unknown> };
 
-/** What moleculer's types do not have. Before 0.14.35, the stream of a call stands there alone. */
+/**
+ * The members of `Transit` that moleculer's types do not declare. Before 0.14.35,
+ * `pendingReqStreams` holds the bare stream instead of a wrapper object.
+ */
 interface Transit {
   readonly pendingReqStreams: Map<string, Incoming | { readonly stream: Incoming }>;
   readonly pendingResStreams: Map<string, Incoming>;
 }
 
-/** moleculer hands over all parts of a large chunk at once, and those of all streams. They wait here for their turn. */
+/**
+ * Queues chunks per stream and per member, because moleculer submits all parts of a large chunk,
+ * and the chunks of all streams, without waiting.
+ */
 export class StreamPacer {
   readonly #byStream = new Map<string, Promise<void>>();
   readonly #byMember = new Map<string, Promise<void>>();
 
-  /** Resolves when the stream may go on. After a chunk that has failed, those that wait behind it fail too. */
+  /**
+   * Resolves when the stream may continue. If a chunk fails, the chunks queued behind it fail too.
+   */
   add(
     member: string,
     { type, id }: StreamName,
@@ -58,7 +71,7 @@ export class StreamPacer {
       let sent: Promise<unknown> | undefined;
       await enqueue(this.#byMember, member, async () => {
         const room = dependencies.send();
-        // Synchronously, so that the request directly follows its chunk.
+        // Call `ask` synchronously, so that the acknowledgement request directly follows its chunk.
         sent = Promise.all([room, isDue(seq, bytes) ? dependencies.ask() : undefined]);
         sent.catch(() => {});
         await room.catch(() => {});
@@ -68,13 +81,16 @@ export class StreamPacer {
   }
 }
 
-/** The streams that a broker receives. `transit` is that of the broker. */
+/**
+ * The streams that a broker receives. The `transit` parameter of the methods is the broker's
+ * `Transit`.
+ */
 export class StreamReaders {
-  /** By the id of a call: ends the wait for the reader of its stream. */
+  /** For each call id, the function that ends the wait for the reader of the call's stream. */
   readonly #waits = new Map<string, () => void>();
   readonly #headless = new WeakSet<Incoming>();
 
-  /** Resolves when the buffer of a stream has room, or the stream has ended. */
+  /** Resolves when the buffer of a stream has capacity, or when the stream has ended. */
   ready(transit: object, name: StreamName): Promise<void> {
     const stream = streamOf(transit as Transit, name);
     if (stream?.$prevSeq === -1) this.#onHeadless(stream);
@@ -86,13 +102,17 @@ export class StreamReaders {
         resolve();
       };
       if (name.type === "REQ") this.#waits.set(name.id, end);
-      // A stream without a reader stays open here. moleculer ends it with an error when its sender goes, which must not end the process.
+      // A stream without a reader stays open. When its sender is lost, moleculer destroys the
+      // stream with an error, which must not crash the process.
       if (stream.readableFlowing === null) stream.on("error", end);
       stream.on("drain", end).on("close", end);
     });
   }
 
-  /** A call has failed here. Its source must not stay open for ever. */
+  /**
+   * Discards the unread stream of a call that has failed on this broker, so that the sender's
+   * source stream does not stay open forever.
+   */
   fail(transit: object, id: string): void {
     const stream = streamOf(transit as Transit, { type: "REQ", id });
     if (stream?.readableFlowing === null) discard(stream);
@@ -100,9 +120,9 @@ export class StreamReaders {
   }
 
   /**
-   * moleculer forgets the stream of an action that has failed. It then keeps all further chunks,
-   * and waits for a first one. The first time, middleware may only have reordered the chunks, so
-   * the stream is dropped the second time.
+   * Handles a stream whose first chunk is missing. moleculer forgets the stream of a failed action,
+   * then buffers all further chunks while it waits for a first chunk. The stream is discarded only
+   * when this is seen a second time, because middleware may merely have reordered the chunks.
    */
   #onHeadless(stream: Incoming): void {
     if (!this.#headless.has(stream)) return void this.#headless.add(stream);
@@ -121,7 +141,10 @@ function streamOf(transit: Transit, { type, id }: StreamName): Incoming | undefi
   return found !== undefined && "stream" in found ? found.stream : found;
 }
 
-/** The larger the chunks, the more often. It needs no state, which a stream that never ends would leave behind. */
+/**
+ * Returns whether to request an acknowledgement after this chunk, which happens more often for
+ * larger chunks. The rule is stateless, because a stream that never ends would leak its state.
+ */
 function isDue(seq: number, bytes: number): boolean {
   let every = MAX_UNREAD_CHUNKS;
   while (every > 1 && every * bytes > MAX_UNREAD_BYTES) every /= 2;

@@ -1,9 +1,11 @@
 /**
- * A transporter of moleculer: carries packets between brokers, and reports which brokers are there.
+ * A moleculer transporter that carries packets between brokers and reports which brokers are
+ * reachable.
  *
  *     broker a ── packet for b ──▶ channel ──▶ broker b
  *              ── packet for all ─▶ channel ──▶ every broker with the same namespace
- *     the channel finds an instance ──▶ exchange the services       it loses one ──▶ its services are gone, open calls fail
+ *     an instance is up   ──▶ the brokers exchange their service lists
+ *     an instance is down ──▶ its services are removed, and pending calls fail
  *
  * @module
  */
@@ -21,14 +23,11 @@ import { PendingAcks } from "./pending-acks.ts";
 import { StreamPacer, StreamReaders } from "./streams.ts";
 import type { StreamName } from "./streams.ts";
 
-/** A length of 16 bits. */
+/** The size of the topic's length prefix, which has 16 bits. */
 const LENGTH_BYTES = 2;
 /** The topic on which a broker announces its `nodeID`, if that is not the name of its node. */
 const HANDSHAKE = "";
-/**
- * The topics on which a broker asks for an acknowledgement of its last packet, and on which it gets
- * it.
- */
+/** The topics on which a broker requests and receives an acknowledgement of its last packet. */
 const ACK_REQUEST = "?";
 const ACK = "!";
 
@@ -41,7 +40,7 @@ interface SentPacket {
   };
 }
 
-/** The parts of a broker that know the other brokers. moleculer's types do not have them. */
+/** The parts of a broker that track the other brokers. moleculer's types do not declare them. */
 interface Registry {
   readonly discoverer: {
     readonly opts: { disableHeartbeatChecks: boolean };
@@ -55,7 +54,7 @@ interface AckRequest {
   readonly stream?: StreamName;
 }
 
-/** What `connect` makes. */
+/** The state that `connect` creates. */
 interface Connection {
   readonly node: HearsayNode;
   readonly channel: ReliableChannel<Uint8Array>;
@@ -65,7 +64,7 @@ interface Connection {
 
 /** The transporter of one broker. Created by `createTransporter`. */
 export class HearsayTransporter extends BaseTransporter {
-  // What the base class has, and its types do not declare.
+  // These fields exist in the base class, but its types do not declare them.
   declare readonly broker: ServiceBroker;
   declare readonly transit: Transit;
   declare readonly nodeID: string;
@@ -78,11 +77,14 @@ export class HearsayTransporter extends BaseTransporter {
   readonly #acks = new PendingAcks();
   readonly #pacer = new StreamPacer();
   readonly #readers = new StreamReaders();
-  /** By member: what moleculer has returned for its last packet. Middleware, as for compression, takes a packet later. */
+  /**
+   * For each member, the result of passing its last packet to moleculer. Middleware, such as
+   * compression, processes a packet asynchronously.
+   */
   readonly #receiving = new Map<string, unknown>();
   #connection: Connection | undefined;
 
-  /** `makeNode` gets the broker's `nodeID`. */
+  /** `makeNode` is called with the broker's `nodeID`. */
   constructor(makeNode: (name: string) => NodeOrOptions, key: string) {
     super();
     this.#makeNode = makeNode;
@@ -99,12 +101,12 @@ export class HearsayTransporter extends BaseTransporter {
       // A stopped broker has removed its signal handler.
       this.broker.localBus.once("$broker.stopped", expectFrameworkDrain(this));
     } else expectFrameworkExit();
-    // Heartbeats go on, because they carry the load of each broker. But the cluster detects a dead
-    // one sooner.
+    // Heartbeats are still sent, because they carry the load of each broker. Their timeout check is
+    // disabled, because the cluster detects a dead broker sooner.
     this.#registry.discoverer.opts.disableHeartbeatChecks = true;
   }
 
-  /** moleculer tries again after 5 seconds if this rejects. */
+  /** moleculer retries after 5 seconds if this method rejects. */
   override async connect(): Promise<void> {
     const program = programNode(this.#makeNode(this.nodeID));
     await program.started;
@@ -128,7 +130,7 @@ export class HearsayTransporter extends BaseTransporter {
     });
     let isEnded = false;
     const close = endWithNode(program, name, async () => {
-      // A broker may outlive its node, and must not wait for answers of the others then.
+      // A broker may outlive its node, and must not keep waiting for responses from other brokers.
       const others = channel.members();
       const wasConnected = this.connected;
       this.connected = false;
@@ -139,7 +141,8 @@ export class HearsayTransporter extends BaseTransporter {
     });
     this.#connection = { node: program.node, channel, close, unsent };
     for (const member of channel.members()) sendHandshake(member);
-    // moleculer drops an event for which it knows no service, so a broker must not start before it knows the others.
+    // moleculer drops an event for which it knows no service, so a broker must not start before it
+    // knows the others.
     await channel.ready().catch(() => {});
     if (isEnded)
       throw new HearsayError("ERR_STATE", `node ${this.nodeID} closed while its broker connected`);
@@ -151,7 +154,10 @@ export class HearsayTransporter extends BaseTransporter {
     await this.#connection?.close();
   }
 
-  /** Disconnects from the other brokers, as `broker.stop()` does. Also closes the node if the adapter created it. */
+  /**
+   * Disconnects from the other brokers, as `broker.stop()` does. Also closes the node if the
+   * adapter created it.
+   */
   async close(): Promise<void> {
     await this.#connection?.close();
   }
@@ -166,8 +172,8 @@ export class HearsayTransporter extends BaseTransporter {
   override async subscribeBalancedEvent(): Promise<void> {}
 
   /**
-   * A packet for one broker waits for buffer space, and a part of a stream also waits for its
-   * reader. If the promise rejects, moleculer logs the error.
+   * Sends a packet. A packet for a single broker waits for buffer space, and a stream chunk also
+   * waits for its reader. If the promise rejects, moleculer logs the error.
    */
   override async send(topic: string, data: Buffer, { packet }: SentPacket): Promise<void> {
     const { type, target, payload } = packet ?? {};
@@ -175,10 +181,12 @@ export class HearsayTransporter extends BaseTransporter {
     // moleculer sends only after `connect`.
     const { node, channel, unsent } = this.#connection as Connection;
     if (target === undefined || target === null) {
-      // These packets describe the broker, and `up` repeats them. They must not make its start or end wait for the cluster.
+      // Broadcast packets describe the broker, and are sent again when a member comes up. They must
+      // not make the broker's start or stop wait for the cluster.
       const members = channel.members();
       if (members.length > 0) channel.publish(message).catch(unsent);
-      // moleculer gives the answers half a second, and then starts without them.
+      // Wait for the responses here, because moleculer waits only half a second and then starts
+      // without them.
       if (type === "DISCOVER")
         await Promise.allSettled(members.map((one) => this.#requestAck(one)));
       return;
@@ -196,7 +204,10 @@ export class HearsayTransporter extends BaseTransporter {
     });
   }
 
-  /** Resolves when a broker has taken the last packet, and the reader of that stream wants more. */
+  /**
+   * Resolves when the member's broker has processed the last packet and, if `stream` is given, the
+   * stream's reader is ready for more data.
+   */
   #requestAck(member: string, stream?: StreamName): Promise<void> {
     return this.#acks.await(member, (ticket) => {
       const request = framed(ACK_REQUEST, Buffer.from(JSON.stringify({ ticket, stream })));
@@ -222,7 +233,8 @@ export class HearsayTransporter extends BaseTransporter {
   #exchangeServices(nodeID: string): void {
     if (!this.connected) return;
     void this.transit.discoverNode(nodeID);
-    // It may have asked while it could not be reached: a restarted broker has the name of the one before.
+    // The other broker's discovery request may have been sent while it was unreachable, because a
+    // restarted broker has the same name as its predecessor.
     void this.#registry.discoverer.sendLocalNodeInfo(nodeID);
   }
 
@@ -233,7 +245,10 @@ export class HearsayTransporter extends BaseTransporter {
     if (nodeID !== undefined) this.#registry.nodes.disconnected(nodeID, isUnexpected);
   }
 
-  /** Takes a message if this broker listens to its topic. Brokers of another namespace have other topics. */
+  /**
+   * Passes a message to moleculer if this broker subscribes to its topic. Brokers in other
+   * namespaces use different topics.
+   */
   #receive(message: Uint8Array, member: string): void {
     const [topic, data] = unframed(message);
     if (topic === HANDSHAKE) {
@@ -256,7 +271,7 @@ export class HearsayTransporter extends BaseTransporter {
   }
 }
 
-/** `[length of the topic u16][topic][data]` */
+/** Frames a packet as `[topic length, u16][topic][data]`. */
 function framed(topic: string, data: Uint8Array): Uint8Array {
   const name = Buffer.from(topic);
   const message = Buffer.alloc(LENGTH_BYTES + name.length + data.length);

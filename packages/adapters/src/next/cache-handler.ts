@@ -1,5 +1,5 @@
 /**
- * What Next.js expects of a value of its option `cacheHandlers`.
+ * The interface that Next.js expects of a handler in its option `cacheHandlers`.
  * @module
  */
 
@@ -14,14 +14,17 @@ export interface CacheEntry {
 }
 
 /**
- * With `expire`, stale entries may be served for that many seconds while they are recomputed. Without it, they expire
- * immediately.
+ * The durations of a revalidation. With `expire`, stale entries may be served for that many seconds
+ * while they are recomputed. Without `expire`, entries expire immediately.
  */
 export interface TagDurations {
   expire?: number;
 }
 
-/** What Next.js keeps of a revalidated tag, in ms since 1970. Each revalidation replaces the times that it sets. */
+/**
+ * The times that Next.js records for a revalidated tag, in milliseconds since 1970. Each
+ * revalidation overwrites the times that it sets.
+ */
 export interface TagTimes {
   /** Entries older than this time are served while they are recomputed. */
   readonly stale?: number;

@@ -1,6 +1,12 @@
-/** The parts of Next.js that the adapter builds on, so that neither its build nor its tests need Next.js itself. */
+/**
+ * Declares the parts of Next.js that the adapter uses, so that neither the build nor the tests need
+ * Next.js itself.
+ */
 declare module "next/dist/server/lib/cache-handlers/default.js" {
-  /** The cache that every process has without an adapter. All such caches of a process write to `tagsManifest`. */
+  /**
+   * Creates the default cache, which Next.js uses without an adapter. All default caches in a
+   * process write to `tagsManifest`.
+   */
   export function createDefaultCacheHandler(
     maxBytes: number,
   ): import("./cache-handler.ts").CacheHandler;

@@ -2,10 +2,12 @@
  * Applies the tag revalidations of any instance to all instances.
  *
  *     updateTags ──▶ this instance
- *                ──▶ map of tags ──▶ every live instance, which is waited for, so that the next page is new wherever it is read
- *                                ──▶ every other one later: also one that starts tomorrow, or is cut off now
+ *                ──▶ map of tags ──▶ live instances, before the call resolves
+ *                                ──▶ partitioned and future instances, later
  *
- * Each instance dates a revalidation by its own clock, when it learns of it. So clocks may differ.
+ * The call waits for the live instances, so that the next request gets a fresh page from any of
+ * them. Each instance timestamps a revalidation with its own clock when it receives the
+ * revalidation, so clock skew does not matter.
  * @module
  */
 import { createHash, randomUUID } from "node:crypto";
@@ -16,7 +18,10 @@ import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import type { CacheHandler, TagDurations } from "./cache-handler.ts";
 
-/** Tags that were revalidated together. Without `durations` they have expired; with them they are stale. */
+/**
+ * Tags that were revalidated together. Without `durations`, the tags have expired. With
+ * `durations`, they are stale.
+ */
 export interface Revalidation {
   readonly tags: string[];
   readonly durations?: TagDurations | undefined;
@@ -31,12 +36,13 @@ interface RevalidatedTag {
 }
 
 /**
- * How long a revalidation is kept. An application that is deployed more often has no older pages.
+ * How long a revalidation is kept. An application that is deployed at least this often has no older
+ * cached pages.
  */
 const KEEP_MS: number = 90 * DAY_MS;
 
 export class SharedTags {
-  /** Hands on the last revalidations, and closes the node if it is the adapter's own. */
+  /** Flushes the pending revalidations, and closes the node if the adapter created it. */
   readonly close: () => Promise<void>;
   readonly #own: Pick<CacheHandler, "updateTags">;
   readonly #map: ReplicatedMap<RevalidatedTag>;
@@ -46,7 +52,8 @@ export class SharedTags {
 
   /**
    * @param own the cache of this instance
-   * @param early returns what that cache has revalidated by itself; it is called before the cache gets anything of other instances
+   * @param early returns the revalidations that this cache made without the adapter; it is called
+   * before the cache receives any revalidation from other instances
    */
   constructor(
     program: ProgramNode,
@@ -61,7 +68,7 @@ export class SharedTags {
       if (this.#isReady && !isLocal && value !== undefined) this.#apply(value.tag, value.durations);
     });
     this.#ready = this.#catchUp(early, unsentReporter(program, name));
-    // It rejects if the node does not start, which the node reports by itself.
+    // The promise rejects if the node fails to start, which the node reports itself.
     this.#ready.catch(() => {});
     this.close = endWithNode(
       program,
@@ -74,15 +81,17 @@ export class SharedTags {
     );
   }
 
-  /** Resolves when the cache of this instance has the tags that others have revalidated before. */
+  /**
+   * Resolves when this instance's cache has applied the earlier revalidations of other instances.
+   */
   ready(): Promise<void> {
     return this.#ready;
   }
 
   /**
-   * Resolves when all instances that answer have the revalidation.
-   * @throws HearsayError `ERR_QUEUE_FULL` if there are too many tags, `ERR_TIMEOUT` if another instance has no room for them,
-   *   `ERR_STATE` if the node does not run
+   * Revalidates tags. Resolves when all reachable instances have received the revalidation.
+   * @throws HearsayError `ERR_QUEUE_FULL` if there are too many tags, `ERR_TIMEOUT` if another
+   * instance has no capacity for them, `ERR_STATE` if the node is not running
    */
   async update(tags: string[], durations?: TagDurations): Promise<void> {
     for (const tag of tags) this.#apply(tag, durations);
@@ -90,8 +99,8 @@ export class SharedTags {
   }
 
   /**
-   * Waits for nothing after the map: until Next.js has the handler, its revalidations would bypass
-   * the adapter again.
+   * Applies the revalidations in the map. Nothing may be awaited after the map is ready, because
+   * until Next.js has the handler, its new revalidations would bypass the adapter again.
    */
   async #catchUp(
     early: () => readonly Revalidation[],
@@ -116,9 +125,13 @@ export class SharedTags {
   }
 
   /**
-   * Next.js keeps one time of expiry for each tag, so the deadline of a stale tag undoes an earlier expiry. The map has no order, and
-   * this instance may not have made its entries anew yet. So a tag that has expired gets no deadline here, and neither does a tag
-   * whose deadline may have passed before this instance started. It expires at once instead, unless the deadline is too far to matter.
+   * Applies a revalidation to this instance's cache.
+   *
+   * Next.js keeps only one expiry time per tag, so the deadline of a stale tag would undo an
+   * earlier expiry. The map is unordered, and this instance may not have recomputed its entries
+   * yet. Therefore no deadline is set for a tag that has already expired, or whose deadline may
+   * have passed before this instance started. Such a tag expires immediately instead, unless the
+   * deadline is too far away to matter.
    */
   #apply(tag: string, given: TagDurations | undefined): void {
     let durations = plainDurations(given);
@@ -130,13 +143,19 @@ export class SharedTags {
   }
 }
 
-/** Tags can be longer than keys. An expiry has a key of its own, so that no gentler revalidation replaces it. */
+/**
+ * Hashes the tag, because a tag can be longer than a map key. An expiry has its own key, so that a
+ * revalidation that only marks the tag as stale cannot overwrite it.
+ */
 function keyOf(tag: string, durations: TagDurations | undefined): string {
   const kind = durations === undefined ? "expired" : "stale";
   return createHash("sha256").update(`${kind} ${tag}`).digest("base64url");
 }
 
-/** `{ expire: 0 }` is an expiry. JSON has no `Infinity`, which means the same as no `expire`. */
+/**
+ * Normalizes durations for JSON. `{ expire: 0 }` is an immediate expiry. `Infinity`, which JSON
+ * cannot represent, is equivalent to omitting `expire`.
+ */
 function plainDurations(durations: TagDurations | undefined): TagDurations | undefined {
   if (durations === undefined) return undefined;
   const { expire = Infinity } = durations;

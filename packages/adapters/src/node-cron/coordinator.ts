@@ -1,6 +1,6 @@
 /**
- * Decides which instance runs a task at its time: the one for which `ring.once` is true. With
- * `noOverlap`, that instance must also get the task's lock.
+ * Decides which instance executes each scheduled run of a task: the instance for which `ring.once`
+ * resolves with `true`. With `noOverlap`, that instance must also acquire the task's lock.
  * @see docs/adapters/README.md#node-cron
  * @module
  */
@@ -19,8 +19,8 @@ import type { Task } from "./scheduled-tasks.ts";
 /** Options of `createCoordinator`. Use the same options on every instance. */
 export interface CoordinatorOptions extends Pick<RingOptions, "tags" | "policy"> {
   /**
-   * Instances with the same key share their tasks. If several applications share a cluster, give each application its
-   * own key.
+   * Instances with the same key share their tasks. If several applications share a cluster, give
+   * each application its own key.
    * @default "node-cron"
    */
   readonly key?: string;
@@ -36,10 +36,13 @@ export const COORDINATOR_OPTIONS: OptionTable<Partial<Record<keyof CoordinatorOp
     { needsObject: true },
   );
 
-/** The default of `ring.once`: far longer than the clocks of instances differ. */
+/**
+ * The minimum time for which a run is remembered. It equals the default of `ring.once`, and is far
+ * longer than the clock skew between instances.
+ */
 const MIN_TTL_MS = 5 * MINUTE_MS;
 
-/** node-cron's key: the task's name and the time in ISO format. */
+/** The format of node-cron's key: the task's name and the scheduled time in ISO format. */
 const SLOT = /^(?<name>.*):(?<time>\d{4}-\d\d-\d\dT[\d:.]+Z)$/su;
 
 /** The `RunCoordinator` of node-cron. */
@@ -78,7 +81,7 @@ export class Coordinator {
     const keepMs = ttlMs > MIN_TTL_MS ? Math.ceil(ttlMs) : MIN_TTL_MS;
     // `ring.once` accepts a day at most.
     const isChosen = this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
-    // node-cron always passes a `ttlMs`. Other callers have no task.
+    // node-cron always passes a `ttlMs`, so a call without it does not belong to a task.
     if (name === undefined || ttlMs === 0) return isChosen;
     const task = findTask(name, this);
     if (task === undefined) this.#reportUnknown(name);
@@ -86,12 +89,17 @@ export class Coordinator {
     return isChosen;
   }
 
-  /** Leaves all further runs to the other instances. Also closes the node if the adapter created it. */
+  /**
+   * Leaves all further runs to the other instances. Also closes the node if the adapter created it.
+   */
   close(): Promise<void> {
     return this.#close();
   }
 
-  /** The chosen instance holds a lock with the task's name until its run ends. If the lock is taken, the time is skipped. */
+  /**
+   * Implements `noOverlap`: the chosen instance holds a lock with the task's name until its run
+   * ends. If the lock is already held, this run is skipped.
+   */
   async #runAlone(
     task: Task,
     name: string,

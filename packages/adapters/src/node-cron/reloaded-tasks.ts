@@ -1,5 +1,6 @@
 /**
- * Under a development server, each reload schedules a task again, and node-cron keeps the old task, which would win every run.
+ * Removes the tasks that a development server leaves behind. Each reload schedules a task again,
+ * but node-cron keeps the old task, which would be chosen for every run.
  * @see docs/guides/development.md
  * @module
  */
@@ -7,16 +8,19 @@ import type { HearsayNode, Ring } from "hearsay";
 import { taskLists } from "./scheduled-tasks.ts";
 import type { TaskList } from "./scheduled-tasks.ts";
 
-/** The library marks a node that reloaded modules use. */
+/** The library sets this property on a node that is used by reloaded modules. */
 const RELOADS = Symbol.for("hearsay.reloads");
-/** Kept on the ring, because Next.js reloads this adapter and node-cron too. */
+/**
+ * The state is kept on the ring under this key, because Next.js also reloads this adapter and
+ * node-cron.
+ */
 const TASKS = Symbol.for("@hearsay/adapters reloaded tasks 1");
 
 export class ReloadedTasks {
   readonly #lists = new Set<TaskList>();
   readonly #coordinators = new WeakSet<object>();
 
-  /** `undefined` outside of a development server. */
+  /** Returns the ring's `ReloadedTasks`, or `undefined` outside a development server. */
   static of(node: HearsayNode, ring: Ring, coordinator: object): ReloadedTasks | undefined {
     if (!(RELOADS in node)) return undefined;
     const tasks = ((ring as { [TASKS]?: ReloadedTasks })[TASKS] ??= new ReloadedTasks());
@@ -29,7 +33,10 @@ export class ReloadedTasks {
     for (const list of lists) this.#lists.add(list);
   }
 
-  /** Destroys the earlier tasks of a name. Returns false if only those were due at this time. */
+  /**
+   * Destroys all but the latest task with this name. Returns `false` if only the destroyed tasks
+   * were due at this time.
+   */
   keepLatest(name: string, time: Date): boolean {
     const all = new Set([...this.#lists].flatMap((list) => Array.from(list().values())));
     const named = [...all].filter((task) => {
@@ -39,7 +46,8 @@ export class ReloadedTasks {
     const latest = named.pop();
     if (latest === undefined || named.length === 0) return true;
     for (const task of named) {
-      // An earlier task may be the one that asks, and it runs although it is destroyed.
+      // The caller may be an outdated task, which runs even though it is destroyed, so give it the
+      // function of the latest task.
       if (task.runner && latest.runner) task.runner.onMatch = latest.runner.onMatch;
       void task.destroy();
     }

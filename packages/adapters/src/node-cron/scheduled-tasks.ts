@@ -1,7 +1,7 @@
 /**
- * What node-cron does not tell a coordinator: whether a task has `noOverlap`, and when a run is over.
- * Its `onComplete` is not called for a run that is cancelled or whose child process exits. Both
- * answers need fields that node-cron's types leave out.
+ * Finds out two things that node-cron does not tell a coordinator: whether a task has `noOverlap`,
+ * and when a run has finished. node-cron does not call `onComplete` for a run that is cancelled or
+ * whose child process exits. Both checks rely on fields that node-cron's types omit.
  * @module
  */
 import type { EventEmitter } from "node:events";
@@ -9,7 +9,10 @@ import * as cron from "node-cron";
 import type { ScheduledTask, TaskContext } from "node-cron";
 import { requiredCopy } from "../node/installed-version.ts";
 
-/** A task with a function has a `runner`. A task with a file has `options`, and runs in a child process. */
+/**
+ * A task that is defined by a function has a `runner`. A task that is defined by a file has
+ * `options`, and runs in a child process.
+ */
 export interface Task extends ScheduledTask {
   readonly runner?: {
     readonly noOverlap?: boolean;
@@ -27,13 +30,19 @@ const RUN_ENDS = ["execution:finished", "execution:failed", "execution:skipped"]
 /** Returns tasks in the order of their creation. */
 export type TaskList = () => ReadonlyMap<string, Task>;
 
-/** `import` and `require` load two copies of node-cron, each with its own tasks. */
+/**
+ * Returns a task list for each loaded copy of node-cron. `import` and `require` load separate
+ * copies, each with its own tasks.
+ */
 export function taskLists(): TaskList[] {
   const copies = [cron, requiredCopy("node-cron") as typeof cron | undefined];
   return copies.flatMap((copy) => copy?.getTasks ?? []);
 }
 
-/** The task of this name. If several have the name, the one that uses this coordinator. */
+/**
+ * Returns the task with this name. If several tasks have the name, the task that uses this
+ * coordinator is preferred.
+ */
 export function findTask(name: string, coordinator: object): Task | undefined {
   const all = taskLists().flatMap((list) => Array.from(list().values()));
   const named = all.filter((task) => task.name === name);

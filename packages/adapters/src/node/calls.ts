@@ -1,6 +1,7 @@
 /**
- * Applies the library's rules for listeners and awaited calls to work that an adapter does without its node. A virtual node is
- * exempt from contexts and pauses, because the simulator uses the async context to find the running process.
+ * Applies the library's rules for listeners and awaited calls to work that an adapter does without
+ * its node. A virtual node is exempt from contexts and pauses, because the simulator uses the async
+ * context to find the running process.
  * @see docs/guides/development.md#async-context
  * @module
  */
@@ -13,7 +14,7 @@ import { isVirtual, platformOf } from "./platform.ts";
 const slice = /* @__PURE__ */ new TimeSlice(/* @__PURE__ */ new NodeClock());
 const warnedAt = /* @__PURE__ */ new WeakMap<HearsayNode, number>();
 
-/** Runs `task` at once, outside the async context of any call. */
+/** Runs `task` synchronously, outside the async context of any call. */
 export function detached<T>(node: HearsayNode, task: () => T): T {
   return isVirtual(node) ? task() : inLoadContext(task);
 }
@@ -24,15 +25,19 @@ export function detachedImmediate(node: HearsayNode, task: () => void): void {
   else inLoadContext(() => realTime.setImmediate(task));
 }
 
-/** For a call that can finish without I/O. Returns a promise if the event loop must run first. */
+/**
+ * Keeps a call that can finish without I/O from starving the event loop. Returns a promise to await
+ * if the event loop must run first.
+ */
 export function pause(node: HearsayNode): Promise<void> | undefined {
   return isVirtual(node) ? undefined : slice.spend();
 }
 
 /**
- * Calls the application outside the async context of any call, and reports an exception or a rejection.
+ * Calls an application listener outside the async context of any call, and reports an exception or
+ * a rejection.
  * @param what names the listener in the report: `a GraphQL subscriber`
- * @returns a promise that never rejects, unless the listener has already succeeded
+ * @returns a promise that never rejects, or `undefined` if the listener has succeeded synchronously
  */
 export function callListener(
   node: HearsayNode,

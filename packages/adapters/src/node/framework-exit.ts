@@ -1,5 +1,6 @@
 /**
- * Tells the library how a framework in this process shuts down at a signal. The globals reach every copy of the library.
+ * Tells the library how a framework in this process shuts down on a signal. The information is
+ * stored in globals, so that every loaded copy of the library sees it.
  * @see docs/internals/adapters.md#the-node-of-an-adapter
  * @module
  */
@@ -7,14 +8,18 @@
 const EXITS = Symbol.for("hearsay.framework-exits");
 const DRAINING = Symbol.for("hearsay.draining-frameworks");
 
-/** The signal handler may end with `process.exit()`. The library postpones that exit until its nodes have closed. */
+/**
+ * Declares that the framework's signal handler may call `process.exit()`. The library postpones
+ * that exit until its nodes have closed.
+ */
 export function expectFrameworkExit(): void {
   Reflect.set(globalThis, EXITS, true);
 }
 
 /**
- * The framework's own signal handler finishes running requests, and then exits. The shared node stays open until that exit.
- * Call the returned function if the framework removes its handler.
+ * Declares that the framework's signal handler finishes the requests in flight and then exits. The
+ * shared node stays open until that exit. Call the returned function if the framework removes its
+ * handler.
  */
 export function expectFrameworkDrain(framework: unknown): () => void {
   expectFrameworkExit();

@@ -6,7 +6,10 @@
 import * as modules from "node:module";
 import { sep } from "node:path";
 
-/** The version of the package that an import from here would load; `undefined` if there is none, as in some bundles. */
+/**
+ * Returns the version of the package that this module would import, or `undefined` if the package
+ * cannot be found, as in some bundles.
+ */
 export function installedVersion(name: string): string | undefined {
   try {
     const load = modules.createRequire(import.meta.url);
@@ -17,7 +20,10 @@ export function installedVersion(name: string): string | undefined {
   }
 }
 
-/** The exports of a package if the program has loaded it with `require`. It loads nothing. */
+/**
+ * Returns the exports of a package if the program has already loaded it with `require`. The
+ * function never loads the package itself.
+ */
 export function requiredCopy(name: string): unknown {
   try {
     const load = modules.createRequire(import.meta.url);
@@ -31,7 +37,7 @@ function manifestOf(name: string, resolve: (specifier: string) => string): strin
   try {
     return resolve(`${name}/package.json`);
   } catch {
-    // The package does not export that file.
+    // The package does not export its package.json.
     const main = resolve(name);
     const folder = ["", "node_modules", ...name.split("/"), ""].join(sep);
     return `${main.slice(0, main.lastIndexOf(folder))}${folder}package.json`;

@@ -9,7 +9,10 @@ export function stringOption(byDefault: string): OptionRow<string> {
   return option.rule("a string", (value) => typeof value === "string", byDefault);
 }
 
-/** A key that is part of a topic's name, where a space or `#` would end it. */
+/**
+ * A key option that becomes part of a topic name. The key must not contain a space or `#`, because
+ * those characters are the separators in the name.
+ */
 export function topicKeyOption(byDefault: string): OptionRow<string> {
   const accepts = (value: unknown): boolean => {
     return typeof value === "string" && /^[\w.:/-]{1,64}$/u.test(value);
@@ -17,7 +20,7 @@ export function topicKeyOption(byDefault: string): OptionRow<string> {
   return option.rule("1 to 64 letters, digits, and _.:/-", accepts, byDefault);
 }
 
-/** An option that the adapter passes to the node, which checks it. */
+/** An option that the adapter passes on unchecked, because the node validates it. */
 export function passedOption<T>(expected: string, byDefault: T): OptionRow<T> {
   return option.rule(expected, () => true, byDefault);
 }

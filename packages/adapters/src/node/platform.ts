@@ -8,15 +8,18 @@ import { inLoadContext, realTime } from "hearsay/node";
 const PLATFORM = Symbol.for("hearsay.platform");
 
 export interface Platform {
-  /** Monotonic ms. */
+  /** Returns the monotonic time in milliseconds. */
   now(): number;
-  /** Ms since 1970. */
+  /** Returns the wall-clock time in milliseconds since 1970. */
   wallMs(): number;
   /** The returned function cancels the timer. */
   setTimeout(callback: () => void, ms: number): () => void;
 }
 
-/** Ignores fake timers, as the node does. Its timers keep no process alive, and inherit no caller's async context. */
+/**
+ * The platform of a real process. Like the node, it ignores fake timers. Its timers do not keep the
+ * process alive, and do not inherit the caller's async context.
+ */
 export const PROCESS: Platform = {
   now: () => realTime.now(),
   wallMs: () => realTime.wallMs(),
@@ -27,7 +30,10 @@ export const PROCESS: Platform = {
   },
 };
 
-/** An adapter on a virtual node uses the node's time, even if a test calls the adapter from outside the simulated process. */
+/**
+ * An adapter on a virtual node uses the node's time, even if a test calls the adapter from outside
+ * the simulated process.
+ */
 export function platformOf(node: object): Platform {
   return (Reflect.get(node, PLATFORM) as Platform | undefined) ?? PROCESS;
 }
@@ -36,7 +42,10 @@ export function isVirtual(node: object): boolean {
   return PLATFORM in node;
 }
 
-/** How far a test's fake `Date`, from which a framework computes expiry times, is ahead of the node's clock. */
+/**
+ * Returns how far a test's fake `Date` is ahead of the node's clock. Frameworks compute expiry
+ * times from `Date`.
+ */
 export function fakeDateOffsetMs(node: object): number {
   return isVirtual(node) || Date.now === realTime.wallMs ? 0 : Date.now() - realTime.wallMs();
 }

@@ -7,7 +7,10 @@ import { later, within } from "hearsay/kernel";
 import type { Instant, WaitDeadline } from "hearsay/kernel";
 import type { Platform } from "./platform.ts";
 
-/** Resolves when `ready` does, or after a time. A timeout aborts the signal, so that the node drops the wait. */
+/**
+ * Resolves when `ready` resolves, or after `ms`. The timeout aborts the signal, so that the node
+ * cancels the wait.
+ */
 export function readyWithin(
   ready: (options: AbortOptions) => Promise<void>,
   ms: number,
@@ -22,6 +25,6 @@ export function readyWithin(
     at: later(platform.now() as Instant, ms),
     onTimeout: () => limit.abort(),
   };
-  // It rejects only if the node or the channel closes first.
+  // The wait rejects only if the node or the channel closes first.
   return within(ready({ signal: limit.signal }), { deadline }).catch(() => {});
 }

@@ -1,5 +1,5 @@
 /**
- * Reports problems of an adapter that belong to no call of the program.
+ * Reports adapter errors that cannot be thrown to any caller.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -7,13 +7,16 @@ import type { ReliableChannel } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 import type { ProgramNode } from "./program-node.ts";
 
-/** Emits a `trouble`, and a warning of the process: no program listens to a node that an adapter has made. */
+/**
+ * Emits a `trouble` event and a process warning. The warning is needed because the program has no
+ * listeners on a node that an adapter created.
+ */
 export function reportTrouble({ node }: ProgramNode, error: HearsayError): void {
   node.dispatchEvent({ type: "trouble", error });
   process.emitWarning(error);
 }
 
-/** Makes the `catch` for messages that a framework does not wait for. */
+/** Returns a rejection handler for messages that the framework does not await. */
 export function unsentReporter(program: ProgramNode, adapter: string): (cause: unknown) => void {
   const reportedAt = new Map<string, number>();
   return (cause) => {
@@ -27,8 +30,9 @@ export function unsentReporter(program: ProgramNode, adapter: string): (cause: u
 }
 
 /**
- * Emits a `trouble` event if an instance is gone before it has confirmed all messages. An instance that has closed its adapter serves
- * no clients or services, so the messages that cross its close are no loss.
+ * Emits a `trouble` event if an instance is lost before it has acknowledged all messages. An
+ * instance that has closed its adapter no longer serves clients or services, so messages that were
+ * in flight at its close do not count as lost.
  */
 export function reportLoss(
   { node }: ProgramNode,

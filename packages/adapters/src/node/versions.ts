@@ -1,12 +1,16 @@
 /**
- * Refuses a version of a framework that an adapter cannot work with.
+ * Rejects framework versions that an adapter does not support.
  *
- * The package has no ranges of peers for this: npm enforces them also for a framework whose adapter the program does not use.
+ * The package does not use peer dependency ranges for this, because npm would enforce them even for
+ * frameworks whose adapters the program does not use.
  * @module
  */
 import { HearsayError } from "hearsay";
 
-/** Throws `ERR_OPTION` if `found` is before `oldest`. A version that is not known, as in some bundles, passes. */
+/**
+ * Throws `ERR_OPTION` if `found` is older than `oldest`. An unknown version, as in some bundles, is
+ * accepted.
+ */
 export function requireVersion(framework: string, found: string | undefined, oldest: string): void {
   if (found === undefined || found.localeCompare(oldest, "en", { numeric: true }) >= 0) return;
   throw new HearsayError(

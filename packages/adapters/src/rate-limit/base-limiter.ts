@@ -1,15 +1,16 @@
 /**
- * The class of rate-limiter-flexible that each of its store limiters extends. Unions and wrappers
- * accept only subclasses, and programs check rejections with `instanceof RateLimiterRes`.
+ * The base class of all store limiters in rate-limiter-flexible. The adapter must extend it,
+ * because the library's unions and wrappers accept only subclasses, and programs check rejections
+ * with `instanceof RateLimiterRes`.
  * @module
  */
-// Not by name: the import would fail for old versions before the check of the version.
+// A named import would fail with old versions before the version is checked.
 import * as library from "rate-limiter-flexible";
 import type { RateLimiterStoreAbstract } from "rate-limiter-flexible";
 import { installedVersion } from "../node/installed-version.ts";
 import { requireVersion } from "../node/versions.ts";
 
-/** The import of this module throws `ERR_OPTION` if the program's rate-limiter-flexible is too old. */
+/** Importing this module throws `ERR_OPTION` if the installed rate-limiter-flexible is too old. */
 export const BaseLimiter: typeof RateLimiterStoreAbstract = usableBase();
 
 function usableBase(): typeof RateLimiterStoreAbstract {

@@ -1,12 +1,14 @@
 /**
- * Reads window and limit from a call of @fastify/rate-limit, which does not expose its version.
+ * Reads the window and the limit from a call by @fastify/rate-limit. The arguments depend on the
+ * plugin's version, which the plugin does not expose.
  *
- *     version 9     incr(key, callback, max, ban)           the window is a number in the options
- *     since 10      incr(key, callback, timeWindow, max)    the options have the same number, or a function
+ *     version   call                                   `timeWindow` in the options
+ *     9         incr(key, callback, max, ban)          a number
+ *     10+       incr(key, callback, timeWindow, max)   the same number, or a function
  * @module
  */
 
-/** The options that tell the two apart. */
+/** The options that distinguish the two signatures. */
 interface Settings {
   readonly timeWindow?: unknown;
   readonly max?: unknown;
@@ -21,7 +23,7 @@ export function windowAndLimit(
 ): [windowMs: number, limit: number] {
   if (typeof timeWindow !== "number") return [third, fourth ?? Infinity];
   if (typeof max === "number") return [timeWindow, max];
-  // A limit can be the same number as the window.
+  // The third argument alone is ambiguous, because the limit can equal the window.
   const isBan = fourth === ban && exponentialBackoff === undefined;
   return [timeWindow, third !== timeWindow || isBan ? third : (fourth ?? third)];
 }

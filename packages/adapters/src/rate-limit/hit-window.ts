@@ -1,13 +1,15 @@
 /**
- * The hits of one client in one window, as a CRDT: copies merge in any order and any number of
- * times.
+ * The hits of one client in one window, as a CRDT: copies can be merged in any order and any number
+ * of times.
  *
  *     window 12:00:00 to 12:01:00    web-1: 12 hits, 2 refunds    web-2: 30 hits    ──▶ 40 hits
  *
- * All numbers of a window only grow, so a merge takes the larger ones. A reset is an empty window that replaces all before it. So no
- * old copy can undo a refund or a reset.
+ * The counters of a window only grow, so a merge takes the maximum of each. A reset is an empty
+ * window that supersedes all earlier windows. An outdated copy can therefore never undo a refund or
+ * a reset.
  *
- * Times are readings of the `WindowClock`, not durations: a copy that arrives late must not prolong its window.
+ * Times are readings of the `WindowClock`, not durations, because a copy that arrives late must not
+ * extend its window.
  * @module
  */
 
@@ -16,41 +18,46 @@ export type Share = readonly [run: string, hits: number, refunds: number];
 
 export interface HitWindow {
   readonly begunAt: number;
-  /** Its end, unless a penalty has moved that. */
+  /** The end of the window, unless a penalty has moved it. */
   readonly endsAt: number;
-  /** Its end, if a hit beyond the limit has moved that; else 0. */
+  /** The end of the window if a hit above the limit has moved it, and otherwise 0. */
   readonly heldUntil: number;
-  /** It replaces windows that have begun before this time, also if their copies show no end yet. */
+  /**
+   * This window supersedes all windows that began before this time, even if their copies have not
+   * ended yet.
+   */
   readonly since: number;
-  /** Until this time, a copy of it or of a window that it replaces may count. */
+  /**
+   * The time until which a copy of this window, or of a window that it supersedes, may still count.
+   */
   readonly keepUntil: number;
-  /** Empty after a reset. */
+  /** The counts of each store. The list is empty after a reset. */
   readonly shares: readonly Share[];
 }
 
-/** Hits of a client in its present window. */
+/** The hits of a client in its current window. */
 export interface Hits {
   readonly total: number;
-  /** Until the window ends. */
+  /** The time remaining until the window ends. */
   readonly leftMs: number;
 }
 
 /**
- * Runs that have a share of their own in a window. Further ones add to the first share. A bound on
- * the size of a window.
+ * The number of stores that have their own counter in a rate limit window. Further stores add to
+ * the first counter. The limit bounds the size of a window.
  */
 export const MAX_SHARES = 128;
 
-/** The longest window. */
+/** The maximum length of a window. */
 export const LONGEST_MS: number = Number.MAX_SAFE_INTEGER;
 
 /**
- * How long a reset is kept at least: copies of a window that the instance did not have may be on
- * their way. Far longer than a message takes.
+ * The minimum time for which a reset is kept, because copies of a window that this instance never
+ * had may still be in flight. The time is far longer than a message takes to arrive.
  */
 const RESET_MS = 60_000;
 
-/** `undefined` if the window is over. */
+/** Returns the hits in a window, or `undefined` if the window has ended. */
 export function hitsIn(window: HitWindow | undefined, now: number): Hits | undefined {
   const balance = balanceOf(window, now);
   // Both sides of a partition can refund the same hit.
@@ -66,7 +73,7 @@ export function balanceOf(window: HitWindow | undefined, now: number): Hits | un
   };
 }
 
-/** The empty window that follows another one, or none. */
+/** Creates the empty window that follows `before`, or the first window if `before` is undefined. */
 export function begun(before: HitWindow | undefined, windowMs: number, now: number): HitWindow {
   const since = before === undefined ? 0 : Math.max(endOf(before), before.begunAt + 1);
   const endsAt = now + windowMs;
@@ -74,7 +81,7 @@ export function begun(before: HitWindow | undefined, windowMs: number, now: numb
   return { begunAt: Math.max(now, since), endsAt, heldUntil: 0, since, keepUntil, shares: [] };
 }
 
-/** Replaces a window, and all others that have begun before `at`. */
+/** Creates a reset that supersedes `before` and all other windows that began before `at`. */
 export function cleared(before: HitWindow | undefined, at: number, now: number): HitWindow {
   const since = Math.max(at, (before?.begunAt ?? 0) + 1);
   const keepUntil = Math.max(now + RESET_MS, before?.keepUntil ?? 0);
@@ -112,7 +119,10 @@ export function shifted(window: HitWindow, ms: number): HitWindow {
   };
 }
 
-/** Of windows that follow each other, the later one stays. Windows that were begun side by side become one, with the earlier end. */
+/**
+ * Merges two windows. If one follows the other, the later window wins. Windows that began
+ * concurrently are combined into one window with the earlier end.
+ */
 export function merged(one: HitWindow, other: HitWindow): HitWindow {
   const [earlier, later] = one.begunAt <= other.begunAt ? [one, other] : [other, one];
   const since = Math.max(one.since, other.since);

@@ -8,11 +8,14 @@ import type { HearsayNode } from "hearsay";
 import { isNode, programNode } from "../node/program-node.ts";
 import { SharedHits } from "./shared-hits.ts";
 
-/** Global, because a program may load the adapters once by `import` and once by `require`. */
+/**
+ * The counters are registered globally under this key, because a program may load the adapters once
+ * by `import` and once by `require`.
+ */
 const BY_NODE = Symbol.for("hearsay.rate-limiter-flexible");
 
 /**
- * @param given by default `sharedNode()`
+ * @param given the node; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function pointsOf(given: HearsayNode | undefined): SharedHits {

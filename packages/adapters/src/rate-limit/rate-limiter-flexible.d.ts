@@ -1,4 +1,7 @@
-/** The parts of rate-limiter-flexible that the adapter builds on, so that its build does not need the package. */
+/**
+ * The parts of rate-limiter-flexible that the adapter builds on, so that its build does not need
+ * the package.
+ */
 declare module "rate-limiter-flexible" {
   export interface IRateLimiterStoreOptions {
     storeClient: unknown;

@@ -1,10 +1,13 @@
 /**
- * Hits by key, counted by all instances together.
+ * Counts hits per key across all instances. Each key is counted by two instances, a primary and a
+ * backup.
  *
- *     hit ──request──▶ the first of the two instances that count the key ──▶ its number, and the window
- *                        └─ no answer ─▶ the second ── no answer ─▶ this instance        └──channel──▶ the other of the two
+ *     hit ──request──▶ primary ──▶ response: the count and the window
+ *                        └─ no response ─▶ backup ── no response ─▶ this instance
+ *     updated window ──channel──▶ whichever of primary and backup did not count the hit
  *
- * A request brings the copy of the window that its instance has. So an instance that takes over has the numbers at once.
+ * Each request carries the requester's copy of the window, so an instance that takes over has the
+ * counts immediately.
  * @see docs/internals/adapters.md#rate-limits
  * @module
  */
@@ -39,25 +42,32 @@ interface CountAnswer extends Outcome {
   readonly time: WindowTime;
   /** How far the instance's wall clock has stepped forward. Instances up to 0.5 never send it. */
   readonly stepMs?: number | undefined;
-  /** Only in the answer to a read. Instances up to 0.7 never send it. */
+  /**
+   * Whether the instance is closing. Only the response to a read has this field, and instances up
+   * to 0.7 never send it.
+   */
   readonly isClosing?: boolean | undefined;
 }
 
 /**
- * Characters of a client's key that a rate limit keeps. A longer key is kept as its hash. Addresses
- * and ids fit, and clients cannot fill the memory.
+ * The number of characters of a client's key that a rate limit stores. A longer key is replaced by
+ * its hash. Addresses and ids fit within the limit, and clients cannot exhaust memory with long
+ * keys.
  */
 const MAX_KEY_LENGTH = 200;
 
-/** The handler that counts for a name. */
+/** Returns the name of the request handler that counts the hits of a rate limit. */
 export function handlerOf(name: string): string {
   return `rate limit ${name} hits`;
 }
 
 export class SharedHits {
-  /** Instances with the same name count together. */
+  /** Instances with the same name share their counts. */
   readonly name: string;
-  /** Hands on the hits of this instance, and closes the node if it is the store's own. */
+  /**
+   * Transfers this instance's counts to the other instances, and closes the node if the store
+   * created it.
+   */
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #run: string = randomBytes(6).toString("base64url");
@@ -66,7 +76,7 @@ export class SharedHits {
   readonly #copies: WindowCopies;
   readonly #inFlight = new Set<Promise<unknown>>();
   readonly #reportedAt = new Map<ErrorCode, number>();
-  /** Resolves when the instances have answered whether their wall clocks have stepped too. */
+  /** Resolves when the other instances have reported whether their wall clocks have stepped too. */
   #stepChecked: Promise<void> = Promise.resolve();
 
   constructor(program: ProgramNode, name: string) {
@@ -95,36 +105,43 @@ export class SharedHits {
         await this.#copies.close(async (instance) => (await this.#askState(instance))?.isClosing);
         unhandle();
       },
-      // Two instances have each count, and among more instances both may exit together.
+      // Each count is held by only two instances. In a larger cluster, both may exit together while
+      // other instances still need the count.
       { hasWork: () => this.#copies.size > 2 && this.#inFlight.size + this.#table.size > 0 },
     );
   }
 
   /**
-   * Counts a hit, and resolves with its number.
-   * @throws HearsayError `ERR_OPTION` if the window is no number
+   * Counts a hit, and resolves with the new total.
+   * @throws HearsayError `ERR_OPTION` if the window is not a number
    */
   async add(key: string, windowMs: number, penalty?: Penalty): Promise<Hits> {
     const step: Step = {
       type: "hit",
       windowMs: lengthOf(windowMs),
-      // JSON has no `Infinity`, and no hit is beyond it.
+      // JSON cannot represent `Infinity`, and no hit exceeds an infinite limit anyway.
       penalty: Number.isFinite(penalty?.limit) ? penalty : undefined,
     };
     return (await this.#whenReady(() => this.#apply(shortKey(key), step))) as Hits;
   }
 
-  /** Takes a hit back, whichever instance it has come through; `undefined` if the key has no window. */
+  /**
+   * Refunds a hit, whichever instance counted it. Resolves with `undefined` if the key has no
+   * window.
+   */
   refund(key: string): Promise<Hits | undefined> {
     return this.#whenReady(() => this.#apply(shortKey(key), { type: "refund" }));
   }
 
-  /** The hits of a key, without a new one; `undefined` if it has no window. */
+  /**
+   * Resolves with the hits of a key without counting a new hit, or with `undefined` if the key has
+   * no window.
+   */
   get(key: string): Promise<Hits | undefined> {
     return this.#whenReady(() => this.#apply(shortKey(key), { type: "read" }));
   }
 
-  /** Forgets the hits of a key, at all instances. */
+  /** Resets the hits of a key on all instances. */
   reset(key: string): Promise<void> {
     return this.#whenReady(async () => {
       await this.#apply(shortKey(key), { type: "reset" });
@@ -133,9 +150,11 @@ export class SharedHits {
   }
 
   /**
-   * Resolves with the key's total; `undefined` if the key has no window.
-   * @param mayEstimate whether to estimate, instead of rejecting, if the instances that count the key do not answer
-   * @throws HearsayError `ERR_OPTION` if the window is no number, `ERR_TIMEOUT`
+   * Applies an operation to the points of a key. Resolves with the key's total, or with `undefined`
+   * if the key has no window.
+   * @param mayEstimate whether to estimate, instead of rejecting, if the instances that count the
+   * key do not respond
+   * @throws HearsayError `ERR_OPTION` if the window is not a number, `ERR_TIMEOUT`
    */
   points(key: string, given: PointsStep, mayEstimate: boolean): Promise<Hits | undefined> {
     return this.#whenReady(async () => {
@@ -146,12 +165,15 @@ export class SharedHits {
     });
   }
 
-  /** Forgets all hits, at all instances. */
+  /** Resets all hits on all instances. */
   resetAll(): Promise<void> {
     return this.#whenReady(() => this.#copies.resetAll());
   }
 
-  /** Calls begin in their order, and `close` waits for them. */
+  /**
+   * Runs `call` once the store is ready. Calls start in the order in which they were made, and
+   * `close` waits for them.
+   */
   async #whenReady<T>(call: () => Promise<T>): Promise<T> {
     if (this.#clock.takeNewStep())
       this.#stepChecked = this.#stepChecked.then(() => this.#followStep());
@@ -165,7 +187,10 @@ export class SharedHits {
     }
   }
 
-  /** Moves the windows' clock as far as the wall clocks of a majority have stepped. */
+  /**
+   * Advances the window clock by as much as the wall clocks of a majority of instances have
+   * stepped.
+   */
   async #followStep(): Promise<void> {
     await this.#copies.ready();
     const answers = await Promise.all(this.#copies.others.map((name) => this.#askState(name)));
@@ -184,7 +209,8 @@ export class SharedHits {
     const request = { key, step, run: this.#run };
     const asked: string[] = [];
     for (;;) {
-      // Both instances may close during the request, and others count the key then.
+      // Choose again in each iteration, because both counting instances may close during a request,
+      // and other instances then count the key.
       const instance = this.#copies.answering(key).find((name) => !asked.includes(name));
       if (instance === undefined) break;
       asked.push(instance);
@@ -200,12 +226,14 @@ export class SharedHits {
     throw new HearsayError("ERR_TIMEOUT", text);
   }
 
-  /** Reads no client's window, only what each answer says about the instance. */
+  /**
+   * Sends a read with an empty key, to obtain only the instance state that every response carries.
+   */
   #askState(instance: string): Promise<CountAnswer | undefined> {
     return this.#ask(instance, { key: "", step: { type: "read" }, run: this.#run });
   }
 
-  /** `undefined` if the instance does not answer. */
+  /** Sends a request to an instance. Resolves with `undefined` if the instance does not respond. */
   async #ask(instance: string, request: CountRequest): Promise<CountAnswer | undefined> {
     const { node } = this.#program;
     const handler = handlerOf(this.name);
@@ -228,8 +256,8 @@ export class SharedHits {
   }
 
   /**
-   * Assumes that the others are as busy as this instance. So each admits its share, and together
-   * they admit the limit.
+   * Estimates the total on the assumption that the other instances are as busy as this one. Each
+   * instance then admits its share of the limit, so together they admit the whole limit.
    */
   #estimate(request: CountRequest): Hits | undefined {
     const { key, step } = request;
@@ -244,7 +272,10 @@ export class SharedHits {
     return { ...hits, total: Math.max(hits.total, (own - refunds) * this.#copies.size) };
   }
 
-  /** Without a warning of the process: the limit still works, and load alone can cause it. */
+  /**
+   * Emits a `trouble` event but no process warning, because the limit still works, and high load
+   * alone can cause the problem.
+   */
   #report(code: ErrorCode, text: string): void {
     const { node, platform } = this.#program;
     const now = platform.now();

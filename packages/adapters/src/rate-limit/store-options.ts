@@ -11,20 +11,21 @@ import { handlerOf, SharedHits } from "./shared-hits.ts";
 /** Options of a store. */
 export interface StoreOptions {
   /**
-   * Stores with the same name share their counts, so each limiter of a node needs its own name. Stores without a name
-   * are numbered in the order of their creation: `"default"`, `"default #2"` and so on. A name has at most 108 bytes.
+   * Stores with the same name share their counts, so each limiter of a node needs its own name.
+   * Stores without a name are numbered in the order of their creation: `"default"`, `"default #2"`
+   * and so on. A name has at most 108 bytes.
    */
   readonly name?: string;
 }
 
 /**
- * Bytes of a rate limit's name. Longer ones are refused with `ERR_OPTION`. With what `handlerOf`
- * adds, it fits into the 128 bytes of a request's name.
+ * The length of a rate limit's name, in bytes. A longer name is rejected with `ERR_OPTION`.
+ * Together with the text that `handlerOf` adds, the name fits into the 128 bytes of a request name.
  */
 const MAX_NAME_BYTES = 108;
 /**
- * Rate limits without a name on one node. More are refused with `ERR_OPTION`. This catches a
- * program that makes a store for each request.
+ * The number of unnamed rate limits on one node. Further ones are rejected with `ERR_OPTION`. The
+ * limit catches a program that creates a store for each request.
  */
 const MAX_UNNAMED = 100;
 
@@ -58,7 +59,10 @@ function freeName(node: HearsayNode): string {
   throw refusal("name", expected, undefined);
 }
 
-/** Asks the node, not a list of this module: a program may load the adapters once by `import` and once by `require`. */
+/**
+ * Probes the node instead of keeping a list in this module, because a program may load the adapters
+ * once by `import` and once by `require`.
+ */
 function isFree(node: HearsayNode, name: string): boolean {
   const handler = handlerOf(name);
   try {

@@ -1,5 +1,6 @@
 /**
- * Keeps the window of each client at the two instances that count it. A channel names the instances, and carries the copies.
+ * Replicates the window of each client to the two instances that count it. A channel provides the
+ * list of instances and carries the copies.
  * @module
  */
 import type { AbortOptions, ReliableChannel } from "hearsay";
@@ -16,17 +17,26 @@ import type { WindowTable } from "./window-table.ts";
 
 type Copy = readonly [key: string, window: HitWindow, time: WindowTime];
 type Notice = readonly Copy[] | "reset all";
-/** Asks whether an instance is closing; `undefined` if it does not answer, or runs 0.7 or older. */
+/**
+ * Asks whether an instance is closing. Resolves with `undefined` if the instance does not respond,
+ * or runs version 0.7 or older.
+ */
 type AskIfClosing = (instance: string) => Promise<boolean | undefined>;
 
 /**
- * How long a request waits for another instance. A busy instance still answers, and a client does
- * not wait long.
+ * How long a request waits for another instance: long enough for a busy instance to respond, and
+ * short enough for the waiting client.
  */
 export const REQUEST_TIMEOUT_MS: number = RESPONSE_MS;
-/** How long the first requests wait for the node to find its cluster. Discovery needs half of it when all instances start together. */
+/**
+ * How long the first requests wait for the node to find its cluster. Discovery needs half of this
+ * time when all instances start together.
+ */
 const JOIN_TIMEOUT_MS = 2 * CONVERGENCE_MS;
-/** Windows in one value of the channel. Parsing one value must not block the event loop. */
+/**
+ * The number of windows in one channel message. It is limited so that parsing a message does not
+ * block the event loop.
+ */
 const COPIES_AT_ONCE = 500;
 
 export class WindowCopies {
@@ -37,17 +47,24 @@ export class WindowCopies {
   readonly #unsent: (error: unknown) => void;
   readonly #unresponsive = new Set<string>();
   /**
-   * Keys that this instance was sent although it does not count them, as by a closing instance.
-   * The instances that count them may lack them, so the next handover includes them.
+   * Keys that this instance has received although it does not count them, for example from a
+   * closing instance. The counting instances may lack these keys, so the next handover includes
+   * them.
    */
   readonly #inherited = new Set<string>();
-  /** Resolves when the other instances have handed over what this instance counts, or the channel closes. */
+  /**
+   * Resolves when the other instances have handed over the windows that this instance counts, or
+   * when the channel closes.
+   */
   readonly #handedOver: Promise<void>;
   readonly #closing = new AbortController();
   #ready: Promise<void> | undefined;
-  /** This one and all others. */
+  /** The names of all instances, starting with this instance. */
   #instances: readonly string[];
-  /** The most instances that have counted together before a recent loss. */
+  /**
+   * The largest number of instances before a recent loss, and the time until which that number
+   * applies.
+   */
   #peak = { size: 0, until: 0 };
   #knowsAll = false;
   #isClosed = false;
@@ -69,17 +86,23 @@ export class WindowCopies {
     this.#handedOver = this.#awaitHandOver().catch(() => {});
   }
 
-  /** Whether there may be other instances that this instance has not met yet. */
+  /** Whether there may be other instances that this instance has not connected to yet. */
   get isIncomplete(): boolean {
     return !this.#knowsAll && !this.#isClosed;
   }
 
-  /** Whether this instance has begun its last handover, which may miss the copies that follow. */
+  /**
+   * Whether this instance has begun its final handover, which may not include copies that arrive
+   * later.
+   */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** Resolves when this instance can count, or has waited too long. The timeouts start with the first call. */
+  /**
+   * Resolves when this instance can count, or when the wait has timed out. The timeouts start with
+   * the first call.
+   */
   ready(): Promise<void> {
     const { node, platform } = this.#program;
     const ready = async (): Promise<void> =>
@@ -95,7 +118,7 @@ export class WindowCopies {
     this.#closing.abort();
   }
 
-  /** How many instances count together. */
+  /** The number of instances that share the counts. */
   get size(): number {
     return this.#instances.length;
   }
@@ -105,7 +128,10 @@ export class WindowCopies {
     return this.#instances.slice(1);
   }
 
-  /** How many instances are a majority. As for maps, lost instances count for an hour, so a partitioned instance is no majority. */
+  /**
+   * The number of instances that form a majority. As with maps, lost instances still count for an
+   * hour, so that a partitioned instance cannot form a majority by itself.
+   */
   get majority(): number {
     return Math.floor(Math.max(this.size, this.#peakSize) / 2) + 1;
   }
@@ -115,8 +141,9 @@ export class WindowCopies {
   }
 
   /**
-   * The instances that count a key and answer, in the order in which to ask them. A degraded
-   * instance comes last. It still gets the copies, so its counts are current when it recovers.
+   * Returns the responsive instances that count a key, in the order in which to ask them. A
+   * degraded instance comes last, but still receives the copies, so that its counts are current
+   * when it recovers.
    */
   answering(key: string): string[] {
     const degraded = this.#program.node.degraded();
@@ -127,7 +154,10 @@ export class WindowCopies {
       .toSorted((a, b) => rankOf(a) - rankOf(b));
   }
 
-  /** Leaves out an instance until it has caught up with the channel, so that further requests do not wait for it. */
+  /**
+   * Skips an unresponsive instance until it has caught up with the channel, so that further
+   * requests do not wait for it.
+   */
   async skipUntilCaughtUp(instance: string): Promise<void> {
     if (this.#unresponsive.has(instance)) return;
     this.#unresponsive.add(instance);
@@ -135,13 +165,16 @@ export class WindowCopies {
       await this.#sendTo(instance, []);
       await this.#channel.flush(instance);
     } catch {
-      // It is gone, and the channel reports that with `down`.
+      // The instance is lost, and the channel reports that with `down`.
     } finally {
       this.#unresponsive.delete(instance);
     }
   }
 
-  /** Sends the window of a key to those that count it, except for one that has it. */
+  /**
+   * Sends the window of a key to the instances that count the key, apart from `except`, which
+   * already has the window.
+   */
   share(key: string, except: string): void {
     for (const instance of countingInstances(key, this.#instances)) {
       if (instance === except || instance === this.#program.node.name) continue;
@@ -154,26 +187,33 @@ export class WindowCopies {
     this.#channel.publish(this.#copiesOf([key])).catch(this.#unsent);
   }
 
-  /** Resolves when all instances have reset all windows, or after a second. A slower one does so later. */
+  /**
+   * Resolves when all instances have reset all windows, or after a second. A slower instance resets
+   * its windows later.
+   */
   resetAll(): Promise<void> {
     this.#clear();
     this.#channel.publish("reset all").catch(this.#unsent);
     return this.#within((options) => this.#channel.flush(undefined, options));
   }
 
-  /** Hands the windows to those that count them next. From now on, this instance counts alone. */
+  /**
+   * Hands the windows over to the instances that count them next. Afterwards this instance counts
+   * alone.
+   */
   async close(askIfClosing: AskIfClosing): Promise<void> {
     this.#isClosed = true;
     const before = this.#replaceOthers([]);
-    // The channel keeps what is published until the node knows its cluster.
+    // The channel buffers published messages until the node has joined its cluster.
     if (!this.#knowsAll) await this.#send(undefined, this.#table.keys());
     else if (this.#table.size > 0) await this.#handOverAtClose(before, askIfClosing);
     await this.#channel.close();
   }
 
   /**
-   * An instance that is not closing after it has handled its copies includes them in its own
-   * handover. The copies of any other instance also go to the next in line.
+   * Hands the windows over until a successor is certain to keep them. A successor that is not
+   * closing after it has processed the copies will include them in its own handover. The copies
+   * sent to any other successor are also sent to the next instance in line.
    */
   async #handOverAtClose(former: readonly string[], askIfClosing: AskIfClosing): Promise<void> {
     const members = this.#channel.members();
@@ -200,7 +240,7 @@ export class WindowCopies {
 
   #receive([key, window, time]: Copy): void {
     this.#table.merge(key, window, this.#clock.heard(time));
-    // Every instance gets the empty window of a reset.
+    // The empty window of a reset is sent to every instance, so it needs no handover.
     if (window.shares.length === 0 || this.#inherited.size >= MAX_CLIENTS) return;
     const counts = countingInstances(key, this.#instances).includes(this.#program.node.name);
     if (this.#isClosed || !counts) this.#inherited.add(key);
@@ -209,7 +249,7 @@ export class WindowCopies {
   async #awaitHandOver(): Promise<void> {
     await this.#channel.ready();
     this.#knowsAll = true;
-    // Each of the others has begun its handover when it confirms this.
+    // By the time another instance acknowledges this empty message, it has begun its handover.
     await this.#channel.publish([]);
     await this.#channel.flush();
   }
@@ -220,7 +260,7 @@ export class WindowCopies {
     void this.#handOver(before, this.#instances);
   }
 
-  /** Returns the former instances. */
+  /** Replaces the list of other instances, and returns the previous list of all instances. */
   #replaceOthers(others: readonly string[]): readonly string[] {
     const before = this.#instances;
     this.#instances = [this.#program.node.name, ...others];
@@ -229,7 +269,10 @@ export class WindowCopies {
     return before;
   }
 
-  /** Each instance that has a window sends it, so that it outlasts both that have counted it. */
+  /**
+   * Sends each window to the instances that newly count it. Every instance with a copy does so, so
+   * that the window survives the loss of both previous counting instances.
+   */
   async #handOver(before: readonly string[], now: readonly string[]): Promise<void> {
     const { name } = this.#program.node;
     const keysFor = new Map<string, string[]>();
@@ -246,7 +289,9 @@ export class WindowCopies {
     await Promise.all(Array.from(keysFor, ([instance, keys]) => this.#send(instance, keys)));
   }
 
-  /** To one instance, or to all. */
+  /**
+   * Sends the windows of the keys to one instance, or to all instances if `instance` is undefined.
+   */
   async #send(instance: string | undefined, keys: readonly string[]): Promise<void> {
     try {
       for (let i = 0; i < keys.length; i += COPIES_AT_ONCE) {
@@ -259,7 +304,10 @@ export class WindowCopies {
     }
   }
 
-  /** Skips an instance that has closed its channel: the next in line gets the windows on `down`. */
+  /**
+   * Sends copies to an instance, unless it has closed its channel. In that case, the next instance
+   * in line receives the windows after the `down` event.
+   */
   async #sendTo(instance: string, copies: readonly Copy[]): Promise<void> {
     if (this.#channel.members().includes(instance)) await this.#channel.send(instance, copies);
   }
@@ -272,7 +320,10 @@ export class WindowCopies {
     });
   }
 
-  /** Replaces exactly the windows that are here: another instance may have begun the next one already. */
+  /**
+   * Resets only the windows that this instance has, because another instance may already have begun
+   * the next window.
+   */
   #clear(): void {
     const now = this.#clock.now();
     for (const key of this.#table.keys()) {

@@ -1,16 +1,17 @@
 /**
- * What a hit, a refund, a reset and a change of points do to the window of a client.
+ * Applies a hit, a refund, a reset or a change of points to the window of a client.
  * @module
  */
 import { added, balanceOf, begun, cleared, held, hitsIn, LONGEST_MS } from "./hit-window.ts";
 import type { Hits, HitWindow } from "./hit-window.ts";
 
 /**
- * What a hit beyond the limit does to the window.
+ * The effect that hits above the limit have on the window.
  *
- *     renew    the window begins again with each of them
- *     double   the first one begins it again, and each further one makes it twice as long
- *     block    they do not count, and the first one lets the window end after `blockMs`, unless that is 0
+ *     renew    each such hit restarts the window
+ *     double   the first such hit restarts the window, and each further hit doubles its length
+ *     block    such hits are not counted; the first one makes the window end after `blockMs`,
+ *              unless `blockMs` is 0
  */
 export type Penalty =
   | { readonly type: "renew" | "double"; readonly limit: number }
@@ -23,12 +24,12 @@ interface Hit {
 }
 
 /**
- * A step for limiters that count points. A total may be negative.
+ * An operation for limiters that count points. A total may be negative.
  *
  *     add      adds points, which may be negative, and begins a window if there is none
  *     set      replaces the window
  *     balance  reads the total
- *     delete   removes the window, and answers with its last total
+ *     delete   removes the window, and returns its last total
  */
 export type PointsStep =
   | { readonly type: "add" | "set"; readonly points: number; readonly windowMs: number }
@@ -36,13 +37,18 @@ export type PointsStep =
 
 export type Step = Hit | PointsStep | { readonly type: "refund" | "read" | "reset" };
 
-/** The window after a step, and the answer for the framework. Both are missing if the client has no window. */
+/**
+ * The window after an operation, and the result for the framework. Both are missing if the client
+ * has no window.
+ */
 export interface Outcome {
   readonly window?: HitWindow | undefined;
   readonly hits?: Hits | undefined;
 }
 
-/** `run` is the store through which the step has come. */
+/**
+ * Applies an operation to a window. `storeId` identifies the store that submitted the operation.
+ */
 export function afterStep(
   window: HitWindow | undefined,
   step: Step,
@@ -92,7 +98,8 @@ function afterHit(
     return { window, hits: { ...(hitsIn(window, now) as Hits), total: penalty.limit + 1 } };
   }
   const factor = penalty.type === "double" ? 2 ** (total - penalty.limit - 1) : 1;
-  // Twice the longest, so that the rounding of such large numbers does not show.
+  // The cap is twice the maximum length, so that the rounding errors of such large numbers do not
+  // appear in the result.
   const window = held(counted, now + Math.min(2 * LONGEST_MS, factor * windowMs));
   return { window, hits: hitsIn(window, now) };
 }

@@ -1,13 +1,15 @@
 /**
- * The windows that an instance has, by key: those that it counts, and the latest copy of those that it has asked for.
+ * The windows that an instance holds, by key: the windows that it counts, and the latest copy of
+ * each window that it has requested from another instance.
  * @module
  */
 import { merged, shifted } from "./hit-window.ts";
 import type { HitWindow } from "./hit-window.ts";
 
 /**
- * Clients of one rate limit that an instance remembers. For each further one it forgets another,
- * and reports a `trouble`. A bound on memory in a flood from many addresses.
+ * The number of clients of one rate limit that an instance remembers. For each further client, the
+ * instance forgets another client and emits a `trouble` event. The limit bounds memory use during a
+ * flood from many addresses.
  */
 export const MAX_CLIENTS = 1_000_000;
 
@@ -16,7 +18,10 @@ export class WindowTable {
   readonly #now: () => number;
   readonly #onFull: () => void;
   readonly #capacity: number;
-  /** Goes round the table. Each write moves it on, so old windows go without a timer. */
+  /**
+   * A cursor that cycles through the table. Each write advances it, so expired windows are removed
+   * without a timer.
+   */
   #sweep: Iterator<[string, HitWindow], undefined> = this.#windows.entries();
 
   constructor(now: () => number, onFull: () => void, capacity: number = MAX_CLIENTS) {
@@ -29,7 +34,7 @@ export class WindowTable {
     return this.#windows.size;
   }
 
-  /** Also some whose windows are over. */
+  /** Returns all keys, which may include keys whose windows have ended. */
   keys(): string[] {
     return [...this.#windows.keys()];
   }
@@ -41,7 +46,7 @@ export class WindowTable {
 
   set(key: string, window: HitWindow): void {
     const now = this.#now();
-    // Checks three keys, more than the one that a write can add.
+    // Check three keys per write, so that the sweep outpaces the one key that a write can add.
     for (let i = 0; i < 3; i++) {
       const next = this.#next();
       if (next !== undefined && next[1].keepUntil <= now) this.#windows.delete(next[0]);
@@ -53,12 +58,17 @@ export class WindowTable {
     this.#windows.set(key, window);
   }
 
-  /** The clock has stepped by `ms`, and each window keeps its remaining time. */
+  /**
+   * Shifts all windows after the clock has stepped by `ms`, so that each window keeps its remaining
+   * time.
+   */
   shift(ms: number): void {
     for (const [key, window] of this.#windows) this.#windows.set(key, shifted(window, ms));
   }
 
-  /** Takes the copy of another instance, whose clock is `behindMs` behind. */
+  /**
+   * Merges a copy from another instance, whose clock is `behindMs` behind this instance's clock.
+   */
   merge(key: string, given: HitWindow | undefined, behindMs = 0): void {
     const copy = given && shifted(given, behindMs);
     if (copy === undefined || copy.keepUntil <= this.#now()) return;

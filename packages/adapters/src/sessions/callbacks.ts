@@ -4,10 +4,13 @@
  */
 import { realTime } from "hearsay/node";
 
-/** Gets an error, or `null` and the result. */
+/** A callback that receives an error, or `null` and the result. */
 export type Callback<Result = void> = (error: unknown, result?: Result) => void;
 
-/** The callback runs outside the promise: what it throws is an exception of the application, and does not call it again. */
+/**
+ * Passes the outcome of a promise to a callback. The callback runs outside the promise chain, so an
+ * error that it throws becomes an uncaught exception instead of causing a second call.
+ */
 export function callBack<Result>(result: Promise<Result>, callback?: Callback<Result>): void {
   if (callback === undefined)
     return void result.catch((error: Error) => process.emitWarning(error));

@@ -1,8 +1,10 @@
 /**
- * What a request has loaded, so that the store can tell a change from a save of the same data.
+ * Records the session as a request loaded it, so that the store can distinguish a change from a
+ * save of unchanged data.
  *
- * `@fastify/session` with `rolling`, and express-session with `resave`, save the session after every request. Comparing with the
- * stored session cannot tell whether this request or a concurrent one has made the difference.
+ * `@fastify/session` with `rolling`, and express-session with `resave`, save the session after
+ * every request. A comparison with the stored session cannot show whether a difference comes from
+ * this request or from a concurrent request.
  * @see docs/internals/adapters.md#sessions
  * @module
  */
@@ -15,7 +17,10 @@ export class LoadedSession {
   readonly #origin: Origin | undefined;
   readonly #cookie: Cookie;
   readonly #fields: string;
-  /** Once the request has saved a change, a later save may restore the loaded data on purpose. */
+  /**
+   * These flags are never reset, because once the request has saved a change, a later save may
+   * restore the loaded data on purpose.
+   */
   #hasChangedFields = false;
   #hasChangedCookie = false;
 
@@ -26,7 +31,10 @@ export class LoadedSession {
     this.#fields = fieldsOf(session);
   }
 
-  /** Returns the record that is attached to a framework's session object, unless the session is saved under another id. */
+  /**
+   * Returns the record that is attached to a framework's session object, unless the session is
+   * saved under another id.
+   */
   static of(id: string, session: object): LoadedSession | undefined {
     const loaded: unknown = Reflect.get(session, LOADED);
     return loaded instanceof LoadedSession && loaded.#id === id ? loaded : undefined;
@@ -40,13 +48,18 @@ export class LoadedSession {
     return this.#cookie;
   }
 
-  /** @param enumerable whether a framework that copies the fields of `session` copies the record too */
+  /**
+   * @param enumerable whether a framework that copies the fields of `session` copies the record too
+   */
   attachTo<Session extends object>(session: Session, enumerable: boolean): Session {
     const property = { value: this, enumerable, configurable: true, writable: true };
     return Object.defineProperty(session, LOADED, property);
   }
 
-  /** Records a save, and returns whether the request has changed nothing so far, apart from the cookie. */
+  /**
+   * Records a save, and returns whether the request has changed nothing so far, apart from the
+   * cookie.
+   */
   isReadOnly(saved: SessionJson): boolean {
     this.#hasChangedFields ||= !areSameFields(this.#fields, fieldsOf(saved));
     return !this.#hasChangedFields;

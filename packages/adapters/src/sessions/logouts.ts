@@ -1,21 +1,33 @@
 /**
- * Tells a late save, which must not undo a logout, from a new login. Both have the same id if the application derives its ids.
+ * Distinguishes a late save, which must not undo a logout, from a new login. Both have the same
+ * session id if the application derives its ids instead of generating random ones.
  *
- * The value of an id keeps the time of its latest logout. A session object may be saved only if it knows of that logout: the object
- * was loaded or saved with that time, or was created after it.
+ * The stored value of an id records the time of its latest logout. A session object may be saved
+ * only if it is newer than that logout: the object was loaded or saved with that logout time, or
+ * was created after it.
  * @see docs/internals/adapters.md#sessions
  * @module
  */
 import { HOUR_MS } from "hearsay/kernel";
 import type { StoredSession } from "./stored-session.ts";
 
-/** A logout leaves a tombstone for this time. Longer than any request that has read the session before. */
+/**
+ * How long the tombstone of a logout is kept. It must outlast any request that read the session
+ * before the logout.
+ */
 export const LOGOUT_MS: number = HOUR_MS;
 
-/** Where a framework's session object comes from. Only a session that was never stored depends on the clocks of two instances. */
+/**
+ * The origin of a framework's session object: its creation time, or the latest logout when it was
+ * loaded or saved. Only the check of a session that was never stored compares the clocks of two
+ * instances.
+ */
 export type Origin = { readonly createdAt: number } | { readonly loggedOutAt: number | undefined };
 
-/** A tombstone of 0.6 has only its expiry. */
+/**
+ * Returns the time of the latest logout. A tombstone written by 0.6 has only an expiry, from which
+ * the time is derived.
+ */
 export function logoutOf(stored: StoredSession | undefined): number | undefined {
   if (stored === undefined || stored.session !== undefined) return stored?.loggedOutAt;
   return stored.loggedOutAt ?? Math.floor(stored.until) - LOGOUT_MS;

@@ -9,7 +9,7 @@ import { readyWithin } from "../node/ready-wait.ts";
 
 export class PendingCalls {
   readonly #name: string;
-  /** Each call with the function that rejects it. */
+  /** Maps each pending call to the function that rejects it. */
   readonly #calls = new Map<Promise<unknown>, (error: Error) => void>();
   #isClosed = false;
 
@@ -17,7 +17,7 @@ export class PendingCalls {
     this.#name = name;
   }
 
-  /** @throws HearsayError `ERR_STATE` if the store is closed, or closes first */
+  /** @throws HearsayError `ERR_STATE` if the store is closed, or closes before the call settles */
   run<T>(call: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) throw this.#error("is closed: create a new one");
@@ -27,7 +27,9 @@ export class PendingCalls {
     });
   }
 
-  /** Refuses new calls. The pending calls get the time that an answer needs, and then reject. */
+  /**
+   * Rejects new calls. Pending calls get the normal response time to finish, and are then rejected.
+   */
   async close(platform: Platform): Promise<void> {
     this.#isClosed = true;
     const settled = async (): Promise<void> => void (await Promise.allSettled(this.#calls.keys()));

@@ -1,9 +1,11 @@
 /**
- * Keeps a save from taking effect twice. A lost leader may have committed a save without answering, and another request may have
- * changed the session since, for example to log the user out. The retry must not undo that change.
+ * Prevents a save from taking effect twice. A lost leader may have committed a save without
+ * responding, and another request may have changed the session since, for example to log the user
+ * out. The retry must not undo that change.
  *
- * The writes of a session are numbered, and each is a compare-and-swap. So an attempt has committed exactly if the write with its
- * number is its own.
+ * The writes of a session are numbered, and each write is a compare-and-swap. An attempt has
+ * therefore committed if and only if the committed write with the same number is the attempt's own
+ * write.
  * @see docs/internals/adapters.md#sessions
  * @module
  */
@@ -18,10 +20,16 @@ interface Attempt {
   readonly written: StoredSession;
 }
 
-/** Until the year 2248, a time in ms has room for this many fractions. */
+/**
+ * Until the year 2248, a timestamp in milliseconds has enough floating-point precision for this
+ * many fractions.
+ */
 const WRITE_NUMBERS = 1024;
 
-/** Keeps the write's number in the fraction of a millisecond of `until`, which every version reads as a time. */
+/**
+ * Stores the write's number in the sub-millisecond fraction of `until`, so that every version can
+ * still read the field as a time.
+ */
 export function numbered(next: StoredSession, replaced: StoredSession | undefined): StoredSession {
   const number = (numberOf(replaced) + 1) % WRITE_NUMBERS;
   return { ...next, until: Math.floor(next.until) + number / WRITE_NUMBERS };
@@ -47,14 +55,15 @@ export class Save {
     if (!this.#received.has(numberOf(stored))) this.#received.set(numberOf(stored), stored);
   }
 
-  /** The latest attempt may have committed. */
+  /** Records that the latest attempt received no response, and so may have committed. */
   unanswered(): void {
     this.#unanswered = this.#latest;
   }
 
   /**
    * Records an attempt, or returns false if the save has already taken effect.
-   * @throws SaveUnknownError if this instance has missed the write that would show it
+   * @throws SaveUnknownError if this instance has missed the write that would show whether the save
+   * took effect
    */
   attempt(replaced: StoredSession | undefined, written: StoredSession): boolean {
     const earlier = this.#unanswered;
@@ -73,7 +82,10 @@ export class Save {
   }
 }
 
-/** Passes the writes that this instance receives to its pending saves. It watches the map only meanwhile, to avoid the decoding. */
+/**
+ * Passes the writes that this instance receives to its pending saves. The map is watched only while
+ * a save is pending, to avoid decoding every write.
+ */
 export class PendingSaves {
   readonly #map: ReplicatedMap<StoredSession>;
   readonly #saves = new Map<string, Set<Save>>();

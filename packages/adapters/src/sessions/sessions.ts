@@ -1,6 +1,7 @@
 /**
- * Sessions in a durable map, or in a map with a policy. Each call is answered by the database, or by the map's leader, whose
- * leadership a quorum of the instances guarantees. So no instance answers from a stale copy, and there is nothing to repair after a partition.
+ * Stores sessions in a durable map, or in a map with a policy. Each call is answered by the
+ * database or by the map's leader, whose leadership is backed by a quorum of the instances. No
+ * instance answers from a stale replica, so there is nothing to repair after a partition.
  * @see docs/adapters/sessions.md
  * @module
  */
@@ -36,16 +37,21 @@ import type { NextSession, SessionJson, StoredSession } from "./stored-session.t
 /** Options of a store for sessions. */
 export interface SessionOptions {
   /**
-   * Instances with the same name share their sessions. If several applications share a cluster, give each application its own name.
+   * Instances with the same name share their sessions. If several applications share a cluster,
+   * give each application its own name.
    * @default "sessions"
    */
   readonly name?: string;
   /**
    * Keeps the sessions in memory, and decides which side of a partition continues.
-   * @default none if the node has a `database`, which then keeps the sessions; otherwise "listed-majority"
+   * @default none if the node has a `database`, which then keeps the sessions; otherwise
+   * "listed-majority"
    */
   readonly policy?: RingPolicy;
-  /** The lifetime in milliseconds of an unused session whose cookie has no `maxAge`. @default 86400000, a day */
+  /**
+   * The lifetime in milliseconds of an unused session whose cookie has no `maxAge`.
+   * @default 86400000, a day
+   */
   readonly ttlMs?: number;
   /** How long a call waits for the database or a quorum, in milliseconds. @default 10000 */
   readonly timeoutMs?: number;
@@ -60,41 +66,49 @@ type ListedSession = SessionJson & { readonly id: string };
 /** Returns the value to write, or `undefined` to keep the stored value and its time to live. */
 type Change = (stored: StoredSession | undefined) => StoredSession | undefined;
 
-/** Aborts an update of the map. */
+/** The error that is thrown to abort an update of the map. */
 const NO_WRITE = new Error("the session needs no write");
 
-/** The longest time to live of a map's value. */
+/** The maximum time to live of a value in a map. */
 const YEAR_MS: number = 365 * DAY_MS;
 /**
- * The lifetime of the tombstone of an id without a session. It is short because anonymous requests
- * can destroy any number of such ids.
+ * The lifetime of the tombstone for an id that has no session. It is short because anonymous
+ * requests can destroy any number of such ids.
  */
 const UNSAVED_LOGOUT_MS: number = MINUTE_MS;
-/** Sessions that `clear` ends, or that a listing reads, at a time. Enough to hide the round trips. */
+/**
+ * The number of sessions that `clear` ends, or that a listing reads, concurrently. It is large
+ * enough to hide the round-trip latency.
+ */
 const CALLS_AT_ONCE = 256;
 
 export const SESSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
   {
     name: option.rule("text", (value) => typeof value === "string" && value !== "", "sessions"),
     policy: passedOption("the policy of a ring", undefined),
-    // As in connect-redis.
+    // The default is the same as in connect-redis.
     ttlMs: option.integer(1, YEAR_MS, DAY_MS),
-    // Long enough for a failover.
+    // The default is long enough for a failover.
     timeoutMs: option.integer(1, HOUR_MS, 10_000),
   },
   { group: "options" },
 );
 
 export class Sessions {
-  /** Ends the pending calls, transfers the sessions, and closes the node if it is the adapter's own. */
+  /**
+   * Ends the pending calls, transfers the sessions, and closes the node if the adapter created it.
+   */
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #map: ReplicatedMap<StoredSession>;
   readonly #calls: PendingCalls;
   readonly #saves: PendingSaves;
-  /** Of the frameworks' session objects that have no `LoadedSession`. */
+  /** The origins of framework session objects that have no `LoadedSession`. */
   readonly #origins = new WeakMap<object, Origin>();
-  /** Of the results of `get` and `all`, and of their cookies, which a shallow copy shares. */
+  /**
+   * The key and origin of each result of `get` and `all`. The result's cookie is registered too,
+   * because a shallow copy of the result shares the cookie.
+   */
   readonly #reads = new WeakMap<object, { readonly key: string; readonly origin: Origin }>();
   readonly #isDurable: boolean;
   readonly #ttlMs: number;
@@ -118,12 +132,16 @@ export class Sessions {
     this.#timeoutMs = timeoutMs;
     this.close = endWithNode(program, store, async () => {
       await this.#calls.close(program.platform);
-      // Without votes on disk, an instance that others outlive deletes its snapshot: nothing else would show that it is outdated.
+      // Without votes on disk, an instance that closes while others keep running deletes its
+      // snapshot, because nothing else would show that the snapshot is outdated.
       await this.#map.close();
     });
   }
 
-  /** Resolves when this instance gets answers and, without a database, has a copy of all sessions. */
+  /**
+   * Resolves when this instance can read sessions and, without a database, has a copy of all
+   * sessions.
+   */
   async ready(options?: ReadyOptions): Promise<void> {
     const ended = new AbortController();
     const answered = (): Promise<unknown> => this.#latest("", HOUR_MS, ended.signal);
@@ -151,19 +169,28 @@ export class Sessions {
     return new LoadedSession(id, session, this.#reads.get(session)?.origin);
   }
 
-  /** Makes shallow copies of a result of `get` or `all` recognizable. Call it again if a framework replaces the cookie. */
+  /**
+   * Makes shallow copies of a result of `get` or `all` recognizable. Call it again if a framework
+   * replaces the cookie.
+   */
   noteCookie(session: SessionJson): void {
     const read = this.#reads.get(session);
     const { cookie } = session;
     if (read && cookie && typeof cookie === "object") this.#reads.set(cookie, read);
   }
 
-  /** Notes that a framework has created a session, unless the store has seen the object before. Earlier logouts do not end it. */
+  /**
+   * Records that a framework has created a session, unless the store has seen the object before.
+   * Earlier logouts do not end a newly created session.
+   */
   created(session: object): void {
     if (!this.#origins.has(session)) this.#origins.set(session, { createdAt: this.#nowMs });
   }
 
-  /** @throws Error with the code `ENOENT` if the save adds or changes data, and a logout has ended the session */
+  /**
+   * @throws Error with the code `ENOENT` if the save adds or changes data, and a logout has ended
+   * the session
+   */
   set(id: string, session: object): Promise<void> {
     return this.#calls.run(() => this.#set(id, session));
   }
@@ -184,7 +211,7 @@ export class Sessions {
     });
   }
 
-  /** @param id also the handle of a listed session */
+  /** @param id a session id, or the handle of a listed session */
   destroy(id: string): Promise<void> {
     return this.#calls.run(() => this.#end(keyOfIdOrHandle(id)));
   }
@@ -228,7 +255,8 @@ export class Sessions {
   async #set(id: string, session: object): Promise<void> {
     const key = keyOf(id);
     const next = this.#storedOf(id, session);
-    // A framework saves objects of its own class, also at the end of a request that began before a logout.
+    // A framework saves instances of its own class, and may do so at the end of a request that
+    // began before a logout.
     const isPlain = Object.getPrototypeOf(session) === Object.prototype;
     const loaded = LoadedSession.of(id, session);
     if (loaded?.isReadOnly(next.session) && !isPlain) return this.#renew(key, next, loaded, "save");
@@ -263,7 +291,10 @@ export class Sessions {
     return session;
   }
 
-  /** `undefined` unless the object, or its cookie, was read from this key. */
+  /**
+   * Returns the origin if the object, or its cookie, was read from this key, and otherwise
+   * `undefined`.
+   */
   #originOfRead(key: string, session: SessionJson): Origin | undefined {
     const read = this.#reads.get(session) ?? this.#reads.get(session.cookie ?? session);
     return read?.key === key ? read.origin : undefined;
@@ -307,7 +338,9 @@ export class Sessions {
     return expiryNowMs(this.#program, this.#isDurable);
   }
 
-  /** How far this machine's clock is ahead of `#nowMs`; 0 unless it is wrong. */
+  /**
+   * How far this machine's clock is ahead of `#nowMs`. The value is 0 unless the clock is wrong.
+   */
   get #aheadMs(): number {
     const { node, platform } = this.#program;
     const wallMs = platform.wallMs();
@@ -324,16 +357,21 @@ export class Sessions {
     return storedOf(id, session, this.#nowMs, this.#ttlMs, offsetMs, this.#aheadMs);
   }
 
-  /** The local replica may be behind, so it only decides whether asking the owner may save a write. */
+  /**
+   * Returns whether the stored session passes `test`. The local replica may be stale, so it only
+   * decides whether a read from the owner is worth trying to avoid a write.
+   */
   async #isStored(key: string, test: (stored?: StoredSession) => boolean): Promise<boolean> {
     return test(this.#map.get(key)) && test(await this.#latest(key));
   }
 
   /**
-   * Writes only the cookie and the expiry of a session that exists. A request that has not changed the cookie only extends the
-   * session, and only if no other request has changed the cookie.
-   * @param given what the request has loaded, if that is known
-   * @param call a save of a changed cookie fails if the session is gone
+   * Writes only the cookie and the expiry of an existing session. A request that has not changed
+   * the cookie only extends the session, and does so only if no other request has changed the
+   * cookie.
+   * @param given the session as the request loaded it, if that is known
+   * @param call the kind of call; a `"save"` of a changed cookie fails if the session no longer
+   * exists
    */
   async #renew(
     key: string,
@@ -378,7 +416,8 @@ export class Sessions {
   }
 
   /**
-   * A first save that has failed can still commit, unless a tombstone defeats its compare-and-swap.
+   * Writes a tombstone for a key that has no value. A first save that has failed can still commit
+   * later, unless a tombstone makes its compare-and-swap fail.
    * @returns false if the key has a value, which stays unchanged
    */
   async #endUnsaved(key: string): Promise<boolean> {
@@ -391,13 +430,17 @@ export class Sessions {
     return isUnsaved;
   }
 
-  /** Has every acknowledged session. Without a database, the only page is this instance's copy. */
+  /**
+   * Yields pages that together contain every acknowledged session. Without a database, the only
+   * page is this instance's replica.
+   */
   async *#pages(): AsyncIterable<readonly (readonly [key: string, stored: StoredSession])[]> {
     do {
       await this.#latest("");
       await this.#map.ready();
     } while (!(await this.#catchUp()));
-    // During the deployment that adds the database, the database gets each write after its acknowledgement.
+    // During the deployment that adds the database, a write reaches the database only after it has
+    // been acknowledged.
     const keys = this.#map.checks.migratingKeys();
     const migrating = new Set(keys);
     while (keys.length > 0) {
@@ -415,7 +458,10 @@ export class Sessions {
     } while (after !== undefined);
   }
 
-  /** Pulls the acknowledged writes that this instance lacks: from the leader, or from all replicas if the node lists no leader. */
+  /**
+   * Pulls the acknowledged writes that this instance lacks: from the leader, or from all replicas
+   * if the node lists no leader.
+   */
   async #catchUp(): Promise<boolean> {
     const { node } = this.#program;
     const rings = this.#isDurable ? [] : node.rings();
@@ -432,7 +478,10 @@ export class Sessions {
     return this.#map.latest(key, { timeoutMs, signal }).catch(unconfirmed);
   }
 
-  /** For a change that could undo the change of another request if it were applied twice. */
+  /**
+   * Applies a change at most once, for changes that could undo another request's change if they
+   * were applied twice.
+   */
   #updateOnce(key: string, until: number, change: Change): Promise<void> {
     return this.#saves.run(key, (save) => this.#update(key, until, change, save));
   }
@@ -456,7 +505,8 @@ export class Sessions {
       } catch (thrown) {
         if (thrown === NO_WRITE) return;
         const error = thrown as HearsayError;
-        // A lost leader may have committed the write, so `change` can meet its own result.
+        // A lost leader may have committed the write, so the retry may pass `change` its own
+        // earlier result.
         if (error.code !== "ERR_UNANSWERED" || thrown instanceof SaveUnknownError)
           unconfirmed(error);
         save?.unanswered();
@@ -481,7 +531,7 @@ class SessionGoneError extends Error {
 function unconfirmed(cause: HearsayError): never {
   if (cause instanceof SessionGoneError) throw cause;
   if (cause.code === "ERR_HANDLER" || cause.code === "ERR_MESSAGE_TOO_LARGE") {
-    // The code of the leader's refusal says whether the session is too large, or the map is full.
+    // The code of the leader's error shows whether the session is too large or the map is full.
     const { code = cause.code } = (cause.cause ?? {}) as Partial<HearsayError>;
     throw new HearsayError(code, `the session was not stored: ${cause.message}`, { cause });
   }

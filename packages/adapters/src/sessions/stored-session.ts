@@ -1,5 +1,6 @@
 /**
- * A session as the map keeps it, and when a save is worth a write.
+ * The format in which the map stores a session, and the checks that decide whether a save needs a
+ * write.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -9,19 +10,28 @@ import { jsonText } from "hearsay/node";
 
 export type Cookie = Readonly<Record<string, unknown>>;
 
-/** A session as JSON. Both frameworks keep its end in its cookie. */
+/** A session as JSON. Both frameworks keep the session's expiry in its cookie. */
 export interface SessionJson {
   readonly cookie?: Cookie;
-  /** Since `@fastify/session` 11.2, `regenerate` keeps the id in the store and changes the generation. */
+  /**
+   * Since `@fastify/session` 11.2, `regenerate` keeps the id in the store and changes the
+   * generation.
+   */
   readonly __fastifySessionMetadata?: { readonly generation?: string };
 }
 
 export interface StoredSession {
-  /** Missing after a logout. */
+  /** The session data, which is absent after a logout. */
   readonly session?: SessionJson;
-  /** Ms since 1970 at which the session expires, by the clock that expires the map's values. See `numbered` for the fraction. */
+  /**
+   * The time at which the session expires, in milliseconds since 1970, on the clock that expires
+   * the map's values. See `numbered` for the fractional part.
+   */
   readonly until: number;
-  /** The time of the id's latest logout, by the same clock. The next session of the id keeps it. 0.6 does not write it. */
+  /**
+   * The time of the id's latest logout, on the same clock. The next session with this id keeps the
+   * field. Version 0.6 does not write it.
+   */
   readonly loggedOutAt?: number;
 }
 
@@ -29,8 +39,9 @@ export interface StoredSession {
 export type NextSession = Required<Omit<StoredSession, "loggedOutAt">>;
 
 /**
- * A later end is written once it differs by this share of the lifetime. So a session ends so much
- * too early at most. Most requests then need no write.
+ * A later expiry is written only once it differs from the stored expiry by this fraction of the
+ * lifetime, so most requests need no write. A session can therefore expire early by at most this
+ * fraction.
  */
 const SLACK = 0.1;
 
@@ -45,7 +56,8 @@ const MOVING = new Set(["expires", "originalExpires", "originalMaxAge"]);
 const HANDLE = /^hearsay-handle:([\w-]{43})$/u;
 
 /**
- * An id is a credential, so the map, its messages and errors have only a hash.
+ * Returns the map key for a session id. The id is a credential, so the map, its messages and its
+ * errors contain only a hash.
  * @throws HearsayError `ERR_OPTION` for a handle, which must not work as a credential
  */
 export function keyOf(id: string): string {
@@ -57,7 +69,7 @@ export function keyOf(id: string): string {
   return createHash("sha256").update(id).digest("base64url");
 }
 
-/** The `id` of a listed session. */
+/** Returns the handle that is used as the `id` of a listed session. */
 export function handleOf(key: string): string {
   return `hearsay-handle:${key}`;
 }
@@ -66,13 +78,16 @@ export function keyOfIdOrHandle(id: string): string {
   return HANDLE.exec(id)?.[1] ?? keyOf(id);
 }
 
-/** The generation as `@fastify/session` defines it: the id, unless the session names another. */
+/**
+ * Returns the generation as `@fastify/session` defines it: the generation in the session's
+ * metadata, or else the session id.
+ */
 export function generationOf(id: string, session: SessionJson): string {
   return session[METADATA]?.generation ?? id;
 }
 
 /**
- * @param ttlMs for a cookie without an expiry
+ * @param ttlMs the lifetime of a session whose cookie has no expiry
  * @param offsetMs how far a test's fake `Date` is ahead of this machine's clock
  * @param aheadMs how far this machine's clock is ahead of `nowMs`
  */
@@ -85,7 +100,8 @@ export function storedOf(
   aheadMs: number,
 ): NextSession {
   const session = withCookieMoved(JSON.parse(jsonText(given)) as SessionJson, -aheadMs);
-  // The first generation is the id, which must not be stored. Missing metadata means the same.
+  // The first generation equals the session id, which must not be stored. Omitting the metadata has
+  // the same meaning.
   if (METADATA in session && generationOf(id, session) === id)
     Reflect.deleteProperty(session, METADATA);
   // A deep copy of a session turns this property into an empty object.
@@ -94,7 +110,10 @@ export function storedOf(
   return { session, until: Number.isNaN(until) ? nowMs + ttlMs : until };
 }
 
-/** Converts the cookie's expiry to another clock. Frameworks compare it with the clock of their own machine. */
+/**
+ * Converts the cookie's expiry to another clock, because frameworks compare the expiry with the
+ * clock of their own machine.
+ */
 export function withCookieMoved(session: SessionJson, ms: number): SessionJson {
   if (ms === 0) return session;
   const expires: string | null = new Date(expiryOf(session.cookie) + ms).toJSON();
@@ -105,19 +124,20 @@ export function sessionOf(stored: StoredSession | undefined, nowMs: number): Ses
   return stored !== undefined && stored.until > nowMs ? (stored.session ?? null) : null;
 }
 
-/** Whether the stored session ends at about the same time as the next one. */
+/** Whether the stored session expires at about the same time as `next`. */
 export function endsAlike(
   stored: StoredSession | undefined,
   next: StoredSession,
   nowMs: number,
 ): boolean {
   if (stored?.session === undefined) return false;
-  // A cookie without an expiry ends with the browser, whenever the store would drop its session.
+  // A cookie without an expiry lasts until the browser closes, regardless of when the store drops
+  // the session, so adding or removing the expiry is always a change.
   if (!stored.session.cookie?.["expires"] !== !next.session?.cookie?.["expires"]) return false;
   return Math.abs(next.until - stored.until) < SLACK * (next.until - nowMs);
 }
 
-/** Whether they differ only by a little in their ends. */
+/** Whether the two sessions are equal except for a small difference in their expiry. */
 export function isAlike(
   stored: StoredSession | undefined,
   next: StoredSession,
@@ -130,7 +150,10 @@ export function isAlike(
   );
 }
 
-/** Whether `next` differs from `earlier` by more than the later expiry that every request gives a cookie. */
+/**
+ * Whether `next` differs from `earlier` by more than the later expiry that every request gives a
+ * cookie.
+ */
 export function isCookieChanged(earlier: Cookie, next: Cookie = {}): boolean {
   if (!hasSameAttributes(earlier, next)) return true;
   const [before, after] = [earlier, next].map((cookie) => Number(cookie["originalMaxAge"] ?? 0));
@@ -140,16 +163,20 @@ export function isCookieChanged(earlier: Cookie, next: Cookie = {}): boolean {
   return Math.abs(after - before) > slackMs || expiryOf(next) < expiryOf(earlier) - slackMs;
 }
 
-/** The application's data in a session, for `areSameFields`. */
+/** Returns the application's data in a session as JSON, for `areSameFields`. */
 export function fieldsOf(session: SessionJson = {}): string {
   const { cookie: _, ...fields } = session;
   return JSON.stringify(fields);
 }
 
-/** Ignores the order of the top-level fields, which the frameworks change when they load a session. */
+/**
+ * Compares two results of `fieldsOf`. The order of the top-level fields is ignored, because the
+ * frameworks change it when they load a session.
+ */
 export function areSameFields(one: string, other: string): boolean {
   if (one === other) return true;
-  // The spread gives the values of `other` the order of `one`. Equal lengths rule out missing fields.
+  // The spread puts the values of `other` into the field order of `one`. Equal lengths rule out
+  // missing fields.
   return (
     one.length === other.length &&
     JSON.stringify({ ...JSON.parse(one), ...JSON.parse(other) }) === one
@@ -162,7 +189,7 @@ function hasSameAttributes(one: Cookie, other: Cookie): boolean {
   return Object.keys(one).every(isSame) && Object.keys(other).every(isSame);
 }
 
-/** `NaN` for a cookie without an expiry. */
+/** Returns the cookie's expiry in milliseconds since 1970, or `NaN` if it has none. */
 function expiryOf(cookie: Cookie | undefined): number {
   const expires = cookie?.["expires"];
   return typeof expires === "string" ? Date.parse(expires) : Number.NaN;

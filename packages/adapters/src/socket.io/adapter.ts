@@ -1,6 +1,6 @@
 /**
- * The adapter of one namespace: it runs each call of socket.io here, and sends it to the other
- * servers as an operation.
+ * The adapter of one namespace. It executes each socket.io call locally, and sends the call to the
+ * other servers as an operation.
  * @module
  */
 import { AsyncResource } from "node:async_hooks";
@@ -13,7 +13,7 @@ import type { Packet, SocketNamespace, SocketState } from "./recovery/recoverabl
 import { refuseClients } from "./recovery/refusal.ts";
 import type { MiddlewareRunner } from "./recovery/refusal.ts";
 
-/** How long socket.io's own adapters wait for the answers of servers, ms. */
+/** How long socket.io's own adapters wait for responses from other servers. */
 const ANSWER_MS = 5000;
 
 /** A namespace as socket.io passes it to an adapter. */
@@ -21,7 +21,7 @@ export interface Namespace {
   readonly name: string;
 }
 
-/** What the adapter reads of a socket. */
+/** The fields of a socket that the adapter reads. */
 interface LocalSocket {
   readonly id: string;
   readonly handshake: object;
@@ -29,13 +29,19 @@ interface LocalSocket {
   readonly data: unknown;
 }
 
-/** The adapter of one namespace. socket.io creates it with the function that `createAdapter` returns. */
+/**
+ * The adapter of one namespace. socket.io creates it with the function that `createAdapter`
+ * returns.
+ */
 export class HearsayAdapter extends BaseAdapter {
   readonly #cluster: Cluster;
   readonly #namespace: ClusterNamespace;
-  /** Only if the server has the option `connectionStateRecovery`. */
+  /** This field is set only if the server has the option `connectionStateRecovery`. */
   readonly #recoverable: RecoverableSockets | undefined;
-  /** What `serverCount` returns next: socket.io calls it right after `broadcastWithAck`, and waits for so many counts of clients. */
+  /**
+   * The value that `serverCount` returns next. socket.io calls that method right after
+   * `broadcastWithAck`, and waits for that many client counts.
+   */
   #counts: number | undefined;
 
   /** The constructor registers the adapter, because socket.io before 4.8.2 never calls `init`. */
@@ -96,14 +102,19 @@ export class HearsayAdapter extends BaseAdapter {
     this.#recoverable?.persist(session);
   }
 
-  /** Fetches the state of a reconnecting client from whichever server has it, unless the client would miss events. */
+  /**
+   * Fetches the state of a reconnecting client from whichever server has it, unless the client
+   * would miss events.
+   */
   override async restoreSession(pid: string, offset: string): Promise<Session> {
     const state = await this.#recoverable?.restore(pid, offset);
-    // socket.io's own adapters also return `null`, in spite of the type.
+    // socket.io's own adapters also return `null`, despite the declared type.
     return (state === undefined ? null : { ...state, missedPackets: [] }) as Session;
   }
 
-  /** The number of servers with the same `key`, as soon as they are known. */
+  /**
+   * Resolves with the number of servers that have the same `key`, as soon as the servers are known.
+   */
   override serverCount(): Promise<number> {
     const counts = this.#counts;
     this.#counts = undefined;
@@ -116,7 +127,10 @@ export class HearsayAdapter extends BaseAdapter {
     this.#emit(packet, options, position);
   }
 
-  /** Broadcasts an event that clients acknowledge. The other servers report their clients as one count. */
+  /**
+   * Broadcasts an event that clients acknowledge. The clients of all other servers are reported to
+   * socket.io as a single count.
+   */
   override broadcastWithAck(
     packet: unknown,
     options: BroadcastOptions,
@@ -140,13 +154,13 @@ export class HearsayAdapter extends BaseAdapter {
     this.#counts = isLocal ? 1 : 2;
   }
 
-  /** Lets the selected sockets of all servers join rooms. */
+  /** Makes the selected sockets on all servers join rooms. */
   override addSockets(options: BroadcastOptions, rooms: string[]): void {
     this.#dispatch(options, { type: "join", to: selectionOf(options), rooms });
     super.addSockets(options, rooms);
   }
 
-  /** Lets the selected sockets of all servers leave rooms. */
+  /** Makes the selected sockets on all servers leave rooms. */
   override delSockets(options: BroadcastOptions, rooms: string[]): void {
     this.#dispatch(options, { type: "leave", to: selectionOf(options), rooms });
     super.delSockets(options, rooms);
@@ -173,7 +187,10 @@ export class HearsayAdapter extends BaseAdapter {
     return new Set([...(await own), ...others.map(({ id }) => id)]);
   }
 
-  /** Emits an event on the other servers that have this namespace. A function at the end of `packet` gets their answers. */
+  /**
+   * Emits an event on the other servers that have this namespace. If `packet` ends with a function,
+   * that function receives their responses.
+   */
   override serverSideEmit(packet: unknown[]): void {
     const ack = packet.at(-1);
     if (typeof ack !== "function") {
@@ -198,7 +215,10 @@ export class HearsayAdapter extends BaseAdapter {
     });
   }
 
-  /** Returns the position of an event in the journal, if it has one. */
+  /**
+   * Sends an operation to the other servers, unless it is local. Returns the event's position in
+   * the journal, if the event was recorded there.
+   */
   #dispatch({ flags }: BroadcastOptions, operation: Operation): number | undefined {
     if (flags?.local === true) return this.#cluster.keepLocal(this.#namespace, operation);
     return this.#cluster.dispatch(this.#namespace, operation);
@@ -256,7 +276,10 @@ export class HearsayAdapter extends BaseAdapter {
     return count;
   }
 
-  /** Calls the listeners one by one, because an emitter would discard the promise of an `async` listener. */
+  /**
+   * Calls the listeners one by one, because an emitter would discard the promise of an `async`
+   * listener.
+   */
   #emitAtServer([event, ...args]: unknown[]): void {
     const namespace = this.nsp as EventEmitter;
     for (const listener of namespace.rawListeners(event as string)) {
@@ -278,6 +301,7 @@ function idOf({ id }: LocalSocket): object {
 }
 
 function detailsOf({ id, handshake, rooms, data }: LocalSocket): object {
-  // express-session puts its store there, which may have circles.
+  // express-session puts its store into the handshake, and the store may contain circular
+  // references.
   return { id, handshake: { ...handshake, sessionStore: undefined }, rooms: [...rooms], data };
 }

@@ -1,14 +1,17 @@
 /**
- * socket.io's own adapter for one server, which keeps the rooms and writes to the clients.
+ * socket.io's own single-server adapter, which tracks the rooms and writes to the clients.
  * @module
  */
 import { HearsayError } from "hearsay";
 import * as adapters from "socket.io-adapter";
 
-/** The import of this module throws `ERR_OPTION` if the program's socket.io-adapter is too old. */
+/** Importing this module throws `ERR_OPTION` if the installed socket.io-adapter is too old. */
 export const BaseAdapter: typeof adapters.Adapter = usableAdapter(adapters);
 
-/** The package does not export its version. `restoreSession` came with 2.5. */
+/**
+ * Detects the version by a feature, because the package does not export its version.
+ * `restoreSession` was added in 2.5.
+ */
 export function usableAdapter({ Adapter }: Partial<typeof adapters>): typeof adapters.Adapter {
   if (Adapter !== undefined && "restoreSession" in Adapter.prototype) return Adapter;
   const message =

@@ -1,6 +1,6 @@
 /**
- * What the namespaces of a socket.io server share: the channel to the other servers, and the
- * pending requests to them.
+ * The state that the namespaces of a socket.io server share: the channel to the other servers, and
+ * the pending requests to them.
  *
  *     namespace "/"      ─┐                     ┌─▶ server b: namespaces "/", "/admin"
  *     namespace "/admin" ─┴─▶ Cluster ─ channel ┴─▶ server c: …
@@ -28,19 +28,19 @@ import type {
 import { RoomChannel } from "./room-channel.ts";
 
 /**
- * How long a closing server waits for rooms that others have just announced. Half of the two
- * seconds that `node.stop()` allows.
+ * How long a closing server waits for the latest room announcements of other servers. The timeout
+ * is half of the two seconds that `node.stop()` allows.
  */
 const LAST_ROOMS_MS = RESPONSE_MS;
 
-/** Which sockets of a namespace are meant. */
+/** The sockets of a namespace to which an operation applies. */
 export interface Selection {
   readonly rooms: readonly string[];
   readonly except: readonly string[];
   readonly flags: BroadcastFlags;
 }
 
-/** What a namespace asks of the same namespace at other servers. */
+/** An operation that a namespace sends to the same namespace on other servers. */
 export type Operation =
   | { readonly type: "emit" | "emitWithAck"; readonly to: Selection; readonly packet: unknown }
   | { readonly type: "join" | "leave"; readonly to: Selection; readonly rooms: string[] }
@@ -53,17 +53,21 @@ export interface ClusterNamespace {
   readonly name: string;
   hasSocket(id: string): boolean;
   /**
-   * Returns how often it will call `answer`.
-   * @param position of an event in the journal
+   * Applies an operation, and returns the number of times that it will call `answer`.
+   * @param position the event's position in the journal
    */
   apply(order: Operation, answer: (value: unknown) => void, position?: number): number;
-  /** With recovery: ends the socket with this private id, or all sockets, and returns their connections. */
+  /**
+   * If recovery is enabled, disconnects the socket with this private id, or all sockets if `pid` is
+   * undefined, and returns their transports.
+   */
   release(pid: string | undefined): Transport[];
 }
 
 /**
- * An `order` carries an operation. With an `id`, it is a request. A `ping` is answered with the
- * count 0. So is a `recovery` call at a server without recovery, because no namespace has its name.
+ * A message between servers. An `order` carries an operation, and is a request if it has an `id`. A
+ * `ping` is answered with the count 0. A server without recovery answers a `recovery` call in the
+ * same way, because the call's `nsp` matches no namespace.
  */
 type Message =
   | {
@@ -84,30 +88,39 @@ type Order = Extract<Message, { type: "order" }>;
 /** socket.io's `PacketType.EVENT`. */
 const EVENT = 2;
 
-/** Stands for this process, if several of its servers share the adapter. No member has this name. */
+/**
+ * The server name for this process itself, used when several servers in the process share the
+ * adapter. No member has this name.
+ */
 const HERE = "";
 
-/** By node and key. */
+/** The open clusters, indexed by node and key. */
 const clusters = /* @__PURE__ */ new WeakMap<object, Map<string, Cluster>>();
 
 export class Cluster {
-  /** Closes the channel, and the node if it is the adapter's own. */
+  /** Closes the channel, and also the node if the adapter created it. */
   readonly close: () => Promise<void>;
   readonly #channel: RoomChannel;
   readonly #requests: PendingRequests;
-  /** By name, and by socket.io's object: `io.adapter()` replaces the adapter of a namespace without closing it. */
+  /**
+   * The namespaces, indexed by name and then by socket.io's namespace object, because
+   * `io.adapter()` replaces the adapter of a namespace without closing the old adapter.
+   */
   readonly #namespaces = new Map<string, Map<object, ClusterNamespace>>();
   readonly #program: ProgramNode;
-  /** Only if a server has the option `connectionStateRecovery`. */
+  /** This field is set only if a server has the option `connectionStateRecovery`. */
   #recovery: Recovery | undefined;
   #hasDispatched = false;
   #handOver: Promise<void> | undefined;
-  /** The number of servers whose HTTP requests may still emit, although their namespaces have closed. */
+  /**
+   * The number of servers whose HTTP requests may still emit, although their namespaces have
+   * closed.
+   */
   #holds = 0;
   #retirement: Promise<void> | undefined;
-  /** Whether all servers of this process have closed, so that it only emits. */
+  /** Whether all servers of this process have closed, so that the process only emits events. */
   #isRetired = false;
-  /** The other processes that only emit. */
+  /** The other processes whose servers have closed, and which only emit events. */
   readonly #retired = new Set<string>();
   #isClosed = false;
 
@@ -119,7 +132,8 @@ export class Cluster {
       up: (server) => {
         this.#recovery?.greet(server);
         if (this.#isRetired) this.#send(server, { type: "retired", isRetired: true });
-        // If it has got the request, its count comes before that of the ping.
+        // The new server may have missed the request, so ping it with the same id. If it did
+        // receive the request, the count for the request arrives before the count for the ping.
         for (const id of this.#requests.include(server)) this.#send(server, { type: "ping", id });
       },
       down: (server) => {
@@ -142,7 +156,10 @@ export class Cluster {
     });
   }
 
-  /** A channel can be open only once, so a new server continues with the cluster of a closed server. */
+  /**
+   * Opens a cluster. A channel can be open only once, so a new server reuses the cluster of a
+   * closed server.
+   */
   static open(program: ProgramNode, key: string): Cluster {
     const ofNode = clusters.get(program.node) ?? new Map<string, Cluster>();
     const known = ofNode.get(key);
@@ -159,12 +176,16 @@ export class Cluster {
     this.#recovery?.sayGoodbye();
   }
 
-  /** The last server has closed. Its `disconnect` handlers may still emit, so the channel stays open as long as the program's node. */
+  /**
+   * Retires the cluster after the last server has closed. That server's `disconnect` handlers may
+   * still emit, so the channel stays open as long as the program's node does.
+   */
   async #retire(): Promise<void> {
     if (this.#program.isOwn || this.#isClosed) return this.close();
     await (this.#retirement ??= this.#finishServing());
     if (this.#isClosed) return this.close();
-    // The announcement is not awaited: one slow server would use up the grace period that `node.close()` needs next.
+    // The announcement is not awaited: one slow server would use up the grace period that
+    // `node.close()` needs next.
     const flushed = this.#channel.flush();
     this.#setRetired(true);
     await flushed;
@@ -180,7 +201,8 @@ export class Cluster {
 
   #setRetired(isRetired: boolean): void {
     this.#isRetired = isRetired;
-    // Later servers are told when they come up. A publication would wait for the cluster.
+    // Servers that join later are notified when they come up. `publish` is avoided because it would
+    // wait for the cluster.
     for (const server of this.#channel.servers) this.#send(server, { type: "retired", isRetired });
   }
 
@@ -189,7 +211,7 @@ export class Cluster {
     this.#namespaces.set(namespace.name, all.set(owner, namespace));
   }
 
-  /** The last namespace retires the cluster. */
+  /** Removes a namespace. Removing the last namespace retires the cluster. */
   async remove(owner: object, namespace: ClusterNamespace): Promise<void> {
     const all = this.#namespaces.get(namespace.name);
     if (all?.get(owner) === namespace) all.delete(owner);
@@ -210,7 +232,9 @@ export class Cluster {
     return (this.#handOver ??= this.#recovery?.handOver());
   }
 
-  /** From now on, this server sends its events to all servers, and keeps a journal. */
+  /**
+   * Enables recovery. Afterwards this server sends its events to all servers, and keeps a journal.
+   */
   enableRecovery(): Recovery {
     const dependencies: RecoveryDependencies = {
       servers: () => this.#channel.servers,
@@ -224,13 +248,16 @@ export class Cluster {
     return (this.#recovery ??= new Recovery(this.#program, dependencies, this.#hasDispatched));
   }
 
-  /** This server included. */
+  /** Resolves with the number of servers, including this server. */
   async countServers(): Promise<number> {
     await this.#channel.ready();
     return 1 + this.#channel.servers.length - this.#retired.size;
   }
 
-  /** The own room of a socket is not announced, so a connection costs the other servers nothing. */
+  /**
+   * The room that is named after a socket's id is not announced, so that a new connection costs the
+   * other servers nothing.
+   */
   joined(namespace: string, room: string, id: string): void {
     if (room !== id || !SOCKET_ID.test(id)) this.#channel.join(roomKey(namespace, room));
   }
@@ -241,13 +268,15 @@ export class Cluster {
   }
 
   /**
-   * Returns the position of an event in the journal, if it has one.
-   * @throws TypeError for a value that JSON cannot write
+   * Sends an operation to the other servers. Returns the event's position in the journal, if the
+   * event was recorded there.
+   * @throws TypeError for a value that cannot be serialized as JSON
    */
   dispatch(from: ClusterNamespace, order: Operation): number | undefined {
     const rooms = "to" in order ? order.to.rooms : [];
     const ids = rooms.filter((room) => SOCKET_ID.test(room) && !from.hasSocket(room));
-    // Any server may be the one to which a client returns. `socket.emit` is for a client that is here.
+    // Replayable events go to all servers, because a client may reconnect to any of them. The
+    // exception is `socket.emit`, which addresses a local client.
     const isDirect = rooms.length === 1 && ids.length === 0 && SOCKET_ID.test(rooms[0] as string);
     const stamp = isReplayable(order) && !isDirect ? this.#recovery?.nextStamp : undefined;
     const message = { type: "order", nsp: from.name, order, stamp } as const;
@@ -270,7 +299,7 @@ export class Cluster {
     try {
       return this.#record(message, encodeMessage(message, true));
     } catch (error) {
-      // The server's parser may still be able to send it.
+      // Do not throw, because the server's parser may still be able to send the event.
       this.#recovery.report("cannot keep a local event that is not JSON", error);
       this.#recovery.journal.lose();
       return undefined;
@@ -278,8 +307,9 @@ export class Cluster {
   }
 
   /**
-   * Asks every server, because only an answer proves that it has no such client.
-   * @throws TypeError for a value that JSON cannot write
+   * Sends a request to every server, because only a server's response proves that it has no
+   * matching client.
+   * @throws TypeError for a value that cannot be serialized as JSON
    */
   ask(from: ClusterNamespace, order: Operation, timeoutMs: number, requester: Requester): void {
     const id = this.#requests.nextId();
@@ -297,7 +327,10 @@ export class Cluster {
     if (here.length > 0) this.#receive(bytes, HERE, from);
   }
 
-  /** Runs code that calls the application's listeners. Returns `undefined` after an exception, which it reports. */
+  /**
+   * Runs code that calls the application's listeners. If the code throws, reports the exception and
+   * returns `undefined`.
+   */
   callApplication<T>(call: () => T): T | undefined {
     let result: T | undefined;
     void callListener(this.#program.node, "a listener of socket.io", () => (result = call()));
@@ -313,7 +346,7 @@ export class Cluster {
   #record({ nsp, order, stamp }: Order, bytes: Uint8Array): number | undefined {
     if (this.#recovery === undefined || !isReplayable(order)) return undefined;
     const { rooms, except } = order.to;
-    // A copy, so that the journal does not keep a larger network buffer in memory.
+    // Copy the bytes, so that the journal does not keep a larger network buffer in memory.
     return this.#recovery.journal.add({ nsp, rooms, except, stamp, bytes: new Uint8Array(bytes) });
   }
 
@@ -342,7 +375,10 @@ export class Cluster {
     this.#send(server, { type: "count", id, count: value === undefined ? 0 : 1 });
   }
 
-  /** A server announces its new rooms before it answers. */
+  /**
+   * Pings all servers to learn their latest rooms. A server announces its new rooms before it
+   * responds.
+   */
   #pingAll(): Promise<void> {
     return new Promise((resolve) => {
       const id = this.#requests.nextId();
@@ -384,7 +420,10 @@ export class Cluster {
     }
   }
 
-  /** socket.io keeps this function until a client acknowledges or disconnects, so it must not refer to the event. */
+  /**
+   * socket.io keeps the returned function until a client acknowledges or disconnects, so the
+   * function must not hold a reference to the event.
+   */
   #answerTo(server: string, id: number | undefined, keepsTypes: boolean): (value: unknown) => void {
     return (value: unknown): void => {
       if (id === undefined) return;
@@ -412,7 +451,8 @@ export class Cluster {
           this.#channel.claimSocket(room, server);
         }
       }
-      // Encoding a packet for the clients changes it. A listener that has thrown still owes its answer.
+      // Copy the packet, because encoding it for the clients mutates it. If a listener throws, its
+      // response is still counted as outstanding.
       const own = "packet" in order ? { ...order, packet: { ...(order.packet as object) } } : order;
       count += this.callApplication(() => namespace.apply(own, answer, position)) ?? 1;
     }
@@ -420,12 +460,18 @@ export class Cluster {
   }
 }
 
-/** What clients get and answer keeps the types that their parser may have. Between servers values are JSON, as with Redis. */
+/**
+ * Events for clients, and their acknowledgements, preserve the types that a custom parser may
+ * support. Values exchanged between servers are plain JSON, as with Redis.
+ */
 function isForClients({ type }: Operation): boolean {
   return type === "emit" || type === "emitWithAck";
 }
 
-/** As in socket.io's own adapters, recovery leaves out volatile events and those with an acknowledgement. */
+/**
+ * As in socket.io's own adapters, recovery leaves out volatile events and those with an
+ * acknowledgement.
+ */
 function isReplayable(order: Operation): order is Extract<Operation, { packet: unknown }> {
   if (order.type !== "emit" || order.to.flags.volatile !== undefined) return false;
   const { type, id } = order.packet as { type: number; id?: number };

@@ -7,11 +7,14 @@
  */
 
 export interface Frame {
-  /** Counts the messages of the sender, for all receivers together. */
+  /** The sender's sequence number, which is shared across all receivers. */
   readonly number: number;
-  /** If it was withheld: the latest time at which it can have been emitted, on this clock. An age needs no common clock. */
+  /**
+   * For a withheld message, the latest time at which it can have been emitted, on the receiver's
+   * clock. The frame carries an age instead of a time, so the clocks need not agree.
+   */
   readonly emittedMs: number | undefined;
-  /** Its rooms. Only a withheld message needs them. */
+  /** The keys of the message's rooms. Only a withheld message needs them. */
   readonly keys: readonly number[];
   readonly message: Uint8Array;
 }
@@ -32,13 +35,13 @@ export function writeFrame(number: number, keys: readonly number[], message: Uin
   return frame;
 }
 
-/** Changes the frame. A channel copies what it sends. */
+/** Sets the age in place. That is safe because a channel copies the bytes that it sends. */
 export function withAge(frame: Buffer, ageMs: number): Buffer {
   frame.writeDoubleBE(ageMs, AGE_AT);
   return frame;
 }
 
-/** @throws RangeError for bytes that are no frame */
+/** @throws RangeError if the bytes are not a valid frame */
 export function readFrame(bytes: Uint8Array, nowMs: number): Frame {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const end = KEYS_AT + KEY_BYTES * view.getUint32(COUNT_AT);

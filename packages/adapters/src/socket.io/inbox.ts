@@ -1,56 +1,65 @@
 /**
- * Passes on the messages of one server in their order, also those that it had withheld and sends late.
+ * Delivers the messages of one server in order, including those that the server withheld and sends
+ * late.
  *
- * A gap in the numbers is a message that went to other servers only. It may be for a room that is new here. So the message behind
- * the gap waits until the sender has confirmed the rooms that this server had when the message came.
+ * A gap in the sequence numbers is a message that was sent only to other servers. That message may
+ * be for a room that this server has just joined. The message after the gap therefore waits until
+ * the sender has confirmed the rooms that this server had when the message arrived.
  * @module
  */
 import type { Frame } from "./frames.ts";
 
 /**
- * Bytes of one socket.io server that wait for it to confirm a new room. Beyond that they are
- * delivered, with a `trouble`.
+ * The bytes of messages from one socket.io server that are held back until that server confirms a
+ * new room. Beyond the limit, the messages are delivered and a `trouble` event is emitted.
  */
 const MAX_HELD_BYTES: number = 64 << 20;
-/** Memory of a message beside its bytes. An estimate. */
+/** The estimated memory overhead of a message, in addition to its bytes. */
 const ENTRY_BYTES = 128;
 
 export interface InboxDependencies {
-  /** The version of this server's rooms. */
+  /** Returns the version of this server's room list. */
   version(): number;
-  /** Returns whether the message has made a client join a room. */
+  /** Delivers a message, and returns whether it made a client join a room. */
   deliver(frame: Frame): boolean;
-  /** Withheld messages may come too late for their place. */
+  /**
+   * Called when the inbox overflows, after which withheld messages may arrive too late to be
+   * delivered in order.
+   */
   overflowed(): void;
 }
 
 interface Held {
   readonly frame: Frame;
-  /** The version of the rooms at its arrival. */
+  /** The version of the room list when the frame arrived. */
   readonly version: number;
 }
 
 export class Inbox {
   readonly #dependencies: InboxDependencies;
-  /** By number. */
+  /** The held frames, sorted by sequence number. */
   #held: Held[] = [];
   #bytes = 0;
   #delivered = 0;
   #confirmed = 0;
-  /** The version after the latest join that this sender has caused. Its next message may be for that room. */
+  /**
+   * The version of the room list after the latest join that this sender caused. The sender's next
+   * message may be for that room.
+   */
   #caused = 0;
 
   constructor(dependencies: InboxDependencies) {
     this.#dependencies = dependencies;
   }
 
-  /** Whether the sender has sent all that it had withheld for the rooms of this server. */
+  /** Whether the sender has sent all messages that it had withheld for the rooms of this server. */
   get isConfirmed(): boolean {
     return this.#confirmed >= this.#dependencies.version();
   }
 
   add(frame: Frame): void {
-    // A later message came before the room had a client, so this one was emitted before, too.
+    // Drop the message: a later message arrived before the room had a client, so this message was
+    // also emitted before the client joined.
     if (frame.number <= this.#delivered) return;
     const at = this.#held.findLastIndex((held) => held.frame.number < frame.number) + 1;
     this.#held.splice(at, 0, { frame, version: this.#dependencies.version() });
@@ -60,13 +69,16 @@ export class Inbox {
     this.#deliver(true);
   }
 
-  /** The sender knows the rooms of this version, and has sent what it had withheld for them. */
+  /**
+   * Records that the sender knows this version of the room list, and has sent the messages that it
+   * had withheld for those rooms.
+   */
   confirm(version: number): void {
     this.#confirmed = version;
     this.#deliver(false);
   }
 
-  /** The sender is gone: delivers all that waits. */
+  /** Delivers all held messages, because the sender is lost. */
   release(): void {
     this.#confirmed = Infinity;
     this.#deliver(true);
@@ -74,7 +86,8 @@ export class Inbox {
 
   #deliver(isForced: boolean): void {
     const held = this.#held;
-    // What a listener sends may end the sender's channel, which calls `release`.
+    // Clear the list first, because a message that a listener sends may end the sender's channel,
+    // which calls `release` reentrantly.
     this.#held = [];
     let count = 0;
     for (const { frame, version } of held) {

@@ -1,32 +1,39 @@
 /**
- * Messages between socket.io servers as bytes: JSON, with binary data beside it.
+ * Encodes the messages between socket.io servers as JSON with binary attachments.
  *
- * A client must get the same, whichever server it is connected to. So a packet keeps what a parser such as msgpack can write, and
- * JSON cannot. Such a value becomes a text that begins with a zero and a letter:
+ * A client must receive the same data whichever server it is connected to. A packet therefore
+ * preserves values that a parser such as msgpack can represent but JSON cannot. Such a value
+ * becomes a string that begins with a NUL character and a letter:
  *
  *     [count u32]([length u32][bytes])…[JSON]
- *     "\0b0" the first bytes     "\0d1700000000000" a date     "\0nNaN" a number     "\0t\0…" a text that begins with a zero
+ *
+ *     "\0b0"               the first attachment
+ *     "\0d1700000000000"   a date
+ *     "\0nNaN"             a number that is not finite
+ *     "\0t\0…"             a string that begins with NUL
  *
  * @module
  */
 
 const MARK = "\u0000";
 const MARK_IN_JSON = '"\\u0000';
-/** A number of 32 bits. */
+/** The size of a count or a length, which has 32 bits. */
 const COUNT_BYTES = 4;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
- * Binary data is always kept; with `keepsTypes`, also dates and numbers that are not finite.
- * @throws TypeError for circles and `BigInt`
+ * Encodes a message. Binary data is always preserved. With `keepsTypes`, dates and non-finite
+ * numbers are preserved too.
+ * @throws TypeError for circular references and `BigInt`
  */
 export function encodeMessage(message: unknown, keepsTypes: boolean): Uint8Array {
   const binaries: Uint8Array[] = [];
   const json = encoder.encode(
     JSON.stringify(message, function replace(this: Record<string, unknown>, key, value: unknown) {
-      // A Buffer has become an array of numbers by now.
+      // Read the original value, because `toJSON` has already turned a Buffer into an array of
+      // numbers.
       const given = this[key];
       const binary = bytesOf(given) ?? bytesOf(value);
       if (binary !== undefined) return `${MARK}b${binaries.push(binary) - 1}`;
@@ -56,7 +63,7 @@ export function decodeMessage(bytes: Uint8Array): unknown {
   let at = COUNT_BYTES;
   for (let left = view.getUint32(0); left > 0; left--) {
     const end = at + COUNT_BYTES + view.getUint32(at);
-    // A copy, so that one attachment does not keep the whole message in memory.
+    // Copy the bytes, so that one attachment does not keep the whole message in memory.
     binaries.push(Buffer.from(bytes.subarray(at + COUNT_BYTES, end)));
     at = end;
   }
@@ -71,7 +78,7 @@ export function decodeMessage(bytes: Uint8Array): unknown {
   });
 }
 
-/** A date with a `toJSON` of its own travels as what that returns. */
+/** A date with its own `toJSON` method is sent as the result of that method. */
 function isPlainDate(value: unknown): value is Date {
   return value instanceof Date && value.toJSON === Date.prototype.toJSON;
 }

@@ -1,18 +1,23 @@
 /**
- * The rooms in which this server has clients, and which changes the others have not been sent yet.
+ * Tracks the rooms in which this server has clients, and the changes that have not been announced
+ * to the other servers yet.
  * @module
  */
 
 /**
- * A server announces a room as one of so many keys. Rooms with the same key only cost needless
- * messages. Collisions are rare, and a key has at most eight digits in JSON.
+ * The number of distinct keys to which a socket.io server hashes its rooms when it announces them.
+ * A collision only causes unnecessary messages. At this size collisions are rare, and a key has at
+ * most eight digits in JSON.
  */
 const MAX_ROOM_KEYS: number = 2 ** 24;
 
-/** The ids that socket.io makes. Nearly all have a capital letter, and few names of rooms with this length have one. */
+/**
+ * Matches the ids that socket.io generates. Nearly all ids contain a capital letter, which few room
+ * names of this length do.
+ */
 export const SOCKET_ID: RegExp = /^(?=.*[A-Z])[\w-]{20}$/u;
 
-/** What has changed since the last announcement. */
+/** The rooms that were added or removed since the last announcement. */
 export interface RoomChanges {
   readonly added: readonly number[];
   readonly removed: readonly number[];
@@ -21,11 +26,11 @@ export interface RoomChanges {
 interface Room {
   clients: number;
   readonly sinceMs: number;
-  /** Servers whose message has made a client join, as `socketsJoin` does. */
+  /** The servers whose messages made a client join this room, as `socketsJoin` does. */
   causes: Set<string> | undefined;
 }
 
-/** FNV-1a, folded. */
+/** Hashes a room with FNV-1a, XOR-folded to 24 bits. */
 export function roomKey(namespace: string, room: string): number {
   const text = `${namespace}#${room}`;
   let hash = 0x81_1c_9d_c5;
@@ -34,7 +39,7 @@ export function roomKey(namespace: string, room: string): number {
 }
 
 export class OwnRooms {
-  /** Grows with each room that gets its first client. */
+  /** The version of the room list. It increases whenever a room gets its first client. */
   version = 1;
   readonly #rooms = new Map<number, Room>();
   readonly #changed = new Set<number>();
@@ -63,12 +68,12 @@ export class OwnRooms {
     this.#changed.add(key);
   }
 
-  /** Whether one of these rooms has had clients since that time. */
+  /** Returns whether any of these rooms has had clients since `atMs` or earlier. */
   hadAny(keys: readonly number[], atMs: number): boolean {
     return keys.some((key) => (this.#rooms.get(key)?.sinceMs ?? Infinity) <= atMs);
   }
 
-  /** Whether a message of this server has made a client join one of these rooms. */
+  /** Returns whether a message from `server` made a client join any of these rooms. */
   isCausedBy(keys: readonly number[], server: string): boolean {
     return keys.some((key) => this.#rooms.get(key)?.causes?.has(server));
   }

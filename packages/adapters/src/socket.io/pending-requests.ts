@@ -1,16 +1,17 @@
 /**
- * The calls of socket.io that wait for all other servers.
+ * The socket.io calls that are waiting for responses from all other servers.
  *
- * Each server answers with values and with their count, which is 0 if it lacks the namespace. A
- * request ends when the servers are known, and each has answered in full or is gone.
+ * Each server responds with its values and their count, which is 0 if the server lacks the
+ * namespace. A request ends when the list of servers is known, and each server has responded
+ * completely or is lost.
  * @module
  */
 import { HearsayError } from "hearsay";
 import type { ProgramNode } from "../node/program-node.ts";
 
 /**
- * Calls of socket.io, such as `fetchSockets`, that wait for other servers. More fail with
- * `ERR_QUEUE_FULL`. A bound on memory, far above normal use.
+ * The number of socket.io calls, such as `fetchSockets`, that can wait for other servers. Further
+ * calls fail with `ERR_QUEUE_FULL`. The limit bounds memory use and is far above normal use.
  */
 const MAX_PENDING_REQUESTS = 65_536;
 
@@ -39,7 +40,7 @@ export class PendingRequests {
   readonly #program: ProgramNode;
   readonly #ready: () => Promise<void>;
   readonly #open = new Map<number, PendingRequest>();
-  /** Those that wait until the servers are known. */
+  /** The ids of the requests that are waiting until the list of servers is known. */
   readonly #awaitingServers = new Set<number>();
   #isAwaitingServers = false;
   #count = 0;
@@ -53,7 +54,7 @@ export class PendingRequests {
     return ++this.#count;
   }
 
-  /** Returns whether the request is to be sent. */
+  /** Registers a request, and returns whether the caller should send it. */
   open(id: number, servers: readonly string[], timeoutMs: number, requester: Requester): boolean {
     if (this.#open.size >= MAX_PENDING_REQUESTS) {
       const message = `${MAX_PENDING_REQUESTS} calls are already waiting for other servers: await them before you make more calls`;
@@ -74,8 +75,8 @@ export class PendingRequests {
   }
 
   /**
-   * Returns the requests that wait for this server from now on. It may have come too late to get
-   * them.
+   * Adds a new server to the requests that are still waiting for the list of servers, and returns
+   * their ids. The server may have come up too late to receive those requests.
    */
   include(server: string): number[] {
     for (const id of this.#awaitingServers) {
@@ -127,7 +128,7 @@ export class PendingRequests {
 
   #expire(id: number): void {
     const servers = [...(this.#open.get(id)?.awaited.keys() ?? [])];
-    // Programs compare the error messages of socket.io's own adapters.
+    // The wording matches socket.io's own adapters, because programs compare these error messages.
     const message =
       servers.length > 0
         ? `timeout reached: missing ${servers.length} responses`

@@ -1,5 +1,6 @@
 /**
- * A channel that sends a message for rooms only to the servers that have a client in one of them.
+ * A channel that sends a message only to the servers that have a client in one of the message's
+ * rooms.
  *
  *     server b                                  server a
  *     a client joins "tea" ── rooms ──┐         emits 7 to "tea": withheld from b
@@ -30,11 +31,14 @@ export interface RoomListener {
 
 interface Peer {
   readonly inbox: Inbox;
-  /** `undefined` until it has announced them. It gets all messages meanwhile. */
+  /**
+   * The peer's rooms, or `undefined` until it has announced them. Until then, the peer is sent all
+   * messages.
+   */
   rooms: Set<number> | undefined;
-  /** The version that it has announced last. */
+  /** The version of the room list that the peer announced last. */
   version: number;
-  /** Those of its sockets that this server has addressed. */
+  /** The ids of the peer's sockets that this server has addressed. */
   readonly sockets: Set<string>;
   isGivenUp: boolean;
 }
@@ -48,12 +52,12 @@ export class RoomChannel {
   readonly #peers = new Map<string, Peer>();
   readonly #rooms = new OwnRooms();
   readonly #withheld = new WithheldMessages();
-  /** By the id of a socket of this server: the servers that know where it is. */
+  /** For each local socket id, the servers that know that the socket is on this server. */
   readonly #addressers = new Map<string, Set<string>>();
   #count = 0;
-  /** While the listener has a message. */
+  /** The current delivery, which is set while the listener is handling a message. */
   #delivery: { readonly server: string; hasJoined: boolean } | undefined;
-  /** Messages are withheld only while it is `open`. */
+  /** Messages are withheld only in the state `"open"`. */
   #state: "starting" | "open" | "closing" | "closed" = "starting";
 
   constructor(program: ProgramNode, name: string, listener: RoomListener) {
@@ -74,7 +78,7 @@ export class RoomChannel {
     return [...this.#peers.keys()];
   }
 
-  /** Whether a server may still announce a room for which it has missed a message. */
+  /** Whether another server may still announce a room for which it has missed a message. */
   get mayOweMessages(): boolean {
     return this.#withheld.hasRecent(this.#program.platform.now());
   }
@@ -95,7 +99,10 @@ export class RoomChannel {
     this.#rooms.leave(key);
   }
 
-  /** A server has addressed a socket of this one by its id. Its next messages for that id need not go to all. */
+  /**
+   * Tells a server that has addressed a local socket by id where that socket is, so that the server
+   * need not broadcast its next messages for that id.
+   */
   claimSocket(id: string, server: string): void {
     const servers = this.#addressers.get(id) ?? new Set();
     if (servers.has(server)) return;
@@ -110,7 +117,10 @@ export class RoomChannel {
     this.#addressers.delete(id);
   }
 
-  /** Nothing here waits for room: socket.io has no way to make the program wait. */
+  /**
+   * Sends a message to all servers. No send method waits for capacity, because socket.io cannot
+   * apply back-pressure to the program.
+   */
   publish(message: Uint8Array): void {
     this.#announce();
     this.#channel.publish(writeFrame(++this.#count, [], message)).catch(this.#unsent);
@@ -121,7 +131,10 @@ export class RoomChannel {
     this.#sendValue(server, writeFrame(++this.#count, [], message));
   }
 
-  /** `ids` are those of the rooms that may be the own room of a socket at another server. */
+  /**
+   * Sends a message to the servers with clients in the rooms. `ids` lists the room names that may
+   * be the id of a socket on another server.
+   */
   sendToRooms(keys: readonly number[], ids: readonly string[], message: Uint8Array): void {
     const receivers = this.#state === "open" ? this.#receiversOf(keys, ids) : undefined;
     if (receivers === undefined || receivers.length === this.#peers.size) {
@@ -134,7 +147,7 @@ export class RoomChannel {
     this.#withheld.keep(keys, { number, atMs: this.#program.platform.now(), frame, receivers });
   }
 
-  /** From now on nothing is withheld, because this server will not be there to send it later. */
+  /** Stops withholding messages, because this server is closing and could not send them later. */
   stopWithholding(): void {
     this.#state = "closing";
   }
@@ -144,7 +157,10 @@ export class RoomChannel {
     void this.ready().then(() => this.#state === "starting" && (this.#state = "open"));
   }
 
-  /** Resolves when the other servers have all messages. It waits as long as `close` does, and `down` reports losses. */
+  /**
+   * Resolves when the other servers have received all messages. The timeout is the same as for
+   * `close`, and `down` reports lost messages.
+   */
   async flush(): Promise<void> {
     const limit = new AbortController();
     const cancel = this.#program.platform.setTimeout(() => limit.abort(), CONVERGENCE_MS);
@@ -154,11 +170,11 @@ export class RoomChannel {
   async close(): Promise<void> {
     this.#state = "closed";
     await this.#channel.close();
-    // The server may outlive its node, and must not wait for answers of the others then.
+    // The server may outlive its node, and must not keep waiting for responses from other servers.
     for (const server of this.servers) this.#onDown(server, 0);
   }
 
-  /** `undefined` stands for all. */
+  /** Returns the servers that need a message, or `undefined` if it must go to all servers. */
   #receiversOf(keys: readonly number[], ids: readonly string[]): string[] | undefined {
     const receivers: string[] = [];
     const unplaced = new Set(ids);
@@ -189,7 +205,8 @@ export class RoomChannel {
       if (peer.isGivenUp) return;
       this.#unsent(error);
       if (error.code !== "ERR_QUEUE_FULL") return;
-      // It must not go on with a hole in its table of rooms. `publish` gives up a member that is too far behind: `down`, then `up`.
+      // The peer must not continue with an incomplete room table. `publish` disconnects a member
+      // that is too far behind, which causes `down` and then `up`.
       peer.isGivenUp = true;
       this.#channel.publish(null).then(() => (peer.isGivenUp = false), this.#unsent);
     });
@@ -220,7 +237,10 @@ export class RoomChannel {
     reportLoss(this.#program, this.#channel, server, lost);
   }
 
-  /** A server that closes has sent what it had withheld. */
+  /**
+   * Returns whether a server was declared dead. A server that closed gracefully has already sent
+   * its withheld messages.
+   */
   #isDead(server: string): boolean {
     if (this.#state !== "open") return false;
     const members = this.#program.node.members({ gone: true });
@@ -254,7 +274,10 @@ export class RoomChannel {
     this.#sendValue(server, { type: "confirmed", version, forgotten });
   }
 
-  /** A withheld message counts if it was emitted after the join: by the clock, or in the order of a sender that caused the join. */
+  /**
+   * A withheld message is delivered only if it was emitted after the join: either according to the
+   * clock, or according to the message order of a sender that caused the join.
+   */
   #deliver({ message, keys, emittedMs }: Frame, server: string): boolean {
     const isEarly = emittedMs !== undefined && !this.#rooms.hadAny(keys, emittedMs);
     if (isEarly && !this.#rooms.isCausedBy(keys, server)) return false;

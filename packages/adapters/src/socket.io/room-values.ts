@@ -1,10 +1,10 @@
 /**
- * What a room channel sends: frames as bytes, and room updates as JSON.
+ * The messages of a room channel: frames as bytes, and room updates as JSON.
  * @module
  */
 import type { RoomChanges } from "./own-rooms.ts";
 
-/** The first announcement after `up` has all rooms. */
+/** An update of a server's room list. The first announcement after `up` lists all rooms. */
 export interface Announcement extends RoomChanges {
   readonly type: "rooms";
   readonly version: number;
@@ -13,16 +13,19 @@ export interface Announcement extends RoomChanges {
 interface Confirmation {
   readonly type: "confirmed";
   readonly version: number;
-  /** A server whose new rooms are older than `ageMs` may have missed messages. */
+  /**
+   * The age of the latest withheld message that was discarded. If one of the rooms in `keys` has
+   * had clients for at least `ageMs`, those clients may have missed messages.
+   */
   readonly forgotten?: { readonly ageMs: number; readonly keys: readonly number[] } | undefined;
 }
 
-/** A server has the socket with this id, or has it no longer. */
+/** Reports whether the sender has the socket with this id. */
 interface SocketUpdate {
   readonly type: "socket";
   readonly id: string;
   readonly isHere: boolean;
 }
 
-/** `null` means nothing. */
+/** A message on the channel. The receiver ignores `null`. */
 export type Value = Uint8Array | Announcement | Confirmation | SocketUpdate | null;

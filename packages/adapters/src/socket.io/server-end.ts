@@ -1,10 +1,12 @@
 /**
- * Gives `io.close()` the same order in all versions of socket.io:
+ * Makes `io.close()` shut down in the same order in all versions of socket.io:
  *
- *     disconnect the clients ──▶ finish the HTTP requests ──▶ flush the channel, and close the adapter's own node
+ *     disconnect the clients ──▶ finish the HTTP requests ──▶ flush the channel
+ *                            ──▶ close the node, if the adapter created it
  *
- * socket.io itself closes its adapters first, so the events of running requests would be lost. Before 4.7.5 it does not close them
- * at all, and before 4.8.2 it does not wait for the requests.
+ * socket.io itself closes its adapters first, so the events of requests in flight would be lost.
+ * Before 4.7.5 it does not close the adapters at all, and before 4.8.2 it does not wait for the
+ * requests.
  * @module
  */
 import { CONVERGENCE_MS } from "hearsay/kernel";
@@ -12,9 +14,15 @@ import type { ProgramNode } from "../node/program-node.ts";
 import type { Namespace } from "./adapter.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** How long requests may take where socket.io does not wait for them: as long as `node.close()` waits for running work. */
+/**
+ * How long to wait for HTTP requests if socket.io does not wait for them. `node.close()` waits
+ * equally long for running work.
+ */
 const DRAIN_MS = CONVERGENCE_MS;
-/** Node.js closes idle connections only at the call of `close()`. One that becomes idle later would stay for its keep-alive time. */
+/**
+ * The interval at which idle connections are closed. Node.js closes them only when `close()` is
+ * called, so a connection that becomes idle later would stay open for its keep-alive time.
+ */
 const IDLE_CHECK_MS = 50;
 
 type Callback = (error?: Error) => void;
@@ -30,7 +38,7 @@ interface Connection {
   readonly program: ProgramNode;
 }
 
-/** `io.adapter()` can give a server another cluster. */
+/** The current cluster of each server, which `io.adapter()` can replace. */
 const connections = /* @__PURE__ */ new WeakMap<Server, Connection>();
 
 export function closeWithServer(
@@ -59,16 +67,18 @@ function closeInOrder(
   const drained = new Promise<Error | undefined>((resolve) => (onDrained = resolve));
   let closed: Promise<unknown>;
   try {
-    // Before 4.8 the method is not async. 4.7.5 has closed the adapters, but a second call does no harm.
+    // Before 4.8, `close` is not async. Version 4.7.5 has already closed the adapters, but a second
+    // call is harmless.
     closed = Promise.resolve(close(onDrained) ?? closeAdapters());
   } catch (error) {
-    // It throws for a server without an engine, such as one that only emits.
+    // `close` throws for a server without an engine, such as a server that only emits.
     void closeAdapters().then(release);
     throw error;
   }
   const stopChecking = closeIdleConnections(server, program);
   const finished = closed.then(() => withinDrainTime(drained, program)).finally(stopChecking);
-  // The latest hook runs first, so the requests also keep their sessions and stores if the program does not await this call.
+  // The hook that was added last runs first, so the requests keep their sessions and stores even if
+  // the program does not await this call.
   const forget = program.node.addLibraryHook(
     "the HTTP requests of socket.io's server",
     () => finished,
@@ -86,7 +96,7 @@ function withinDrainTime(drained: Promise<unknown>, { platform }: ProgramNode): 
   });
 }
 
-/** Repeats until the returned function is called. */
+/** Closes idle connections periodically, until the returned function is called. */
 function closeIdleConnections({ httpServer }: Server, { platform }: ProgramNode): () => void {
   const check = (): void => {
     if (httpServer?.listening === false) httpServer.closeIdleConnections?.();

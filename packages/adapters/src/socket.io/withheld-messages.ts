@@ -1,18 +1,24 @@
 /**
- * The latest messages that some servers were not sent, because they had announced none of their rooms.
+ * The recent messages that were not sent to some servers, because those servers had announced none
+ * of the messages' rooms.
  *
- * An announcement may have been under way. So the messages are kept for a while, in two generations: a new one ends the oldest.
+ * An announcement may have been in flight, so the messages are kept for a while. They are kept in
+ * two generations, and starting a new generation discards the oldest.
  * @module
  */
 
 /**
- * A generation of withheld events of socket.io has so many bytes. A server keeps two. More would
- * cost memory, and less would lose events sooner.
+ * The bytes in one generation of withheld socket.io events. A server keeps two generations, and
+ * discards the older one when the newer one is full. A higher limit would cost memory, and a lower
+ * limit would lose events sooner.
  */
 const MAX_WITHHELD_BYTES: number = 8 << 20;
-/** A generation lasts so long, if it does not fill up. Far longer than an announcement takes. */
+/**
+ * How long a generation lasts unless it fills up. The time is far longer than an announcement takes
+ * to arrive.
+ */
 const GENERATION_MS = 10_000;
-/** Estimates of the memory of a message for each of its rooms, and for each receiver. */
+/** The estimated memory overhead of a message for each of its rooms, and for each receiver. */
 const ENTRY_BYTES = 256;
 const RECEIVER_BYTES = 8;
 
@@ -20,15 +26,15 @@ export interface Withheld {
   readonly number: number;
   readonly atMs: number;
   readonly frame: Buffer;
-  /** The servers that have got it. */
+  /** The servers to which the message has been sent. */
   readonly receivers: string[];
 }
 
-/** What a server has missed of the rooms that it announces. */
+/** The messages that a server has missed in the rooms that it announces. */
 export interface Missed {
-  /** In their order. */
+  /** The messages, in the order in which they were emitted. */
   readonly messages: readonly Withheld[];
-  /** The age of the latest message that is no longer kept, of any room. */
+  /** The age of the latest discarded message in any room. */
   readonly forgottenMs: number | undefined;
 }
 
@@ -67,7 +73,10 @@ export class WithheldMessages {
     }
   }
 
-  /** A server that was gone gets none of these: later messages may have reached it already. */
+  /**
+   * Ensures that a lost server is sent none of the withheld messages, because later messages may
+   * already have reached it.
+   */
   giveUp(server: string): void {
     for (const { byRoom } of [this.#older, this.#newer]) {
       for (const { receivers } of [...byRoom.values()].flat()) {
@@ -76,7 +85,10 @@ export class WithheldMessages {
     }
   }
 
-  /** From now on the server counts as a receiver of these messages, so it gets none twice. */
+  /**
+   * Returns the withheld messages for these rooms, and records the server as their receiver, so
+   * that it gets no message twice.
+   */
   takeFor(server: string, keys: readonly number[], nowMs: number): Missed {
     const messages: Withheld[] = [];
     for (const { byRoom } of [this.#older, this.#newer]) {

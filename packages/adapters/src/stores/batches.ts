@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Enough to hide the round trips. */
+/** The batch size, which is large enough to hide the round-trip latency. */
 const WRITES_AT_ONCE = 1000;
 
 /** Resolves with the results in the order of the items. */

@@ -1,5 +1,5 @@
 /**
- * The second layer of bentocache on a store.
+ * Implements the second layer of bentocache on top of a shared store.
  * @module
  */
 import type { HearsayError } from "hearsay";
@@ -19,7 +19,10 @@ export interface SecondLayer {
   disconnect(): Promise<void>;
 }
 
-/** `refused` reports a value that found no room: bentocache hides errors of the second layer if it has a first one. */
+/**
+ * `refused` reports a value that was rejected for lack of capacity, because bentocache hides errors
+ * of the second layer if it has a first layer.
+ */
 export function secondLayer(
   open: OpenStore,
   prefix: string,
@@ -44,7 +47,8 @@ export function secondLayer(
         const { code } = error as HearsayError;
         if (code !== "ERR_MESSAGE_TOO_LARGE" && code !== "ERR_QUEUE_FULL") throw error;
         refused(error);
-        // bentocache sends no notice after an error, so the others would go on with the old value.
+        // bentocache sends no invalidation after an error, so the other instances would keep
+        // serving the old value.
         await remove(key);
         throw error;
       }

@@ -1,12 +1,14 @@
 /**
  * Evicts rows to keep a store within its size limit.
  *
- *     0 ──────────── maxBytes ──────────────────────────────── a quarter more ─────────────
+ *     0 ──────────── maxBytes ──────────────────────────────── 1.25 × maxBytes ────────────
  *                      │ the first replica by name evicts;       │ each instance evicts
- *                      │ the others in turn, if it does not      │ for its own writes
+ *                      │ if it does not, the others do in turn   │ after its own writes
  *
- * If each instance evicted for itself, each would send a deletion of the same row. Where two evict all the same, they choose the same
- * rows, so no more is gone than has to be. An eviction is a deletion in the map: it also covers all older values of its key.
+ * If every instance evicted independently, each would send a deletion for the same row. If two
+ * instances do evict concurrently, they choose the same rows, so no more rows are evicted than
+ * necessary. An eviction is a deletion in the map, so it also supersedes all older values of its
+ * key.
  * @module
  */
 import type { Platform } from "../node/platform.ts";
@@ -15,20 +17,20 @@ import type { Weighed, WriteOrder } from "./write-order.ts";
 
 export interface EvictionDependencies {
   readonly platform: Platform;
-  /** How many other replicas come before this one. */
+  /** Returns the number of replicas whose names sort before this replica's name. */
   rank(): number;
-  /** Deletes a row from the map, and from the order at once. */
+  /** Deletes a row from the map, and synchronously from the write order. */
   evict(row: Weighed): void;
 }
 
 /**
- * Beyond this multiple of `maxBytes`, a writer evicts at once. Room for the writes of one round
- * trip.
+ * Beyond this multiple of `maxBytes`, a writer evicts immediately. The margin absorbs the writes of
+ * one round trip.
  */
 const OVERSHOOT = 1.25;
 /**
- * For each replica before it, an instance waits this long. That one may hang, or be an agent that
- * only keeps a copy. Many round trips in a LAN.
+ * How long an instance waits for each replica that ranks before it, because that replica may hang,
+ * or may be an agent that only keeps a copy. The time covers many round trips in a LAN.
  */
 const STAGGER_MS = 200;
 
@@ -46,12 +48,15 @@ export class Eviction {
     this.#dependencies = dependencies;
   }
 
-  /** This instance has written a row. */
+  /** Called after this instance has written a row. */
   written(): void {
     this.#evictTo(this.#maxBytes * OVERSHOOT);
   }
 
-  /** The store has grown. The same message may bring deletions too, so it checks afterwards. */
+  /**
+   * Called when the store has grown. The size check is deferred, because the same message may also
+   * contain deletions.
+   */
   grown(): void {
     if (this.#isDue || this.#order.bytes <= this.#maxBytes) return;
     this.#isDue = true;
@@ -83,7 +88,7 @@ export class Eviction {
     if (this.#order.bytes <= bytes) return;
     let last: Weighed | undefined;
     for (let row = this.#order.oldest(); row !== undefined; row = this.#order.oldest()) {
-      // The pieces of a value go together.
+      // The pieces of one value are evicted together.
       if (this.#order.bytes <= bytes && !isSameWrite(row, last)) return;
       this.#dependencies.evict(row);
       last = row;

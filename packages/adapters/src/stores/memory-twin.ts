@@ -1,6 +1,7 @@
 /**
- * Reports a store that has become durable, and therefore lacks the values that the cluster still
- * has in memory under the same name. Copying them would restore keys that were deleted meanwhile.
+ * Reports a store that was switched to durable, and therefore lacks the values that the cluster
+ * still holds in memory under the same name. The values are not copied automatically, because that
+ * would restore keys that were deleted in the meantime.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -12,7 +13,9 @@ import { mapNameOf } from "./store-options.ts";
 import type { ResolvedStoreOptions } from "./store-options.ts";
 import { ofNode } from "./store-watchers.ts";
 
-/** Call it for each store that has opened. Returns a function that cancels the report. */
+/**
+ * Call this function for each store that has opened. Returns a function that cancels the report.
+ */
 export function watchMemoryTwin(
   program: ProgramNode,
   kind: string,

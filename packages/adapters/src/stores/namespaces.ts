@@ -1,5 +1,6 @@
 /**
- * Keys of a store with a namespace: `4:keyvprice`. With its length first, no namespace is the beginning of another.
+ * Namespaced store keys, such as `4:keyvprice`. The length comes first, so that no namespace is a
+ * prefix of another.
  * @module
  */
 

@@ -1,5 +1,6 @@
 /**
- * The store of an adapter. Adapters with the same name on one node share it, and the last one closes it.
+ * An adapter's handle on a store. Adapters with the same name on one node share the store, and the
+ * last adapter to close also closes the store.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -15,7 +16,7 @@ import { mapNameOf, maxBytesOf } from "./store-options.ts";
 import type { ResolvedStoreOptions } from "./store-options.ts";
 
 export class OpenStore {
-  /** Ends the pending calls, and closes the node if it is the adapter's own. */
+  /** Ends the pending calls, and closes the node if the adapter created it. */
   readonly close: () => Promise<void>;
   readonly #node: HearsayNode;
   readonly #name: string;
@@ -23,7 +24,10 @@ export class OpenStore {
   readonly #unwatchers = new Set<() => void>();
   #isClosed = false;
 
-  /** @throws HearsayError `ERR_OPTION` if the store is open with another size; the errors of `node.map` */
+  /**
+   * @throws HearsayError `ERR_OPTION` if the store is already open with a different `maxBytes`; the
+   * errors of `node.map`
+   */
   constructor(program: ProgramNode, kind: string, options: ResolvedStoreOptions) {
     const { node } = program;
     const { durable = false } = options;
@@ -54,13 +58,15 @@ export class OpenStore {
     );
   }
 
-  /** @throws HearsayError `ERR_STATE`: a closed store would seem empty */
+  /**
+   * @throws HearsayError `ERR_STATE` after `close`, because a closed store would appear to be empty
+   */
   get store(): SharedStore {
     if (!this.#isClosed) return this.#store;
     throw new HearsayError("ERR_STATE", `the store "${this.#name}" is closed: create a new one`);
   }
 
-  /** Until the returned function is called, or the adapter closes. */
+  /** Watches the store until the returned function is called, or until the adapter closes. */
   watch(watcher: StoreWatcher): () => void {
     const unwatch = watchStore(this.#node, this.#name, watcher);
     this.#unwatchers.add(unwatch);

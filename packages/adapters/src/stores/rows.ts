@@ -1,34 +1,39 @@
 /**
- * How a store keeps a value in rows of a map, which takes keys of 1 KiB and values of 64 KiB.
+ * The layout of a stored value in the rows of a map, which limits keys to 1 KiB and values to 64
+ * KiB.
  *
  *     k<key>                 header │ the first part of the value
  *     h<hash of a long key>  header │ the key │ the first part of the value
- *     p<stamp>.<writer>.<n>  header │ a further part: a piece
+ *     p<stamp>.<writer>.<n>  header │ a further part, called a piece
  *
- *     header   format 1 │ isText 1 │ pieces 2 │ bytes of a long key 2 │ writer 4 │ stamp 8 │ expiresAt 8
+ *     header, with sizes in bytes:
+ *     format 1 │ isText 1 │ pieces 2 │ length of a long key 2 │ writer 4 │ stamp 8 │ expiresAt 8
  *
- * The pieces of each write have keys of their own, so a reader never mixes two writes.
+ * The pieces of each write have their own keys, so a reader never mixes the pieces of two writes.
  * @module
  */
 import { createHash } from "node:crypto";
 
-/** Names one write in the cluster. */
+/** Uniquely identifies a write in the cluster. */
 export interface WriteId {
-  /** About µs since 1970, and greater than that of each write which its instance had. */
+  /**
+   * Approximately the microseconds since 1970, and always greater than the stamp of every write
+   * that the writing instance had seen.
+   */
   readonly stamp: number;
   readonly writer: number;
 }
 
 export interface Header extends WriteId {
   readonly isText: boolean;
-  /** Further rows of the value. */
+  /** The number of further rows that the value occupies. */
   readonly pieces: number;
-  /** Ms since 1970, or `Infinity`. */
+  /** The expiry in milliseconds since 1970, or `Infinity`. */
   readonly expiresAt: number;
 }
 
 export interface Row extends Header {
-  /** The key of the value; none in a piece. */
+  /** The key of the value, or `undefined` in a piece. */
   readonly key: string | undefined;
   /** The whole row. Its part of the value begins at `partAt`. */
   readonly bytes: Uint8Array;
@@ -38,23 +43,35 @@ export interface Row extends Header {
 export type EncodedRow = readonly [rowKey: string, bytes: Uint8Array];
 
 const FORMAT = 1;
-/** The sum of the header's fields in the diagram above. */
+/** The total size of the header fields in the diagram above. */
 const HEADER_BYTES = 26;
-/** Headers are read and written here, because a view for each row costs more than a copy. */
+/**
+ * A shared scratch buffer for reading and writing headers, because creating a `DataView` for each
+ * row costs more than copying the header.
+ */
 const HEADER = new DataView(new ArrayBuffer(HEADER_BYTES));
-/** Bytes of a row after its header: below a map's 64 KiB, because the map adds a few of its own. */
+/**
+ * The maximum size of a row after its header. It is below a map's limit of 64 KiB, because the map
+ * adds a few bytes of its own.
+ */
 const PART_BYTES = 65_000;
-/** About the length of `p<stamp>.<writer>.<n>`. */
+/** The approximate length of `p<stamp>.<writer>.<n>`. */
 const PIECE_KEY_LENGTH = 34;
-/** With its prefix, such a key fits into a map's 1 KiB. */
+/**
+ * The size of the longest key that is stored unhashed. With its prefix, such a key fits into a
+ * map's key limit of 1 KiB.
+ */
 const SHORT_KEY_BYTES = 1000;
 /**
- * What the map and the store need for a row beside its key and bytes, and for a time to live.
- * Estimates.
+ * The estimated memory overhead of a row in the map and the store, in addition to its key and
+ * bytes, and the extra overhead of a time to live.
  */
 const ROW_WEIGHT = 600;
 const EXPIRY_WEIGHT = 384;
-/** UTF-8 would turn each half of a surrogate pair into the same character. */
+/**
+ * Matches lone surrogates. Keys that contain them are hashed, because UTF-8 would turn every lone
+ * surrogate into the same character.
+ */
 const ILL_FORMED = /\p{Surrogate}/u;
 
 export function rowKeyOf(key: string): string {
@@ -62,7 +79,10 @@ export function rowKeyOf(key: string): string {
   return `h${createHash("sha256").update(key, "utf16le").digest("base64url")}`;
 }
 
-/** The prefixes of the rows that can hold a key with this prefix. A hash hides the prefix, so all long keys are candidates. */
+/**
+ * The prefixes of the rows that can hold a key with this prefix. A hash hides the prefix, so all
+ * long keys are candidates.
+ */
 export function rowPrefixesOf(prefix: string): string[] {
   return [`k${prefix}`, "h"];
 }
@@ -75,12 +95,12 @@ export function isSameWrite(a: WriteId, b: WriteId | undefined): boolean {
   return a.stamp === b?.stamp && a.writer === b.writer;
 }
 
-/** Bytes of memory that a row takes at an instance. */
+/** Estimates the bytes of memory that a row uses on an instance. */
 export function weightOf(keyLength: number, bytes: number, expires: boolean): number {
   return ROW_WEIGHT + 2 * keyLength + bytes + (expires ? EXPIRY_WEIGHT : 0);
 }
 
-/** What all rows of a value take at most. */
+/** Returns an upper bound on the total weight of a value's rows. */
 export function weightOfValue(key: string, bytes: number, expires: boolean): number {
   const rowKey = rowKeyOf(key);
   const all = bytes + (rowKey.startsWith("h") ? 2 * key.length : 0);
@@ -89,7 +109,7 @@ export function weightOfValue(key: string, bytes: number, expires: boolean): num
   return weightOf(rowKey.length, HEADER_BYTES + all, expires) + ofPieces;
 }
 
-/** The bytes of a value that fit into its first row. */
+/** Returns how many bytes of a value fit into its first row. */
 export function firstPartBytes(key: string): number {
   return PART_BYTES - (rowKeyOf(key).startsWith("h") ? 2 * key.length : 0);
 }
@@ -117,7 +137,7 @@ export function encodeRows(
   };
 }
 
-/** `undefined` for bytes that no store has written. */
+/** Decodes a row. Returns `undefined` if the bytes were not written by a store. */
 export function decodeRow(rowKey: string, bytes: Uint8Array): Row | undefined {
   if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT) return undefined;
   for (let i = 0; i < HEADER_BYTES; i++) HEADER.setUint8(i, bytes[i] as number);
@@ -139,7 +159,7 @@ export function decodeRow(rowKey: string, bytes: Uint8Array): Row | undefined {
   };
 }
 
-/** The row's part of the value, without a copy. */
+/** Returns the row's part of the value, without copying it. */
 export function partOf({ bytes, partAt }: Row): Buffer {
   return viewOf(bytes, partAt, bytes.length);
 }

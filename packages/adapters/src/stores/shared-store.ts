@@ -1,11 +1,13 @@
 /**
- * Strings and bytes by key, with a time to live, of which each instance has a full copy. Each adapter has its own `SharedStore`, and
- * the adapters with the same name on one node share the rows.
+ * A key-value store for strings and bytes, with a time to live. Every instance holds a full
+ * replica. Each adapter has its own `SharedStore`, and the adapters with the same name on one node
+ * share the rows.
  *
- *     set, delete ──▶ the first copy is here ──▶ this instance ──▶ all others have it: resolves
- *     get         ──▶ the first copy is here ──▶ this instance
+ *     set, delete ──▶ await the initial sync ──▶ write locally ──▶ replicate to all ──▶ resolve
+ *     get         ──▶ await the initial sync ──▶ read locally
  *
- * The pieces of a large value reach all instances before its first row does. So readers get the old value or the new one.
+ * The pieces of a large value reach all instances before its first row does, so readers see either
+ * the old value or the new value.
  * @module
  */
 import { randomInt } from "node:crypto";
@@ -32,28 +34,31 @@ import { ofNode } from "./store-watchers.ts";
 
 export interface StoredFacts {
   readonly bytes: number;
-  /** Ms since 1970. */
+  /** The time of the write, in milliseconds since 1970. */
   readonly writtenAt: number;
-  /** What is left of the time to live, or `Infinity`. */
+  /** The remaining time to live, or `Infinity`. */
   readonly ttlMs: number;
 }
 
 /**
- * Characters of a key in a store, with its namespace. Longer ones are refused with `ERR_OPTION`. As
- * UTF-16 it takes about half of a row.
+ * The number of characters in a store key, including its namespace. Longer keys are rejected with
+ * `ERR_OPTION`. In UTF-16, the longest key fills about half of a row.
  */
 const MAX_STORE_KEY_LENGTH = 16_384;
 /**
- * Bytes of a value in a store, however large its `maxBytes` is. More are refused with
- * `ERR_MESSAGE_TOO_LARGE`. Every instance copies it.
+ * The size of a value in a store, in bytes, regardless of the store's `maxBytes`. Larger values are
+ * rejected with `ERR_MESSAGE_TOO_LARGE`, because every instance holds a copy of each value.
  */
 const MAX_STORE_VALUE_BYTES: number = 64 << 20;
-/** About 1 MiB in flight. */
+/** Keeps about 1 MiB of pieces in flight. */
 const PIECES_AT_ONCE = 16;
-/** How long the writes of a closing store wait for the first copy: the default timeout of a map's write. */
+/**
+ * How long the writes of a closing store wait for the initial sync. The value is the default
+ * timeout of a map write.
+ */
 const CLOSING_WAIT_MS = 2 * CONVERGENCE_MS;
 
-/** The rows of a node's open stores, by name. */
+/** Returns the rows of each open store of a node, indexed by the store's name. */
 export function openRowsOf(node: HearsayNode): Map<string, StoreRows> {
   return ofNode<StoreRows>(node, "rows");
 }
@@ -64,11 +69,11 @@ export class SharedStore {
   readonly #rows: StoreRows;
   readonly #writer = randomInt(2 ** 32);
   readonly #writes = new Set<Promise<unknown>>();
-  /** Resolves with the first copy, or rejects if this adapter closes first. */
+  /** Resolves after the initial sync, or rejects if this adapter closes first. */
   readonly #ready: Promise<void>;
   #rejectReady!: (error: Error) => void;
 
-  /** `settings` and `onChange` count only if no other adapter has the rows open. */
+  /** `settings` and `onChange` are ignored if another adapter already has the rows open. */
   constructor(
     program: ProgramNode,
     name: string,
@@ -86,7 +91,7 @@ export class SharedStore {
       this.#rejectReady = reject;
       rows.ready.then(resolve, reject);
     });
-    // Each call of the program gets the error.
+    // Each call to the store receives this error, so it is not an unhandled rejection.
     this.#ready.catch(() => {});
   }
 
@@ -95,8 +100,8 @@ export class SharedStore {
   }
 
   /**
-   * A string if a string was set, or else a copy of the bytes.
-   * @param withTtl changes a string that expires, given the rest of its time to live
+   * Resolves with a string if a string was stored, and otherwise with a copy of the bytes.
+   * @param withTtl transforms a string that has an expiry, given its remaining time to live
    */
   async get(
     key: string,
@@ -133,8 +138,9 @@ export class SharedStore {
   }
 
   /**
-   * A value whose time is over already deletes the key.
-   * @throws HearsayError `ERR_OPTION` and `ERR_MESSAGE_TOO_LARGE` at once; the errors of a map's `set`
+   * Sets a value. A time to live of 0 or less deletes the key.
+   * @throws HearsayError `ERR_OPTION` and `ERR_MESSAGE_TOO_LARGE` before anything is written; the
+   * errors of a map's `set`
    */
   async set(key: string, value: unknown, ttlMs: number = Infinity): Promise<void> {
     checkKey(key);
@@ -146,7 +152,7 @@ export class SharedStore {
     if (!isText && !(value instanceof Uint8Array)) {
       throw optionError("value", "a string or bytes (serialize the value first)", typeof value);
     }
-    // A copy: the caller may change its bytes while the write waits.
+    // Copy the bytes, because the caller may modify them while the write is waiting.
     const bytes = typeof value === "string" ? Buffer.from(value) : new Uint8Array(value);
     const wholeMs = Math.ceil(ttlMs);
     if (this.#rows.settings.durable) this.#checkOneRow(key, bytes);
@@ -154,7 +160,10 @@ export class SharedStore {
     await this.#inOrder(key, () => this.#write(key, bytes, isText, wholeMs));
   }
 
-  /** Resolves with whether the key had a value here. The deletion goes out in any case: a value may be on its way. */
+  /**
+   * Resolves with whether the key had a value on this instance. The deletion is replicated either
+   * way, because a value may be in flight.
+   */
   async delete(key: string): Promise<boolean> {
     let had = false;
     await this.#inOrder(key, () => {
@@ -164,7 +173,10 @@ export class SharedStore {
     return had;
   }
 
-  /** Deletes the values that are here now, but for those that are written again before their turn. */
+  /**
+   * Deletes the values with this prefix that this instance currently holds, except those that are
+   * overwritten before their batch is processed.
+   */
   async clear(prefix: string): Promise<void> {
     const clear = async (): Promise<void> => {
       await this.#admit();
@@ -181,7 +193,10 @@ export class SharedStore {
     return this.#writes.size > 0;
   }
 
-  /** Resolves when the pending calls have ended. Calls that still wait for the first copy reject. */
+  /**
+   * Resolves when the pending calls have settled. Calls that are still waiting for the initial sync
+   * are rejected.
+   */
   async endCalls(): Promise<void> {
     const { node, platform } = this.#program;
     if (this.isWriting) await readyWithin(() => this.#ready, CLOSING_WAIT_MS, platform);
@@ -189,7 +204,7 @@ export class SharedStore {
       const message = `the store "${this.#name}" was closed before it had loaded its values, so this call had no effect: await ready() first`;
       this.#rejectReady(new HearsayError("ERR_STATE", message));
     }
-    // Reads may be waiting for a pause.
+    // Also await `pause`, because pending reads may be waiting for it.
     await Promise.allSettled([...this.#writes, pause(node)]);
   }
 
@@ -200,14 +215,18 @@ export class SharedStore {
   }
 
   /**
-   * Resolves when a call may start, in the order of the calls. A pause comes before a read, because a cache would keep a value
-   * that was invalidated during a pause after the read.
+   * Resolves when a call may start, in the order of the calls. Any pause for the event loop comes
+   * before the read: with a pause after the read, a cache would keep a value that was invalidated
+   * during the pause.
    */
   #admit(): Promise<void> {
     return (this.#rows.isReady ? pause(this.#program.node) : undefined) ?? this.#ready;
   }
 
-  /** All rows of a value that is whole and has not expired. The map removes it up to a second later. */
+  /**
+   * Returns all rows of a value if the value is complete and has not expired. The expiry is checked
+   * here because the map removes an expired value up to a second late.
+   */
   #rowsOf(key: string): [Row, ...Row[]] | undefined {
     const first = this.#rows.get(rowKeyOf(key));
     if (first === undefined || first.expiresAt <= this.#rows.nowMs()) return undefined;
@@ -216,7 +235,10 @@ export class SharedStore {
     return pieces.length === first.pieces ? [first, ...pieces] : undefined;
   }
 
-  /** Several rows would not commit atomically, and no eviction would remove the pieces of a failed write. */
+  /**
+   * Requires a durable value to fit into one row. Several rows would not commit atomically, and no
+   * eviction would remove the pieces of a failed write.
+   */
   #checkOneRow(key: string, { length }: Uint8Array): void {
     const limit = firstPartBytes(key);
     if (length <= limit) return;
@@ -271,7 +293,8 @@ export class SharedStore {
     try {
       if (pieces.length > 0) {
         const sent = inBatches(pieces, (piece) => rows.set(piece, ttlMs), PIECES_AT_ONCE);
-        // Those that wait go on after this write does, because they wait for a later promise.
+        // Queued writes of this key resume only after this write does, because they await a promise
+        // that is derived from `sent`.
         const forget = (): void => void this.#rows.largeWrites.delete(key);
         this.#rows.largeWrites.set(key, sent.then(forget, forget));
         await sent;
@@ -293,7 +316,10 @@ export class SharedStore {
     }
   }
 
-  /** Unless the key still has this write. Pieces that no instance discards, as after a crash, are evicted in their turn. */
+  /**
+   * Deletes the pieces of a write, unless it is still the current write of the key. Pieces that no
+   * instance discards, for example after a crash, are eventually evicted.
+   */
   #discardPieces(rowKey: string, write: Header | undefined): void {
     if (write === undefined || write.pieces === 0) return;
     if (isSameWrite(write, this.#rows.get(rowKey))) return;

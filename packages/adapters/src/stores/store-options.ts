@@ -7,11 +7,14 @@ import type { OptionTable } from "hearsay/kernel";
 
 /** Options of a store that all instances share. */
 export interface SharedStoreOptions {
-  /** Instances with the same name share their values. A string of 1 to 48 bytes. @default "cache" */
+  /**
+   * Instances with the same name share their values. A string of 1 to 48 bytes.
+   * @default "cache"
+   */
   readonly name?: string | undefined;
   /**
-   * The memory for values on each instance, in bytes, at least 1024. Above this limit, the values that were written
-   * first are evicted. Use the same value on every instance.
+   * The memory for values on each instance, in bytes, at least 1024. Above this limit, the values
+   * that were written first are evicted. Use the same value on every instance.
    * @default 33554432, 32 MiB
    */
   readonly maxBytes?: number | undefined;
@@ -20,23 +23,31 @@ export interface SharedStoreOptions {
 /** Options of a store that can keep its values in the node's database. */
 export interface DurableStoreOptions extends SharedStoreOptions {
   /**
-   * Whether a write resolves only after its commit in the node's `database`. A durable store never evicts, so it takes no `maxBytes`.
-   * It shares no values with an in-memory store of the same name. @default false
+   * Whether a write resolves only after its commit in the node's `database`. A durable store never
+   * evicts, so it takes no `maxBytes`. It shares no values with an in-memory store of the same
+   * name.
+   * @default false
    */
   readonly durable?: boolean | undefined;
 }
 
 export interface ResolvedStoreOptions {
   readonly name: string;
-  /** `undefined` if the program has not set it. */
+  /** The size limit, or `undefined` if the program has not set one. */
   readonly maxBytes: number | undefined;
   readonly durable?: boolean;
 }
 
-/** Half of what the maps of a node may take in a container of 512 MiB. */
+/**
+ * The default size, which is half of the memory that a node's maps may use in a container of 512
+ * MiB.
+ */
 const DEFAULT_BYTES = 32 << 20;
 
-/** With the name of its adapter, it fits into the name of a map. */
+/**
+ * The length of a store's name, in bytes. A longer name is rejected with `ERR_OPTION`. Together
+ * with the adapter's name, the store's name must fit into the name of a map.
+ */
 const MAX_NAME_BYTES = 48;
 
 type CacheOptions = Omit<ResolvedStoreOptions, "durable">;
@@ -60,7 +71,7 @@ export const DURABLE_STORE_OPTIONS: OptionTable<ResolvedStoreOptions> =
     { needsObject: true, check: checkDurable },
   );
 
-/** @throws HearsayError `ERR_OPTION` for a durable store with a size */
+/** @throws HearsayError `ERR_OPTION` if a durable store has a `maxBytes` */
 export function checkDurable({ durable, maxBytes }: ResolvedStoreOptions): void {
   if (!durable || maxBytes === undefined) return;
   const expected =
@@ -73,7 +84,10 @@ export function maxBytesOf({ durable, maxBytes = DEFAULT_BYTES }: ResolvedStoreO
   return durable ? Infinity : maxBytes;
 }
 
-/** A durable store has its own map: in a shared map, an instance without the option would evict durable values. */
+/**
+ * A durable store has its own map: in a shared map, an instance without the option would evict
+ * durable values.
+ */
 export function mapNameOf(kind: string, name: string, isDurable = false): string {
   return `${kind}${isDurable ? "!" : ""} ${name}`;
 }

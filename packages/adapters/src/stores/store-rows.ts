@@ -1,5 +1,5 @@
 /**
- * The map of a store at one instance: its rows, their weight, and their eviction.
+ * The map behind a store on one instance: its rows, their memory use, and their eviction.
  * @module
  */
 import type { ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
@@ -13,7 +13,7 @@ import type { EncodedRow, Row } from "./rows.ts";
 import { WriteOrder } from "./write-order.ts";
 import type { Weighed } from "./write-order.ts";
 
-/** A key has a new value, or was deleted, has expired or was evicted. */
+/** A change of a key: the key was set, or it was deleted, has expired or was evicted. */
 export interface StoreChange {
   readonly type: "set" | "delete";
   readonly key: string;
@@ -27,34 +27,45 @@ export interface StoreSettings {
   readonly durable: boolean;
 }
 
-/** Without a copy at each read: no row leaves the store. */
+/**
+ * An encoding that does not copy rows on each read, which is safe because no row leaves the store.
+ */
 const AS_THEY_ARE: TopicEncoding<Uint8Array> = {
   encode: (row) => row,
   decode: (row) => row,
   takesViews: true,
 };
 const EVERYWHERE = { copies: "all" } as const;
-/** The longest time to live that a map takes. A value that lives longer is hidden after its time, and evicted in its turn. */
+/**
+ * The maximum time to live that a map accepts. A value with a longer time to live is hidden once it
+ * expires, and is eventually evicted.
+ */
 const YEAR_MS = 365 * DAY_MS;
 
 export class StoreRows {
-  /** Resolves when this instance has what the others have. */
+  /** Resolves when this instance has synchronized with the other instances. */
   readonly ready: Promise<void>;
-  /** By key, while pieces are in flight. Later writes of the key wait, or they would be overwritten. */
+  /**
+   * For each key, the write whose pieces are in flight. Later writes of the key must wait for it,
+   * or it would overwrite them.
+   */
   readonly largeWrites: Map<string, Promise<void>> = new Map();
   readonly settings: StoreSettings;
-  /** The adapters that share the rows. */
+  /** The number of adapters that share the rows. */
   users = 0;
   /** The greatest stamp that this instance has seen. */
   latestStamp = 0;
-  /** The clock of stamps and expiries. */
+  /** The clock for stamps and expiry times. */
   readonly nowMs: () => number;
   readonly #map: ReplicatedMap<Uint8Array>;
   readonly #order = new WriteOrder();
   readonly #eviction: Eviction;
   readonly #onChange: (change: StoreChange) => void;
   readonly #unsent: (error: unknown) => void;
-  /** With a part of the rows, an instance does not know which are the oldest. And the first copy is no change. */
+  /**
+   * Whether the initial sync has finished. Until then, eviction is disabled because the oldest rows
+   * may be missing, and arriving rows are not reported as changes.
+   */
   #isReady = false;
 
   constructor(
@@ -79,7 +90,7 @@ export class StoreRows {
         this.discard(rowKey);
       },
     });
-    // A node with `holdAll` has had the map before.
+    // A node with `holdAll` may already hold rows of this map.
     for (const [rowKey, bytes] of map) this.#note(rowKey, bytes, false);
     map.watch(({ key, value, isLocal }) => this.#note(key, value, isLocal));
     this.ready = map.ready().then(() => {
@@ -87,11 +98,11 @@ export class StoreRows {
       this.#isReady = true;
       this.#eviction.grown();
     });
-    // Each call of the program gets the error.
+    // Each call to the store receives this error, so it is not an unhandled rejection.
     this.ready.catch(() => {});
   }
 
-  /** Like `ready`, with the options of a map. */
+  /** Like `ready`, but accepts the options of a map's `ready`. */
   async readyWith(options?: ReadyOptions): Promise<void> {
     await this.#map.ready(options);
     await this.ready;
@@ -133,10 +144,10 @@ export class StoreRows {
     return this.#map.delete(rowKey, EVERYWHERE);
   }
 
-  /** Deletes a row for which no caller waits. */
+  /** Deletes a row in the background. */
   discard(rowKey: string): void {
     this.#map.delete(rowKey).catch((error: { readonly code?: string }) => {
-      // After the end of this node, the others evict the row.
+      // `ERR_STATE` means that this node has closed, and the other instances will evict the row.
       if (error.code !== "ERR_STATE") this.#unsent(error);
     });
   }
@@ -150,7 +161,7 @@ export class StoreRows {
     let key = this.#order.get(rowKey)?.key;
     if (bytes === undefined) this.#order.delete(rowKey);
     else {
-      // A foreign row takes room too, and goes first.
+      // A row that no store has written uses memory too. It gets stamp 0, so it is evicted first.
       const row = decodeRow(rowKey, bytes);
       const { stamp = 0, writer = 0, expiresAt = Infinity } = row ?? {};
       key = row?.key;

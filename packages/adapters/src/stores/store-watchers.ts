@@ -1,5 +1,6 @@
 /**
- * Watchers of the stores of a node, by name. A watcher may come before its store, and the store may never come.
+ * The watchers of a node's stores, indexed by store name. A watcher may be registered before its
+ * store is opened, and the store may never be opened.
  * @module
  */
 import type { HearsayNode } from "hearsay";
@@ -8,7 +9,10 @@ import type { StoreChange } from "./store-rows.ts";
 
 export type StoreWatcher = (change: StoreChange) => unknown;
 
-/** What a node has by the name of a store. Bundlers such as that of Next.js load this module several times in a process. */
+/**
+ * Returns a per-node registry that is indexed by store name. The registry is global, because
+ * bundlers such as that of Next.js load this module several times in one process.
+ */
 export function ofNode<T>(
   node: HearsayNode,
   what: "rows" | "watchers" | "memory twins",
@@ -20,7 +24,7 @@ export function ofNode<T>(
   return byName;
 }
 
-/** Until the returned function is called. */
+/** Watches a store until the returned function is called. */
 export function watchStore(node: HearsayNode, name: string, watcher: StoreWatcher): () => void {
   const all = ofNode<readonly StoreWatcher[]>(node, "watchers");
   all.set(name, [...(all.get(name) ?? []), watcher]);

@@ -1,12 +1,13 @@
 /**
- * The rows of a store with their weights, in the order of their writes. That order is the same at all instances.
+ * The rows of a store with their weights, in the order of their writes. That order is the same at
+ * all instances.
  * @module
  */
 import type { WriteId } from "./rows.ts";
 
 export interface Weighed extends WriteId {
   readonly rowKey: string;
-  /** The key of the value; none for a piece. */
+  /** The key of the value, or `undefined` for a piece. */
   readonly key: string | undefined;
   readonly weight: number;
 }
@@ -15,7 +16,10 @@ export class WriteOrder {
   /** The sum of the weights. */
   bytes = 0;
   readonly #rows = new Map<string, Weighed>();
-  /** The older half of the rows at some time, the oldest last. New rows rarely belong among them, so sorting is rare. */
+  /**
+   * A sorted snapshot of the older half of the rows, with the oldest row last. New rows rarely
+   * belong in this half, so it rarely needs to be sorted again.
+   */
   #older: Weighed[] = [];
 
   get(rowKey: string): Weighed | undefined {

@@ -1,9 +1,9 @@
 /**
- * A node with an HTTP API and a log, as a process.
+ * The agent: a process that runs a node with an HTTP API and a log.
  *
  *     start ──▶ running ──▶ leaving ──▶ ended       first signal, or POST /v1/leave
- *                 ▲  │         └──────▶ ended       second signal: at once
- *                 └──┘ SIGHUP: reads tags, log level and event handlers again
+ *                 ▲  │         └──────▶ ended       second signal: exits immediately
+ *                 └──┘ SIGHUP: reloads tags, log level and event handlers
  *
  * @module
  */
@@ -63,15 +63,18 @@ import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Terminal } from "@hearsay/terminal";
 import { printable, printableJson } from "@hearsay/terminal/printable";
 
-/** An agent that exits without a leave hands its maps over for as long as `close` would. */
+/**
+ * How long an agent that exits without leaving waits for the handover of its maps. `close` waits
+ * equally long.
+ */
 const HAND_OVER_MS = 6_000;
 /**
- * Time for running answers to finish when the agent ends. Open streams never finish, and delay each
- * end by this.
+ * How long HTTP responses in flight may take to finish when the agent shuts down. Open streams
+ * never finish, so they delay a shutdown by this time.
  */
 const HTTP_GRACE_MS = 500;
 
-/** What `--ready-json` prints on stdout, one line. */
+/** The line that `--ready-json` prints on stdout. */
 export interface ReadyLine {
   readonly ready: true;
   readonly name: string;
@@ -81,12 +84,13 @@ export interface ReadyLine {
 }
 
 /**
- * Runs until a signal or the API ends it.
+ * Runs the agent until a signal or an API request shuts it down.
  * @returns the exit status
  * @throws UsageError, CommandError
  */
 export async function runAgent(flags: Flags, terminal: Terminal): Promise<number> {
-  // First of all: a service manager may ask for a reload while the agent starts.
+  // Install the signal handlers first, because a service manager may request a reload while the
+  // agent is starting.
   const hasFile = hasConfigFile(flags, terminal.env);
   const signals = new Signals(terminal.stdin.isTTY === true && !hasFile);
   try {
@@ -139,7 +143,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   takeover.follow(node);
   const tagged = secrets.guardTags(takeover.tagged(node));
   defineAggregates(node);
-  // Maps without a policy of their own follow this ring.
+  // Maps without their own policy use the policy of this ring.
   if (settings.mapPolicy !== undefined) node.ring("hearsay.maps", { policy: settings.mapPolicy });
   const events = new ClusterEvents();
   const handlerMs = 1000 * settings.eventHandlerTimeout;
@@ -219,7 +223,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     const why = await signals.ended;
     logger.info({ why }, "shutting down");
     const { leaveOnInterrupt: SIGINT, leaveOnTerminate: SIGTERM } = reloading.settings;
-    // After a lost name, a leave would remove the other agent from the cluster.
+    // If another agent has taken over the name, a leave would remove that agent from the cluster.
     hasLeft = { left: true, nameLost: false, SIGHUP: true, SIGINT, SIGTERM }[why];
     if (why !== "left" && hasLeft && !(await closeAndLeave(node))) {
       logger.warn({ boundMs: LEAVE_TIMEOUT_MS }, "no other member confirmed this node's leave");
@@ -229,7 +233,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     const maps = hasLeft ? [] : await node.handOverMaps(HAND_OVER_MS);
     if (maps.length > 0)
       logger.warn({ maps }, "no other replica has confirmed the hand-over of these maps");
-    // A service that is to be restarted when it fails counts on this status of Serf's agent.
+    // Serf's agent exits with this status, and services that restart on failure rely on it.
     return isSerfs && !hasLeft ? EXIT.failed : EXIT.ok;
   } finally {
     await rpc?.close();
@@ -245,7 +249,10 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   }
 }
 
-/** The demo cuts the network of the agents that it starts. Other agents have no IPC channel to a parent. */
+/**
+ * Returns a transport that lets the demo partition the agents that it starts. Other agents have no
+ * IPC channel to a parent, and use the default transport.
+ */
 async function demoTransport(
   { bind }: AgentSettings,
   env: Environment,
@@ -256,7 +263,7 @@ async function demoTransport(
   return { transport: CuttableTransport.underParent(udpTcp({ bind: formatHostPort(bind) })) };
 }
 
-/** Changes by `serf keys`, from any member, reach the keyring file too. */
+/** Applies the key changes of `serf keys`, issued at any member, to the keyring file too. */
 function keyChanges(keys: AgentKeys): KeyChanges {
   return {
     install: (key) => keys.install(key),
@@ -268,7 +275,10 @@ function keyChanges(keys: AgentKeys): KeyChanges {
   };
 }
 
-/** The first join proves that the keys are right, unless plain packets are accepted too. */
+/**
+ * Confirms the keys when the first other member joins. A join proves that the keys are correct,
+ * unless unencrypted packets are accepted too.
+ */
 function confirmKeys(
   node: HearsayNode,
   keys: AgentKeys,
@@ -326,7 +336,10 @@ function recordingOptions(
   return { sink, payloads: recordPayloads, about, ...bound };
 }
 
-/** False if the agent must exit first: on a host with several networks, the start can wait for discovery. */
+/**
+ * Starts the node. Resolves with `false` if the agent is told to exit first, which can happen
+ * because the start may wait for discovery on a host with several networks.
+ */
 async function start(node: HearsayNode, signals: Signals): Promise<boolean> {
   try {
     return await Promise.race([node.start().then(() => true), signals.ended.then(() => false)]);

@@ -1,15 +1,15 @@
 /**
- * The aggregates that every agent defines. They are on demand: they cost nothing until a node reads
- * one.
+ * The aggregates that every agent defines. They are computed on demand, so they cost nothing until
+ * a node reads them.
  * @module
  */
 import { loadavg } from "node:os";
 import type { HearsayNode } from "hearsay";
 
 const VALUES: Readonly<Record<string, () => number | undefined>> = {
-  /** Load average of the machine over the last minute. */
+  /** The machine's load average over the last minute. */
   load: () => loadavg()[0],
-  /** Bytes of memory that the agent's process has. */
+  /** The resident set size of the agent's process, in bytes. */
   rss: () => process.memoryUsage.rss(),
 };
 

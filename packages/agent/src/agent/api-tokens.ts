@@ -19,7 +19,7 @@ interface ClusterSecrets {
   readonly secret: string | false | undefined;
 }
 
-/** @throws UsageError, also if a token with fewer rights equals a credential with more */
+/** @throws UsageError, also if a token equals a credential that has more rights */
 export function readApiTokens(
   settings: AgentSettings,
   { keys, secret }: ClusterSecrets,

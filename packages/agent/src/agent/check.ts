@@ -1,7 +1,9 @@
 /**
- * `hearsay agent --check`: takes the steps of a start that only read, and reports what the others would do.
+ * `hearsay agent --check`: performs the read-only steps of a start, and reports what the remaining
+ * steps would do.
  *
- * It opens no port, writes no file and asks no name server, so it can run beside the agent that is to be replaced.
+ * The check opens no port, writes no file and queries no name server, so it can run alongside the
+ * agent that is to be replaced.
  * @module
  */
 import { accessSync, constants, existsSync } from "node:fs";
@@ -33,7 +35,10 @@ import type { PlannedPort } from "./planned-ports.ts";
 import { serfDifferences } from "./serf-differences.ts";
 import { Takeover } from "./takeover.ts";
 
-/** Stands for the address of a host name. It is reserved for documentation, and nothing is sent to it. */
+/**
+ * A placeholder for the address of any host name. The address is reserved for documentation, and
+ * nothing is sent to it.
+ */
 const ANY_ADDRESS = "192.0.2.1";
 
 const DATABASE_LINE = "PostgreSQL; the URL is well-formed, and this check does not connect to it";
@@ -59,7 +64,7 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
     return Promise.resolve([name === "localhost" ? "127.0.0.1" : ANY_ADDRESS]);
   });
   try {
-    // A node checks all its options when it is made, and opens nothing until it starts.
+    // A node validates all its options when it is created, and opens nothing until it starts.
     const { database } = (await openDatabase(credentials, settings, { debug: note })) ?? {};
     const logger = { debug() {}, info() {}, warn: note, error: note };
     const node = createNode({ ...nodeOptions(placed, credentials, file, tags), database, logger });
@@ -99,7 +104,7 @@ function portLines(ports: readonly PlannedPort[]): string[] {
   });
 }
 
-/** @throws CommandError for a file that the start itself writes */
+/** @throws CommandError if a file that is written during the start is not writable */
 function fileWarnings(settings: AgentSettings): string[] {
   const { record, keyring, tagsFile, serfSnapshot, snapshots } = settings;
   const needed = { "--record": record, "--keyring": keyring && !existsSync(keyring) && keyring };
@@ -123,7 +128,9 @@ function fileWarnings(settings: AgentSettings): string[] {
     : ofFiles;
 }
 
-/** The agent makes the folders that are missing. */
+/**
+ * Returns the nearest existing ancestor of a path, because the agent creates missing directories.
+ */
 function nearestExisting(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
 }

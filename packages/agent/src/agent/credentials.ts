@@ -1,9 +1,9 @@
 /**
- * The keys of the agent's three ports, and what the operator must know about them.
+ * The credentials for the agent's three ports, and the related warnings for the operator.
  *
  *     gossip      --encrypt, --keyring or --secret
  *     Serf's RPC  --rpc-auth
- *     HTTP API    --http-token, or else --rpc-auth: the API can do all that the RPC can
+ *     HTTP API    --http-token, or else --rpc-auth, because the API can do all that the RPC can
  *                 --http-app-token and --http-read-token have fewer rights
  *
  * @module
@@ -26,13 +26,13 @@ export interface Credentials extends ApiTokens {
   readonly keys: readonly string[];
   readonly secret: SecretSource["secret"];
   readonly databaseUrl: string | undefined;
-  /** Whether traffic between members is encrypted, as the end of a sentence. */
+  /** Describes the encryption, to complete the sentence "traffic between members is …". */
   readonly encryption: string;
-  /** For the operator; never with a key in them. */
+  /** The warnings for the operator. They never contain a key. */
   readonly warnings: readonly string[];
 }
 
-/** A port by which the cluster can be changed. */
+/** A port through which the cluster can be changed. */
 interface GuardedPort {
   readonly name: string;
   readonly hasKey: boolean;
@@ -80,7 +80,10 @@ export function readCredentials(
   };
 }
 
-/** For the log of a starting agent, in place of the node's process warning. `--check` shows this with the port. */
+/**
+ * Returns the warning about unencrypted gossip that a starting agent logs instead of the node's
+ * process warning. `--check` shows this information next to the port.
+ */
 export function unencryptedWarnings(
   { bind, verifyOutgoing = true }: AgentSettings,
   { keys, secret, token }: Credentials,
@@ -126,7 +129,11 @@ function portsOf(settings: AgentSettings, hasKey: boolean, hasToken: boolean): G
   return rpcAddr === undefined ? [gossip, http] : [gossip, http, rpc];
 }
 
-/** One key shows that the operator wants to keep others out, and each port can send events and change the cluster. */
+/**
+ * Warns about ports without a key if another port has one. A key on any port shows that the
+ * operator wants to restrict access, and every port can be used to send events and change the
+ * cluster.
+ */
 function unprotectedPortWarnings(ports: readonly GuardedPort[]): string[] {
   const locked = ports.filter(({ hasKey }) => hasKey).map(({ name }) => name);
   if (locked.length === 0) return [];

@@ -2,9 +2,11 @@
  * A transport that can simulate a partition. The demo's agents use it, and only the demo controls
  * it.
  *
- *     demo ── ["127.0.0.1:40002", …] ──▶ agent      from now on nothing goes to these addresses; [] heals the network
+ *     demo ── ["127.0.0.1:40002", …] ──▶ agent      blocks traffic to these addresses
+ *     demo ── [] ──────────────────────▶ agent      heals the partition
  *
- * Both sides of a cut have each other's addresses, so nothing comes from there either.
+ * Both sides of a partition block each other's addresses, so no traffic arrives from the other side
+ * either.
  * @module
  */
 import type { Address } from "hearsay";
@@ -25,16 +27,16 @@ export class CuttableTransport implements Transport {
     this.#inner = inner;
   }
 
-  /** Takes the orders of the process that started this one. */
+  /** Creates a transport that the parent process controls through IPC messages. */
   static underParent(inner: Transport): CuttableTransport {
     const transport = new CuttableTransport(inner);
     process.on("message", (addresses: readonly string[]) => transport.cut(addresses));
-    // The demo's interest keeps no agent alive.
+    // The IPC channel must not keep the agent alive.
     process.channel?.unref();
     return transport;
   }
 
-  /** Blocks these addresses; earlier blocks end. */
+  /** Blocks these addresses, and unblocks all others. */
   cut(addresses: readonly string[]): void {
     this.#cut = new Set(addresses);
     for (const [stream, to] of this.#streams) if (this.#cut.has(to)) stream.abort();
@@ -49,7 +51,7 @@ export class CuttableTransport implements Transport {
   }
 
   open(to: Address, listener: StreamListener): TransportStream {
-    // As behind a cut cable: neither an answer nor an error.
+    // As in a real partition, the stream gets neither a response nor an error.
     if (this.#cut.has(to)) return INERT_STREAM;
     const stream = this.#inner.open(to, {
       opened: () => listener.opened(),

@@ -41,7 +41,8 @@ export async function openDatabase(
     keepAlive: true,
   };
   try {
-    // A client parses the URL and reads its certificate files at once; a pool does so only later.
+    // A client parses the URL and reads its certificate files immediately, whereas a pool does so
+    // only later.
     void new Client(options);
   } catch (error) {
     const { path, code } = error as NodeJS.ErrnoException;
@@ -49,7 +50,7 @@ export async function openDatabase(
     throw new UsageError(`--database: ${problem}`);
   }
   const pool = new Pool(options);
-  // The error has the client as a property, and the client has the password.
+  // Log only the message, because the error references the client, which holds the password.
   pool.on("error", ({ message }) => {
     logger.debug({ reason: message }, "an idle connection to the database was closed");
   });
@@ -57,7 +58,8 @@ export async function openDatabase(
 }
 
 /**
- * Opens the maps of `--durable-map` before the API does, because a request would open them in memory.
+ * Opens the maps of `--durable-map` before the API starts, because a request would open them as
+ * in-memory maps.
  * @throws UsageError
  */
 export function openDurableMaps(node: HearsayNode, { durableMap }: AgentSettings): void {

@@ -1,18 +1,25 @@
 /**
- * Serf's events and queries in the agent's log: did the deployment reach this machine?
+ * Logs Serf's events and queries, so that an operator can see, for example, whether a deployment
+ * event reached this machine.
  *
- *     event, query ─┬─ up to 60 in a minute ─▶ a line each
- *                   └─ further ones ─▶ counted ─▶ one line at the end of the minute
+ *     event, query ─┬─ up to 60 in a minute ─▶ one line each
+ *                   └─ any further ─▶ counted ─▶ one summary line at the end of the minute
  *
  * @module
  */
 import type { HearsayNode, Logger } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 
-/** Time until a summary. Shorter fills the log, and longer delays the report. */
+/**
+ * The period that a summary covers. A shorter period would fill the log, and a longer one would
+ * delay the report.
+ */
 const PERIOD_MS = REPORT_INTERVAL_MS;
 
-/** Serf events and queries per minute that get their own line in the log. */
+/**
+ * The number of Serf events and queries per minute that get their own line in the log. Further ones
+ * are counted in a summary line.
+ */
 const MAX_LINES = 60;
 
 export class EventLog {

@@ -1,14 +1,17 @@
 /**
- * Notices that an agent's seeds are nodes of `createGossip`. Such an agent can never join, so its
- * writes would reach no other member.
+ * Detects that an agent's seeds are nodes created by `createGossip`. Such an agent can never join,
+ * so its writes would reach no other member.
  * @module
  */
 import type { HearsayNode } from "hearsay";
 
-/** The `expected` of the library's `ERR_JOIN` if a seed is a gossip node. */
+/** The `expected` field of the library's `ERR_JOIN` error if a seed is a gossip node. */
 const OTHER_KIND = "a node of createNode, an agent or Serf";
 
-/** Returns a function that says why the agent must refuse writes, or `undefined`. */
+/**
+ * Returns a function that gives the reason why the agent must reject writes, or `undefined` if it
+ * may accept them.
+ */
 export function watchGossipSeeds(node: HearsayNode): () => string | undefined {
   let reason: string | undefined;
   node.on("trouble", ({ error }) => {

@@ -14,7 +14,9 @@ import type { Credentials } from "./credentials.ts";
 
 type Tags = Readonly<Record<string, string>>;
 
-/** Their values reach other members, name servers, or directory listings. */
+/**
+ * The options whose values are visible to other members, to name servers, or in directory listings.
+ */
 const PUBLIC_OPTIONS = [
   "name",
   "cluster",
@@ -41,8 +43,8 @@ export class KnownSecrets {
   readonly redact = (text: string): string => redact(text, this.#forms);
 
   /**
-   * @param savedTags those of `--tags-file`
-   * @throws UsageError if an option that others can see contains a secret
+   * @param savedTags the tags from `--tags-file`
+   * @throws UsageError if a publicly visible option contains a secret
    */
   checkPublicOptions(savedTags: Tags | undefined): void {
     for (const key of PUBLIC_OPTIONS) {
@@ -70,7 +72,10 @@ export class KnownSecrets {
     };
   }
 
-  /** The dashboard shows the command lines of event handlers, which may contain a token. */
+  /**
+   * Redacts the command lines of event handlers, because the dashboard shows them and they may
+   * contain a token.
+   */
   redactRuns(handlers: RecentHandlers): RecentHandlers {
     return {
       recent: () =>

@@ -1,5 +1,5 @@
 /**
- * The agent's log: pino's JSON lines on stderr, or a line for people when stderr is a terminal.
+ * The agent's log: pino's JSON lines on stderr, or human-readable lines if stderr is a terminal.
  * @module
  */
 import { HearsayError } from "hearsay";
@@ -14,14 +14,19 @@ import { parseLogLine } from "../serf/log-line.ts";
 import type { LogLine } from "../serf/log-line.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
 
-/** From which level on lines go to stderr. Clients of `serf monitor` can follow all. */
+/**
+ * The minimum level of the lines that are written to stderr. Clients of `serf monitor` can receive
+ * all levels.
+ */
 export interface ShownLevel {
   level: string;
 }
 
 /**
- * Each line has the node's name, to distinguish agents whose logs are collected in one place.
- * @param opening the first line; it waits for a second one, so that an agent that cannot start prints only the reason
+ * Creates the logger. Each line has the node's name, to distinguish agents whose logs are collected
+ * in one place.
+ * @param opening the first line; it is written only when a second line is logged, so that an agent
+ * that cannot start prints only the reason
  */
 export function createLogger(
   name: string,
@@ -64,7 +69,10 @@ function redactedLine(json: string, { redact }: KnownSecrets): string {
   return `${JSON.stringify(fields)}\n`;
 }
 
-/** An error with a code says what to do. Only one of another kind needs the place in the code. */
+/**
+ * Omits the stack trace of a `HearsayError`, because its message says what to do. Only other errors
+ * need a stack trace.
+ */
 function errorFields(error: Error): object {
   const fields = pino.stdSerializers.err(error);
   if (!(error instanceof HearsayError)) return fields;
@@ -72,7 +80,7 @@ function errorFields(error: Error): object {
   return { type, message, code };
 }
 
-/** `12:34:56.789 WARN  no seed answered  retryInMs=1000` */
+/** Formats a line as `12:34:56.789 WARN  no seed answered  retryInMs=1000`. */
 export function readable({ level, time, message, facts }: LogLine, paint: boolean): string {
   const colour = picocolors.createColors(paint);
   const label = pino.levels.labels[level] ?? String(level);

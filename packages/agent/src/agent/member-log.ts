@@ -1,8 +1,8 @@
 /**
- * Joins, leaves and deaths of members in the agent's log.
+ * Logs the joins, leaves and failures of members.
  *
- *     join, leave, fail ─┬─ first of its kind within a minute ─▶ a line at once
- *                        └─ the same again ─▶ counted ─▶ one line at the end of the minute, with the latest state
+ *     join, leave, fail ─┬─ first of its kind within a minute ─▶ logged immediately
+ *                        └─ repeated ─▶ counted ─▶ one line with the latest state after the minute
  *
  * @module
  */
@@ -10,21 +10,22 @@ import type { HearsayEvent, HearsayNode, Logger } from "hearsay";
 import { reasonWords } from "hearsay/membership";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 
-/**
- * A member that comes and goes gets one line in this time, after the first ones.
- */
+/** After its first changes, a flapping member gets one log line per this interval. */
 const REPEAT_MS = REPORT_INTERVAL_MS;
 
 const CHANGES = ["join", "leave", "fail"] as const;
 
 type Change = Extract<HearsayEvent, { type: (typeof CHANGES)[number] }>;
 
-/** The last minute of a member. */
+/** The changes of a member in the last minute. */
 interface Recent {
-  /** The logged pairs of a change and the one before it. So the first return is logged, and a second one is counted. */
+  /**
+   * The transitions that have been logged, each as the previous and the new change type. The first
+   * rejoin is therefore logged, and a second rejoin is only counted.
+   */
   readonly logged: Set<string>;
   last: Change;
-  /** Changes since the last line. */
+  /** The number of changes since the last log line. */
   held: number;
   timer: NodeJS.Timeout;
 }

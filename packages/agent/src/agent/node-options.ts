@@ -1,5 +1,5 @@
 /**
- * The settings of an agent as options of its node.
+ * Converts the settings of an agent to the options of its node.
  * @module
  */
 import type { NodeOptions } from "hearsay";
@@ -9,14 +9,17 @@ import { matchPattern } from "../serf/match-pattern.ts";
 import type { Credentials } from "./credentials.ts";
 
 /**
- * Before its code is optimized, an agent merges so many rows in 5 ms, a quarter of what a turn may
- * take.
+ * Before V8 has optimized the code, an agent merges this many rows in 5 ms, which is a quarter of
+ * the time allowed for one event-loop iteration.
  */
 const ROWS_PER_MESSAGE = 128;
-/** The most that the wire counts: one comparison then copies four million rows. */
+/**
+ * The largest value that the wire format can represent. One comparison can then copy four million
+ * rows.
+ */
 const MESSAGES_PER_COMPARISON = 65_535;
 
-/** @param settings with IP addresses in place of host names */
+/** @param settings the settings, with host names already resolved to IP addresses */
 export function nodeOptions(
   settings: AgentSettings,
   { keys, secret }: Pick<Credentials, "keys" | "secret">,
@@ -35,10 +38,10 @@ export function nodeOptions(
     tags: savedTags ?? tag,
     preset,
     compression: compress,
-    // All agents hold all maps: none is lost as long as one of them lives.
+    // Every agent replicates every map, so no map is lost while any agent is running.
     maps: {
       holdAll: true,
-      // HTTP clients cannot close a map.
+      // Close unused maps automatically, because HTTP clients cannot close a map.
       closeUnused: true,
       antiEntropy: { maxWordsRows: ROWS_PER_MESSAGE, maxSteps: MESSAGES_PER_COMPARISON },
       ...(settings.snapshots && { snapshots: settings.snapshots }),
@@ -55,7 +58,8 @@ export function nodeOptions(
       coordinates: settings.coordinates || settings.rpcAddr !== undefined,
     },
     membership: file?.node?.membership ?? {},
-    // The agent warns in its own log. With discovery, the node still insists on a secret.
+    // `false` suppresses the node's warning, because the agent warns in its own log. With
+    // discovery, the node still requires a secret.
     secret: secret ?? (keys.length === 0 && usesDiscovery(settings) ? undefined : false),
     requireHandshake: settings.requireHandshake,
     ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),

@@ -1,8 +1,9 @@
 /**
- * The port of the HTTP API.
+ * Opens the port of the HTTP API.
  *
- * Agents of Serf can share a machine as soon as their own ports differ. An agent of ours in the place of one takes another port for the
- * API then, unless its options name one.
+ * Several Serf agents can share a machine as long as their Serf ports differ. A hearsay agent that
+ * replaces one of them therefore moves its HTTP API to a free port if necessary, unless its options
+ * specify the port.
  * @module
  */
 import type { Logger } from "hearsay";
@@ -12,7 +13,7 @@ import { serveHttp } from "../http/server/server.ts";
 import type { HttpServer } from "../http/server/server.ts";
 
 /**
- * @param mayMove whether a free port will do
+ * @param mayMove whether to fall back to a free port if the port is in use
  * @throws CommandError if the address cannot be bound
  */
 export async function openApi(

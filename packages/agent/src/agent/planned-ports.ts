@@ -17,11 +17,11 @@ export interface PlannedPort {
   readonly protocols: "UDP and TCP" | "TCP" | "UDP";
   readonly at: HostPort;
   readonly purpose: string;
-  /** Whether the agent takes a free port if this one is in use. */
+  /** Whether the agent falls back to a free port if this port is in use. */
   readonly mayMove?: boolean;
 }
 
-/** @param mayMove whether the HTTP API takes a free port if its own is in use */
+/** @param mayMove whether the HTTP API falls back to a free port if its port is in use */
 export function plannedPorts(
   settings: AgentSettings,
   { encryption, token, appToken, readToken }: Credentials,
@@ -63,7 +63,7 @@ export function plannedPorts(
   return ports;
 }
 
-/** Remarks on what is only decided at the start. */
+/** Returns remarks on the details of a port that are decided only when the agent starts. */
 export function portRemarks({ at, mayMove }: PlannedPort): string[] {
   return [
     ...(isHostName(at.host) ? ["the name is resolved at the start"] : []),
@@ -78,10 +78,12 @@ export function checkPorts(
   ports: readonly PlannedPort[],
   { discoverInterface }: AgentSettings,
 ): void {
-  // A sandbox may refuse the list, so it is read only for an address that needs it.
+  // A sandbox may forbid listing the network interfaces, so they are listed only if an address
+  // requires it.
   const own = (): string[] =>
     Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
-  // The HTTP API opens first, so it would not move out of the way of the others.
+  // The HTTP API opens its port first, so `mayMove` does not resolve a conflict with the agent's
+  // other ports.
   const listening = ports.filter(({ protocols }) => protocols !== "UDP");
   for (const [i, { flag, at }] of listening.entries()) {
     const isAnywhere = isIP(at.host) === 0 || isWildcard(at.host) || isLoopback(at.host);

@@ -1,12 +1,12 @@
 /**
- * Reports to systemd that a service of `Type=notify` is ready. Node cannot send datagrams to the socket that systemd listens on, so
- * systemd's own program does.
+ * Reports to systemd that a service of `Type=notify` is ready. Node.js cannot send datagrams to
+ * systemd's socket, so the agent runs `systemd-notify`.
  * @module
  */
 import { promisify } from "node:util";
 import type { Environment } from "@hearsay/terminal";
 
-/** Far below systemd's default start timeout of 90 s. */
+/** The timeout is far below systemd's default start timeout of 90 s. */
 const TIMEOUT_MS = 10_000;
 
 export async function reportReady(

@@ -2,12 +2,13 @@
  * Writes an agent's recording to two files, so that a complete recording is always available for
  * replay.
  *
- *     FILE        the one that is being written
- *     FILE.old    the one before it, or what an agent before this one has left
- *     FILE.new    the next, until its state is on the disk; then it becomes FILE, and FILE becomes FILE.old
+ *     FILE        the recording that is being written
+ *     FILE.old    the previous recording, which may come from an earlier agent process
+ *     FILE.new    the next recording, until its initial state is on disk; then FILE is
+ *                 renamed to FILE.old, and FILE.new to FILE
  *
- * Lines are written when the event loop has nothing else to do, so that a process that is killed loses those of one turn
- * at most. An error of the disk ends the recording, not the node.
+ * Lines are written at the end of each event-loop iteration, so a killed process loses at most the
+ * lines of one iteration. A disk error ends the recording, but does not stop the node.
  * @module
  */
 import {
@@ -23,18 +24,19 @@ import {
 import type { RecordingSink } from "hearsay/recording";
 
 /**
- * Characters of a recording that wait to be written. With more, the file is written immediately.
+ * The number of characters of a recording that are buffered in memory. Beyond the limit, the buffer
+ * is written to the file immediately.
  */
 const MAX_WAITING_CHARS = 1 << 20;
 
-/** Readable by the agent's user alone: it contains the messages of the cluster. */
+/** Only the agent's user may read the file, because it contains the cluster's messages. */
 const MODE = 0o600;
 
 export class RecordingFile implements RecordingSink {
   readonly #path: string;
   readonly #onError: (error: Error) => void;
   #fd: number | undefined;
-  /** The next `write` begins a recording. */
+  /** Whether the next `write` begins a new recording. */
   #begins = false;
   #isOver = false;
   #waiting: string[] = [];
@@ -43,14 +45,14 @@ export class RecordingFile implements RecordingSink {
 
   /**
    * @param onError called once, when the recording ends because it cannot be written
-   * @throws the system's error when no file can be made there
+   * @throws the system error if no file can be created at `path`
    */
   constructor(path: string, onError: (error: Error) => void) {
     this.#path = path;
     this.#onError = onError;
     const why = whyNoRecording(path);
     if (why !== undefined) throw new Error(why);
-    // An agent was killed between two renames: FILE.new is its latest recording.
+    // An earlier agent was killed between the two renames, so FILE.new is its latest recording.
     if (!existsSync(path) && existsSync(this.#next)) renameSync(this.#next, path);
     closeSync(openSync(this.#next, "w", MODE));
     rmSync(this.#next);
@@ -71,7 +73,7 @@ export class RecordingFile implements RecordingSink {
     else this.#timer ??= setImmediate(this.#flush);
   }
 
-  /** Nothing is written any more. */
+  /** Flushes the buffer and ends the recording. */
   close(): void {
     this.#flush();
     this.#end();
@@ -122,13 +124,16 @@ export class RecordingFile implements RecordingSink {
   }
 }
 
-/** Refuses a folder or device, which would be renamed to FILE.old. */
+/**
+ * Returns why a path is unsuitable for a recording. A directory or a device is rejected because it
+ * would be renamed to FILE.old.
+ */
 export function whyNoRecording(path: string): string | undefined {
   const isOther = existsSync(path) && !statSync(path).isFile();
   return isOther ? "the path is a directory or a device; name a file" : undefined;
 }
 
-/** A write can be partial. */
+/** Loops until all bytes are written, because a write can be partial. */
 function writeAll(fd: number, text: string): void {
   const bytes = Buffer.from(text);
   for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at);

@@ -1,7 +1,9 @@
 /**
- * The options that a running agent reloads: tags, log level, event handlers, and when it leaves.
+ * Reloads the options that a running agent can change: tags, log level, event handlers, and the
+ * signals on which it leaves.
  *
- * Only differences since the last reading are applied. So a tag that was set over the API stays, unless the file changes that tag. Invalid options change nothing.
+ * Only the differences since the previous read are applied, so a tag that was set through the API
+ * stays unless the file changes that tag. Invalid options change nothing.
  * @module
  */
 import type { Logger } from "hearsay";
@@ -12,7 +14,7 @@ import { parseEventHandler } from "../serf/event-handlers.ts";
 import type { EventHandlers } from "../serf/event-handlers.ts";
 import type { ShownLevel } from "./logs.ts";
 
-/** What the settings are applied to. */
+/** The objects to which reloaded settings are applied. */
 export interface Applied {
   readonly node: Tagged;
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
@@ -24,10 +26,13 @@ export class Reloading {
   readonly #read: () => AgentSettings;
   readonly #applied: Applied;
   #settings: AgentSettings;
-  /** One after the other, in the order of the signals. */
+  /** The queue of reloads, which run sequentially in the order of the signals. */
   #done: Promise<void> = Promise.resolve();
 
-  /** @param read throws where options are wrong, and is asked once for each `ask` */
+  /**
+   * @param read reads the settings and throws if they are invalid; it is called once for each call
+   * of `ask`
+   */
   constructor(settings: AgentSettings, read: () => AgentSettings, applied: Applied) {
     this.#settings = settings;
     this.#read = read;
@@ -38,7 +43,7 @@ export class Reloading {
     this.#done = this.#done.then(() => this.#reload());
   }
 
-  /** The settings as they were last read, also those that need a restart. */
+  /** The settings as they were last read, including those that take effect only after a restart. */
   get settings(): AgentSettings {
     return this.#settings;
   }

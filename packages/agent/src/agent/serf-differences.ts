@@ -1,5 +1,5 @@
 /**
- * What an agent with these settings does in another way than `serf agent`, for `--check`.
+ * Lists how an agent with the given settings behaves differently from `serf agent`, for `--check`.
  * @see docs/serf.md
  * @module
  */
@@ -18,7 +18,7 @@ export function serfDifferences(
     ...ofPorts(settings, credentials),
     ...ofCluster(settings, credentials),
     ...ofProcess(settings),
-    // With Serf's files, these are as Serf has them.
+    // An agent that reads Serf's configuration files uses Serf's defaults for these options.
     ...(file?.node === undefined ? ofOwnDefaults(settings) : []),
   ];
   const lines = rows.filter(([applies]) => applies).map(([, difference]) => difference);

@@ -9,11 +9,14 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 type Signal = (typeof SIGNALS)[number];
 
-/** Why an agent ends; `left` if it was asked to leave by another way than a signal. */
+/**
+ * The reason why an agent shuts down. `left` means that it was asked to leave by something other
+ * than a signal.
+ */
 type EndReason = Signal | "left" | "nameLost";
 
 export class Signals {
-  /** Resolves when the agent is to end, with the reason. */
+  /** Resolves with the reason when the agent should shut down. */
   readonly ended: Promise<EndReason>;
   readonly #endsOnHangUp: boolean;
   readonly #listener = (signal: Signal): void => this.#receive(signal);
@@ -22,7 +25,7 @@ export class Signals {
   #reload: (() => void) | undefined;
   #isReloadWanted = false;
 
-  /** Listens until `close`. */
+  /** Listens for signals until `close` is called. */
   constructor(endsOnHangUp: boolean) {
     this.#endsOnHangUp = endsOnHangUp;
     this.ended = new Promise((resolve) => {
@@ -36,7 +39,10 @@ export class Signals {
     this.#resolve(why);
   }
 
-  /** Called for each reload that is asked for from now on, and once if one was asked for before. */
+  /**
+   * Registers a callback for each future reload request. If a reload was requested earlier, the
+   * callback is also called once immediately.
+   */
   onReload(reload: () => void): void {
     this.#reload = reload;
     if (this.#isReloadWanted) reload();

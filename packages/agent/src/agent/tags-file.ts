@@ -1,5 +1,6 @@
 /**
- * The tags of this node in a file, a JSON object as Serf's agent writes it, so that changes outlive the agent.
+ * Persists this node's tags in a file, so that changes survive a restart. The file holds a JSON
+ * object in the format of Serf's agent.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -15,7 +16,10 @@ import type { Tagged } from "../http/routes/tag-changes.ts";
 
 const schema = z.record(z.string(), z.string());
 
-/** @returns `undefined` if there is no such file @throws UsageError */
+/**
+ * @returns `undefined` if the file does not exist
+ * @throws UsageError
+ */
 export function readTagsFile(file: string): Readonly<Record<string, string>> | undefined {
   const content = readSmallFile("--tags-file", file);
   if (content === undefined) return undefined;
@@ -27,7 +31,8 @@ export function readTagsFile(file: string): Readonly<Record<string, string>> | u
 }
 
 /**
- * The tags of a node, changed only after the file has the change, as Serf does it. `setTags` also throws an ApiError `ERR_TAGS_FILE`.
+ * Wraps a node so that, as in Serf, its tags change only after the change has been written to the
+ * file. `setTags` throws an ApiError `ERR_TAGS_FILE` if the write fails.
  */
 export function savedTags(file: string, node: Tagged, logger: Pick<Logger, "error">): Tagged {
   const write = (tags: Readonly<Record<string, string>>): void => {

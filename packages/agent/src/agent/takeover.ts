@@ -11,14 +11,17 @@ import { SerfSnapshot } from "../serf/snapshot-file.ts";
 import { readTagsFile, savedTags } from "./tags-file.ts";
 
 export class Takeover {
-  /** As the file has them; `undefined` without a file. */
+  /** The tags from the tags file, or `undefined` if there is no such file. */
   readonly tags: Readonly<Record<string, string>> | undefined;
   readonly #settings: AgentSettings;
   readonly #logger: Logger;
   readonly #snapshot: SerfSnapshot | undefined;
   #discovery: Discovery | undefined;
 
-  /** Only reads. @throws UsageError, CommandError */
+  /**
+   * Reads the files, but writes nothing.
+   * @throws UsageError, CommandError
+   */
   constructor(settings: AgentSettings, logger: Logger) {
     const { serfSnapshot, rejoin, tagsFile } = settings;
     this.#settings = settings;
@@ -27,7 +30,7 @@ export class Takeover {
     if (serfSnapshot !== undefined) this.#snapshot = new SerfSnapshot(serfSnapshot, rejoin, logger);
   }
 
-  /** Before the node starts. */
+  /** Call this method before the node starts. */
   follow(node: HearsayNode): void {
     this.#snapshot?.follow(node);
   }
@@ -38,18 +41,22 @@ export class Takeover {
     return tagsFile === undefined ? node : savedTags(tagsFile, node, this.#logger);
   }
 
-  /** Once the node has started, before it joins others. */
+  /** Call this method after the node has started, and before it joins other members. */
   async resume(node: HearsayNode): Promise<void> {
-    // As with Serf's agent: a join that the options ask for leaves out what happened before it.
+    // As with Serf's agent, a join that is configured in the options ignores the events that
+    // happened before it.
     await this.#snapshot?.resume(node, this.#settings.join.length === 0);
   }
 
-  /** After `resume`. @throws UsageError */
+  /**
+   * Call this method after `resume`.
+   * @throws UsageError
+   */
   async joinOthers(node: HearsayNode): Promise<void> {
     void this.#snapshot?.rejoin(node);
     const { discover: cluster, discoverInterface } = this.#settings;
     if (cluster === undefined) return;
-    // Few agents use it, and it takes its time to load.
+    // The module is imported lazily, because few agents use it and it is slow to load.
     const { discover } = await import("../serf/discovery.ts");
     this.#discovery = discover(cluster, discoverInterface, node, this.#logger);
   }

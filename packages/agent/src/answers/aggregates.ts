@@ -1,10 +1,10 @@
 /**
- * Schemas of the HTTP API's answers about aggregates.
+ * Schemas of the HTTP API's responses about aggregates.
  * @module
  */
 import * as z from "zod";
 
-/** Numbers that are not known yet are left out. */
+/** The result of an aggregate. Numbers that are not known yet are omitted. */
 export const aggregateSchema = z.object({
   aggregate: z.string(),
   epoch: z.number(),
@@ -34,6 +34,6 @@ export const aggregateEventSchema = z.discriminatedUnion("type", [
   /** The first event of every stream. */
   z.object({ type: z.literal("open"), aggregate: z.string() }),
   z.object({ type: z.literal("result"), at: z.iso.datetime(), ...aggregateSchema.shape }),
-  /** The reader was too slow for this many results. */
+  /** The client read too slowly, and missed `count` results. */
   z.object({ type: z.literal("missed"), count: z.number() }),
 ]);

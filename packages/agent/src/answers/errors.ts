@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about errors.
+ * Schemas of the HTTP API's error responses.
  * @module
  */
 import * as z from "zod";
@@ -19,7 +19,7 @@ export const errorSchema = z.object({
 
 export type ErrorJson = z.output<typeof errorSchema>;
 
-/** The last event of a stream that cannot go on. */
+/** The last event of a stream that cannot continue. */
 export const failureSchema = z.object({
   type: z.literal("error"),
   code: z.string(),

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about events.
+ * Schemas of the HTTP API's responses about events.
  * @module
  */
 import * as z from "zod";
@@ -8,8 +8,8 @@ import { memberSchema, reasonSchema } from "./members.ts";
 const at = z.iso.datetime();
 
 /**
- * A change of a member: `member` is its state after the event, and `reason` that of the event
- * itself.
+ * A change of a member. `member` is the member's state after the event, and `reason` is the reason
+ * for the event itself.
  */
 export const memberEventSchema = z.object({
   type: z.enum(["join", "suspect", "alive", "update", "leave", "fail"]),
@@ -19,7 +19,7 @@ export const memberEventSchema = z.object({
 });
 
 export const eventSchema = z.discriminatedUnion("type", [
-  /** First on every stream: the state that the events after it change. */
+  /** The first event of every stream: the member list to which the later events apply. */
   z.object({ type: z.literal("members"), at, members: z.array(memberSchema) }),
   memberEventSchema,
   /** A second node claims the name of a member. */
@@ -31,16 +31,19 @@ export const eventSchema = z.discriminatedUnion("type", [
     address: z.string(),
     claimed: z.string(),
   }),
-  /** A member answers on streams, but no packet gets through to it or back. */
+  /** A member responds over TCP, but UDP packets to or from it are lost. */
   z.object({ type: z.literal("udpBlocked"), at, member: memberSchema }),
   z.object({ type: z.literal("udpRestored"), at, member: memberSchema }),
-  /** A member has answered our probe in time; off unless the node was made with `probeEvents`. */
+  /**
+   * A member has answered this node's probe in time. The event is sent only if the node was created
+   * with `probeEvents`.
+   */
   z.object({
     type: z.literal("probed"),
     at,
     member: memberSchema,
     rttMs: z.number(),
-    /** Base64; `null` for nothing. */
+    /** The payload in Base64, or `null` if there is none. */
     payload: z.string().nullable(),
   }),
   z.object({
@@ -49,17 +52,17 @@ export const eventSchema = z.discriminatedUnion("type", [
     from: z.string(),
     address: z.string(),
     carrier: z.enum(["datagram", "stream", "broadcast"]),
-    /** Base64. */
+    /** The payload in Base64. */
     payload: z.string(),
   }),
-  /** A link that carries topics has come or gone. */
+  /** A link of an overlay that carries topics was established or closed. */
   z.object({
     type: z.enum(["neighbourUp", "neighbourDown"]),
     at,
     overlay: z.string(),
     name: z.string(),
   }),
-  /** These publications of an origin have been given up: they came too late, or not at all. */
+  /** These publications from an origin were skipped, because they arrived too late or never. */
   z.object({
     type: z.literal("skipped"),
     at,
@@ -68,7 +71,10 @@ export const eventSchema = z.discriminatedUnion("type", [
     from: z.number(),
     to: z.number(),
   }),
-  /** Another detector than SWIM has changed its judgement of a member: off unless the node was made with `detection`. */
+  /**
+   * A failure detector other than SWIM has changed its judgement of a member. The event is sent
+   * only if the node was created with `detection`.
+   */
   z.object({
     type: z.literal("judgement"),
     at,
@@ -78,7 +84,7 @@ export const eventSchema = z.discriminatedUnion("type", [
     silentMs: z.number(),
     reason: z.enum(["silent", "consensus", "told", "heard"]),
   }),
-  /** The same as the `judgement` before it, for clients of 0.1. */
+  /** Repeats the preceding `judgement` event in the format that clients of 0.1 expect. */
   z.object({
     type: z.enum(["suspected", "failed", "restored"]),
     at,
@@ -87,21 +93,24 @@ export const eventSchema = z.discriminatedUnion("type", [
     silentMs: z.number(),
     reason: z.enum(["silent", "consensus", "told", "heard"]),
   }),
-  /** A shared map, set or counter is ready; `from` is `null` if no other node has answered in time. */
+  /** A shared map, set or counter is ready. `from` is `null` if no other node responded in time. */
   z.object({
     type: z.literal("mapReady"),
     at,
     map: z.string(),
     from: z.string().nullable(),
   }),
-  /** The agent knows its cluster: it has joined others, is the first of them, or no seed has answered for a while. */
+  /**
+   * The agent is ready: it has joined other members, it is the first member, or no seed has
+   * responded for a while.
+   */
   z.object({ type: z.literal("ready"), at, by: z.enum(["joined", "first", "alone"]) }),
   z.object({ type: z.literal("trouble"), at, message: z.string() }),
   /** An event of a protocol that this API does not know. */
   z.object({ type: z.literal("tenant"), at, event: z.string() }),
   /**
-   * The number of events that a slow or absent reader has lost; `null` if it is unknown, because
-   * the agent has restarted. The present members follow.
+   * The number of events that a slow or disconnected client has missed, or `null` if the number is
+   * unknown because the agent has restarted. The current member list follows.
    */
   z.object({ type: z.literal("missed"), at, count: z.number().nullable() }),
 ]);

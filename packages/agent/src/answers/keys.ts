@@ -1,11 +1,11 @@
 /**
- * Schemas of the HTTP API's answers about encryption keys.
+ * Schemas of the HTTP API's responses about encryption keys.
  * @module
  */
 import * as z from "zod";
 
 export const keysSchema = z.object({
-  /** The one that encrypts is first. */
+  /** The primary key, which is used for encryption, comes first. */
   keys: z.array(z.object({ fingerprint: z.string(), bytes: z.number(), primary: z.boolean() })),
 });
 

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about maps, sets and counters.
+ * Schemas of the HTTP API's responses about maps, sets and counters.
  * @module
  */
 import * as z from "zod";
@@ -15,7 +15,7 @@ export const mapsSchema = z.object({
       name: z.string(),
       kind: z.enum(["last-writer-wins", "observed-remove", "set", "counter"]),
       keys: z.number(),
-      /** Keys with several values. */
+      /** The number of keys that have several values. */
       conflicts: z.number(),
       deleted: z.number(),
       bytes: z.number().optional(),
@@ -31,7 +31,7 @@ export const mapsSchema = z.object({
 
 export type MapJson = z.output<typeof mapsSchema>["maps"][number];
 
-/** All values of a key, where there are several. */
+/** All values of a key, if it has several. */
 const values = z.array(z.unknown()).optional();
 
 const entrySchema = z.object({ key: z.string(), value: z.unknown(), values });
@@ -79,12 +79,12 @@ export type ImportedJson = z.output<typeof importedSchema>;
 const change = { at: z.iso.datetime(), map: z.string(), key: z.string() };
 
 export const mapChangeSchema = z.discriminatedUnion("type", [
-  /** First on every stream: the present entries. */
+  /** The first event of every stream, with the current entries. */
   z.object({ type: z.literal("open"), map: z.string(), entries: z.array(entrySchema) }),
-  /** `local` says that it was set at this agent. */
+  /** `local` is true if the key was set on this agent. */
   z.object({ type: z.literal("set"), ...change, value: z.unknown(), values, local: z.boolean() }),
   z.object({ type: z.literal("delete"), ...change, local: z.boolean() }),
-  /** The reader was too slow for this many changes. */
+  /** The client read too slowly, and missed `count` changes. */
   z.object({ type: z.literal("missed"), count: z.number() }),
 ]);
 

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about members.
+ * Schemas of the HTTP API's responses about members.
  * @module
  */
 import * as z from "zod";
@@ -8,16 +8,19 @@ export const reasonSchema = z.object({ type: z.string(), text: z.string() });
 
 export const memberSchema = z.object({
   name: z.string(),
-  /** `ip:port`, IPv6 in brackets. */
+  /** The address as `ip:port`, with an IPv6 address in brackets. */
   address: z.string(),
   state: z.enum(["alive", "suspect", "dead", "left"]),
-  /** Grows when the member restarts or refutes. */
+  /** The incarnation number increases when the member restarts or refutes a suspicion. */
   incarnation: z.number(),
-  /** Without `hs`, by which nodes of our kind know each other. */
+  /** The member's tags, except for `hs`, by which hearsay nodes recognize each other. */
   tags: z.record(z.string(), z.string()),
-  /** When the answering node saw this state begin: ISO 8601, UTC, ms. */
+  /**
+   * The time at which the responding node saw this state begin, in ISO 8601 format (UTC, with
+   * milliseconds).
+   */
   since: z.iso.datetime(),
-  /** Why the answering node holds it to be so. */
+  /** The reason why the responding node considers the member to be in this state. */
   reason: reasonSchema,
 });
 
@@ -25,7 +28,7 @@ export type MemberJson = z.output<typeof memberSchema>;
 
 export const membersSchema = z.object({ members: z.array(memberSchema) });
 
-/** Counters since the start, and groups of them by name. */
+/** Named counters since the agent started, and named groups of such counters. */
 export const statsSchema = z.record(z.string(), z.unknown());
 
 export const joinedSchema = z.object({

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about presence.
+ * Schemas of the HTTP API's responses about presence.
  * @module
  */
 import * as z from "zod";

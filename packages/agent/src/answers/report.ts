@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about a node's examination of its cluster.
+ * Schemas of the HTTP API's responses about a node's examination of its cluster.
  * @module
  */
 import type { NodeReport } from "hearsay";
@@ -16,27 +16,30 @@ export const reportSchema = z.object({
       name: z.string(),
       address: z.string(),
       state: z.enum(["alive", "suspect", "dead", "left"]),
-      /** Time in this state. Agents of 0.1 do not report it. */
+      /** How long the member has been in this state. Agents of 0.1 do not report it. */
       agoMs: z.number().optional(),
       tags: z.record(z.string(), z.string()).optional(),
-      /** What became of a TCP connection to a member that has been dead too long for a trial. */
+      /**
+       * The result of a TCP connection attempt, for a member that has been dead too long to be
+       * tested with pings.
+       */
       port: z.enum(["open", "refused", "silent"]).optional(),
-      /** It has restarted with another cluster name. */
+      /** Whether the member has restarted with a different cluster name. */
       isInOtherCluster: z.boolean().optional(),
     }),
   ),
-  /** The results of the trials. */
+  /** The results of testing the network path to each member. */
   paths: z.array(
     z.object({
       name: z.string(),
       address: z.string(),
-      /** Small pings by UDP. None are sent if one of the two uses TCP only. */
+      /** The results of small UDP pings. None are sent if either node uses only TCP. */
       packets: pingsSchema,
-      /** The same in packets as large as the node ever sends. */
+      /** The results of UDP pings with the largest packet size that the node sends. */
       largePackets: pingsSchema,
-      /** Of the quickest answer; absent if none came. */
+      /** The round-trip time of the fastest response, which is absent if no response arrived. */
       rttMs: z.number().optional(),
-      /** How far a ping over TCP got. */
+      /** The outcome of a ping over TCP. */
       stream: z.enum([
         "answered",
         "taken",
@@ -47,9 +50,9 @@ export const reportSchema = z.object({
         "reset",
         "silent",
       ]),
-      /** Whether a UDP packet of the member has come meanwhile. */
+      /** Whether any UDP packet was received from the member during the test. */
       heard: z.boolean(),
-      /** If large pings were lost: a size of packets that got through, or 0 if none did. */
+      /** If large pings were lost, a packet size that did get through, or 0 if no size did. */
       fittingBytes: z.number().optional(),
       /** Set if small TCP segments reach the member, but large segments do not. */
       isStalled: z.boolean().optional(),
@@ -73,13 +76,16 @@ export const reportSchema = z.object({
     }),
   ),
   pauses: z.array(z.object({ ms: z.number(), agoMs: z.number() })),
-  /** Live members that the agent talks to only through a third one. */
+  /** The live members that the agent can reach only through a relay. */
   brokenLinks: z.array(z.object({ member: z.string(), relay: z.string() })).optional(),
-  /** Maps whose snapshots cannot be read or written at present. */
+  /** The maps whose snapshots currently cannot be read or written. */
   snapshots: z
     .array(z.object({ map: z.string(), act: z.enum(["read", "write"]), reason: z.string() }))
     .optional(),
-  /** Halted rings and jobs without a runner, at the members that the agent has asked. */
+  /**
+   * The rings that have halted and the jobs that have no runner, on the members that the agent has
+   * queried.
+   */
   halts: z
     .array(
       z.object({
@@ -94,7 +100,10 @@ export const reportSchema = z.object({
       }),
     )
     .optional(),
-  /** Absent if no job keeps failing at the members that the agent has asked. */
+  /**
+   * The jobs that keep failing on the members that the agent has queried. The field is absent if
+   * there are none.
+   */
   failingJobs: z
     .array(
       z.object({ member: z.string(), name: z.string(), count: z.number(), message: z.string() }),
@@ -104,13 +113,16 @@ export const reportSchema = z.object({
   seeds: z
     .array(z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }))
     .optional(),
-  /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
+  /**
+   * How far the agent's clock is ahead of the other replicas of its maps, or behind them if
+   * negative. The value is 0 while the offset is harmless.
+   */
   clockOffMs: z.number().optional(),
-  /** Absent if no member is degraded. */
+  /** The degraded members. The field is absent if there are none. */
   degraded: z
     .array(z.object({ name: z.string(), reason: z.string(), isAvoided: z.boolean() }))
     .optional(),
-  /** The capacities that are at least 80% full. Absent if there are none. */
+  /** The capacities that are at least 80% used. The field is absent if there are none. */
   nearlyFull: z
     .array(
       z.object({
@@ -122,7 +134,10 @@ export const reportSchema = z.object({
       }),
     )
     .optional(),
-  /** The problems that the agent, and the members that it has asked, have with themselves. Absent if there are none. */
+  /**
+   * The problems that the agent and the queried members report about themselves. The field is
+   * absent if there are none.
+   */
   conditions: z
     .array(
       z.object({
@@ -134,7 +149,7 @@ export const reportSchema = z.object({
       }),
     )
     .optional(),
-  /** How long the trials took. */
+  /** How long the network tests took. */
   examinedMs: z.number().optional(),
 });
 

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about requests.
+ * Schemas of the HTTP API's responses about requests between members.
  * @module
  */
 import * as z from "zod";

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about rings, jobs and locks.
+ * Schemas of the HTTP API's responses about rings, jobs and locks.
  * @module
  */
 import * as z from "zod";
@@ -65,7 +65,10 @@ const heldMs = z
   .optional()
   .describe("for how long it has been held; absent unless the holder has answered");
 
-/** The added fields of jobs and rings are optional, because commands also show the lists of older agents. */
+/**
+ * The additional fields of jobs and rings are optional, because commands also display the lists
+ * from older agents, which lack those fields.
+ */
 export const workSchema = z.lazy(() =>
   z.object({
     jobs: z.array(

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about Serf's events, queries and round-trip times.
+ * Schemas of the HTTP API's responses about Serf's events, queries and round-trip times.
  * @module
  */
 import * as z from "zod";

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about the state of members.
+ * Schemas of the HTTP API's responses about the state of members.
  * @module
  */
 import * as z from "zod";
@@ -31,8 +31,7 @@ export const stateWrittenSchema = z.object({ member: z.string(), key: z.string()
 const change = { at: z.iso.datetime(), member: z.string(), key: z.string() };
 
 export const stateChangeSchema = z.discriminatedUnion("type", [
-  /** First on every stream: from here on. */
-  /** The present entries that match. */
+  /** The first event of every stream, with the current entries that match the filter. */
   z.object({ type: z.literal("open"), members: z.array(memberStateSchema) }),
   z.object({ type: z.literal("set"), ...change, value: z.unknown() }),
   z.object({
@@ -40,7 +39,7 @@ export const stateChangeSchema = z.discriminatedUnion("type", [
     ...change,
     reason: z.enum(["deleted", "expired", "restarted", "memberGone"]),
   }),
-  /** The reader was too slow for this many changes. */
+  /** The client read too slowly, and missed `count` changes. */
   z.object({ type: z.literal("missed"), count: z.number() }),
 ]);
 

@@ -1,5 +1,5 @@
 /**
- * Schemas of the HTTP API's answers about topics and their overlay.
+ * Schemas of the HTTP API's responses about topics and their overlay.
  * @module
  */
 import * as z from "zod";
@@ -45,10 +45,13 @@ export const topicMessageSchema = z.discriminatedUnion("type", [
     origin: z.string(),
     number: z.number(),
     hops: z.number(),
-    /** Base64. */
+    /** The payload in Base64. */
     payload: z.string(),
   }),
-  /** The reader was too slow for this many messages, or no node can repair them. */
+  /**
+   * `count` messages were missed, because the client read too slowly or because no node can resend
+   * them.
+   */
   z.object({ type: z.literal("missed"), count: z.number() }),
 ]);
 

@@ -1,21 +1,23 @@
 /**
- * Checks an agent's answers against the schemas of its routes.
+ * Validates an agent's responses against the schemas of its routes.
  *
- * A command may talk to an agent of another version. So a field that is added to an answer must be
- * optional, and unknown fields are kept for `--json`. These functions return the original value,
- * so a schema of an answer must have no default and no transform.
+ * A command may talk to an agent of another version. A field that is added to a response must
+ * therefore be optional, and unknown fields are kept for `--json`. These functions return the
+ * original value, so a response schema must have no defaults and no transforms.
  * @module
  */
 import * as z from "zod";
 
-/** For an answer that the caller does not read. */
+/** The schema for a response that the caller does not read. */
 export const anything = z.unknown();
 
 export function matches<T>(value: unknown, schema: z.ZodType<T>): value is T {
   return schema.safeParse(value).success;
 }
 
-/** The value of a JSON string; `undefined` if the JSON is invalid or does not match the schema. */
+/**
+ * Parses a JSON string. Returns `undefined` if the JSON is invalid or does not match the schema.
+ */
 export function parsed<T>(json: string, schema: z.ZodType<T>): T | undefined {
   try {
     const value: unknown = JSON.parse(json);

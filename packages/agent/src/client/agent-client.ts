@@ -1,5 +1,5 @@
 /**
- * The commands' side of the HTTP API.
+ * The HTTP API client that the commands use.
  * @module
  */
 import type { NodeReport } from "hearsay";
@@ -51,12 +51,12 @@ import { AnswerTimeout } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /**
- * An examination takes some seconds for each 16 of its 64 members at most. That, and 15 s for
- * packet sizes, with a margin.
+ * The timeout of an examination, which tests at most 64 members and takes a few seconds per 16 of
+ * them. The timeout covers that time, 15 s for probing packet sizes, and a margin.
  */
 const EXAMINATION_MS = 60_000;
 
-/** The member and key to watch; all by default. */
+/** The member and the key to watch. By default, all members and keys are watched. */
 export interface StateWatch {
   readonly member?: string;
   readonly key?: string;
@@ -95,7 +95,7 @@ export class AgentClient extends AgentConnection {
     return this.call("GET", "/v1/keys", keysSchema);
   }
 
-  /** `key` in base64. */
+  /** Installs a key, which is given in base64. */
   installKey(key: string): Promise<KeysJson> {
     return this.call("POST", "/v1/keys", keysSchema, { key });
   }
@@ -140,12 +140,15 @@ export class AgentClient extends AgentConnection {
     return this.call("GET", `/v1/serf/rtt${queryText({ from, to })}`, distancesSchema);
   }
 
-  /** The publications as a stream, until `stop`. */
+  /** Streams the messages of a topic until `stop` is aborted. */
   messages(topic: string, stop: AbortSignal): Promise<AgentAnswer> {
     return this.follow(`/v1/topics/${segment(topic)}/messages`, stop);
   }
 
-  /** The stream of events, until `stop`. It resumes after `lastId`, or begins with the list of members. */
+  /**
+   * Streams the events until `stop` is aborted. The stream resumes after `lastId`, or else begins
+   * with the list of members.
+   */
   events(stop: AbortSignal, lastId?: string): Promise<AgentAnswer> {
     return this.follow("/v1/events", stop, lastId);
   }
@@ -158,7 +161,10 @@ export class AgentClient extends AgentConnection {
     return this.call("PUT", `/v1/maps/${segment(map)}${queryText(how)}`, anything);
   }
 
-  /** Here and below, `conflict` is what a map must be, or becomes if it is opened by this. */
+  /**
+   * Lists the entries of a map. In this and the following methods, `conflict` is the conflict
+   * resolution that the map must have, or that it gets if this request opens it.
+   */
   async mapEntries(
     map: string,
     which: PageQuery,
@@ -173,7 +179,10 @@ export class AgentClient extends AgentConnection {
     return { map, entries: items, next };
   }
 
-  /** The value, and its ETag if the agent has one. With `latest`, that of the map's owner. */
+  /**
+   * Reads a value, and its ETag if the agent provides one. With `latest`, the value is read from
+   * the map's owner.
+   */
   async key(
     map: string,
     key: string,
@@ -184,7 +193,10 @@ export class AgentClient extends AgentConnection {
     return [await this.read(answer, valueSchema), answer.etag];
   }
 
-  /** Sets a key, or deletes it if the value is `undefined`. Waits until so many other nodes have it. */
+  /**
+   * Sets a key, or deletes it if the value is `undefined`. Waits until `how.copies` other nodes
+   * have the write.
+   */
   async writeKey(
     map: string,
     key: string,
@@ -208,7 +220,7 @@ export class AgentClient extends AgentConnection {
     return this.call("POST", `${keyPath(map, key)}/add${queryText(how)}`, addedSchema, { amount });
   }
 
-  /** The stream of what changes, until `stop`. */
+  /** Streams the changes of a map until `stop` is aborted. */
   mapChanges(map: string, stop: AbortSignal, conflict?: string): Promise<AgentAnswer> {
     const path = `/v1/maps/${segment(map)}/changes${queryText({ conflict })}`;
     return this.follow(path, stop);
@@ -237,7 +249,7 @@ export class AgentClient extends AgentConnection {
     return { set, elements: items, next };
   }
 
-  /** Adds it to a set or removes it. */
+  /** Adds an element to a set, or removes it. */
   element(
     verb: "add" | "delete",
     set: string,
@@ -253,12 +265,12 @@ export class AgentClient extends AgentConnection {
     return this.call("GET", "/v1/aggregates", aggregatesSchema);
   }
 
-  /** The next result: some seconds. */
+  /** Waits for the next result of an aggregate, which takes a few seconds. */
   aggregate(name: string): Promise<AggregateJson> {
     return this.call("POST", `/v1/aggregates/${segment(name)}`, aggregateSchema);
   }
 
-  /** The stream of results, until `stop`. */
+  /** Streams the results of an aggregate until `stop` is aborted. */
   results(aggregate: string, stop: AbortSignal): Promise<AgentAnswer> {
     return this.follow(`/v1/aggregates/${segment(aggregate)}/results`, stop);
   }
@@ -292,7 +304,7 @@ export class AgentClient extends AgentConnection {
     return this.call("DELETE", path, stateWrittenSchema);
   }
 
-  /** The stream of what changes, until `stop`. */
+  /** Streams the changes of the members' state until `stop` is aborted. */
   stateChanges(watch: StateWatch, stop: AbortSignal): Promise<AgentAnswer> {
     const query = new URLSearchParams({ ...watch }).toString();
     return this.follow(`/v1/state/changes?${query}`, stop);
@@ -302,7 +314,7 @@ export class AgentClient extends AgentConnection {
     return this.call("GET", "/v1/overlay", overlaySchema);
   }
 
-  /** `undefined` if the agent is too slow to finish. */
+  /** Runs an examination. Resolves with `undefined` if the agent does not finish in time. */
   async examine(): Promise<NodeReport | undefined> {
     try {
       return reportFrom(
@@ -327,7 +339,6 @@ export class AgentClient extends AgentConnection {
   }
 }
 
-/** The type that a schema checks. */
 /** The options of a map. */
 export interface MapQuery {
   readonly conflict: string | undefined;
@@ -337,17 +348,20 @@ export interface MapQuery {
 /** How a key is written. */
 export interface WriteQuery extends MapQuery {
   readonly copies: number | "all";
-  /** Ms after which it is gone. */
+  /** The time to live of the key, in milliseconds. */
   readonly ttlMs?: number | undefined;
 }
 
-/** A name as a part of a path. @throws UsageError for one that no path can have: URL parsers remove "." and ".." */
+/**
+ * Encodes a name as a URL path segment.
+ * @throws UsageError for an empty name, and for "." and "..", which URL parsers remove
+ */
 export function segment(name: string): string {
   if (name !== "" && name !== "." && name !== "..") return encodeURIComponent(name);
   throw new UsageError(`expected a name that is not empty, "." or "..", got "${name}"`);
 }
 
-/** The given parameters, after a `?`. */
+/** Returns the query string, including the `?`, for the parameters that are defined. */
 export function queryText(values: object): string {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(values)) {

@@ -11,13 +11,19 @@ import { UnreadableAnswer } from "./key-pages.ts";
 import { AnswerTimeout, jsonOf, request } from "./request.ts";
 import type { AgentAnswer, RequestLimit } from "./request.ts";
 
-/** Timeout of the health check before an examination. Ten times the probe timeout of `lan`. */
+/**
+ * The timeout of the health check before an examination. It is ten times the probe timeout of the
+ * `lan` preset.
+ */
 const HEALTH_TIMEOUT_MS = 5000;
-/** Timeout of a request. Above the 10 s of a join and the 13 s of an aggregate. */
+/**
+ * The timeout of a request. It exceeds the 10 s that a join and the 13 s that an aggregate can
+ * take.
+ */
 export const ANSWER_MS = 15_000;
 
 export class AgentConnection {
-  /** `host:port` or a URL. */
+  /** The agent's address, as `host:port` or a URL. */
   readonly at: string;
   readonly #token: string | undefined;
 
@@ -26,7 +32,10 @@ export class AgentConnection {
     this.#token = token;
   }
 
-  /** Whether the process answers at all. @throws CommandError if there is none */
+  /**
+   * Returns whether the agent responds in time.
+   * @throws CommandError if no agent is listening
+   */
   async isAwake(): Promise<boolean> {
     try {
       await jsonOf(
@@ -39,7 +48,10 @@ export class AgentConnection {
     }
   }
 
-  /** Any route with a stream, until `stop`. @throws CommandError, with the agent's code as its `cause` */
+  /**
+   * Opens the event stream of any route, until `stop` is aborted.
+   * @throws CommandError, with the agent's error code as its `cause`
+   */
   async stream(
     method: string,
     path: string,
@@ -50,7 +62,10 @@ export class AgentConnection {
     return answer.type === "text/event-stream" ? answer : this.#refused(await jsonOf(answer));
   }
 
-  /** An answer of this media type and any length, until `stop`. @throws CommandError */
+  /**
+   * Downloads a response of any length with this media type, until `stop` is aborted.
+   * @throws CommandError
+   */
   async download(path: string, type: string, stop: AbortSignal): Promise<AgentAnswer> {
     const answer = await this.request("GET", path, undefined, stop);
     return answer.type === type ? answer : this.#refused(await jsonOf(answer));
@@ -63,7 +78,10 @@ export class AgentConnection {
     return this.#refused(await jsonOf(answer));
   }
 
-  /** Any route with an answer in JSON. @throws CommandError with one line that says what to do */
+  /**
+   * Calls any route that responds with JSON.
+   * @throws CommandError with a one-line message that says what to do
+   */
   async call<T>(
     method: string,
     path: string,

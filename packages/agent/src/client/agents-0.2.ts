@@ -1,6 +1,7 @@
 /**
- * What commands do for agents of 0.1 and 0.2, which ignore conditional headers and the parameters of pages.
- * A command reaches its agent by HTTP, so the refusal of old peers does not protect it.
+ * Compatibility with agents of 0.1 and 0.2, which ignore conditional headers and pagination
+ * parameters. A command reaches its agent over HTTP, so the cluster's rejection of old peers does
+ * not protect the command.
  * @module
  */
 import type { PageQuery } from "../http/routes/maps/key-pages.ts";
@@ -8,8 +9,9 @@ import { jsonOf } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /**
- * Such an agent would write in spite of a condition. A newer one refuses a condition on `/health`, which it cannot check.
- * @param get sends a GET with these headers
+ * Detects an old agent, which would write regardless of a condition. A newer agent rejects a
+ * conditional request for `/health`, because it cannot check the condition.
+ * @param get sends a GET request with these headers
  */
 export async function ignoresConditions(
   get: (path: string, headers: Readonly<Record<string, string>>) => Promise<AgentAnswer>,
@@ -19,13 +21,13 @@ export async function ignoresConditions(
   return answer.status === 200;
 }
 
-/** The error message for such an agent. */
+/** Returns the error message for an old agent. */
 export function upgradeMessage(at: string): string {
   const lack = "does not support conditional writes or reads from a map's owner";
   return `the agent at ${at} runs hearsay 0.1 or 0.2, which ${lack}; upgrade it`;
 }
 
-/** Such an agent answers with all keys, so the command selects them again. */
+/** Filters keys on the client side, because an old agent responds with all keys. */
 export function isSelected(key: string, { prefix = "", after }: PageQuery): boolean {
   return key.startsWith(prefix) && (after === undefined || key > after);
 }

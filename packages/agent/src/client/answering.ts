@@ -1,7 +1,7 @@
 /**
- * What `hearsay handle` does: a program answers each request.
+ * Implements `hearsay handle`, which runs a program to answer each request.
  *
- *     request ──▶ standard input ──▶ the program ──▶ standard output ──▶ answer
+ *     request ──▶ standard input ──▶ the program ──▶ standard output ──▶ response
  *                                         └─ a status other than 0 ──▶ error
  *
  * @module
@@ -25,26 +25,26 @@ export interface Answering {
   readonly name: string;
   readonly command: readonly string[];
   readonly env: Environment;
-  /** The body of the answer, from the output of the program. */
+  /** Converts the program's output to the body of the response. */
   bodyOf(output: string): object;
 }
 
 /**
- * Programs that `hearsay handle` runs at a time. Further requests fail with `ERR_HANDLER`. A burst
- * must not exhaust the machine's processes.
+ * The number of programs that `hearsay handle` runs concurrently. Further requests fail with
+ * `ERR_HANDLER`, so that a burst cannot exhaust the machine's processes.
  */
 const MAX_ANSWERING_PROGRAMS = 64;
-/** What the agent takes as an answer. */
+/** The size of the largest response that the agent accepts. */
 const OUTPUT_BYTES = 64 * 1024;
 /**
- * If a child of the program keeps its output open, this much later output still counts. Enough for
- * `tee`, as for event handlers.
+ * How long output is still collected after the program has exited, if one of its children keeps the
+ * pipe open. As with event handlers, the time is long enough for `tee`.
  */
 const AFTER_EXIT_MS = 200;
 
 /**
- * Ends with `stop`.
- * @throws CommandError if no agent answers at the first try
+ * Answers requests until `stop` is aborted.
+ * @throws CommandError if no agent responds to the first attempt
  */
 export async function runAnswering(
   agent: AgentClient,
@@ -90,7 +90,7 @@ export async function runAnswering(
   }
 }
 
-/** A text comes as it is, and other values as JSON. */
+/** Returns the program's input: bytes and strings as they are, and other values as JSON. */
 function inputOf({ value, bytes }: Request): Uint8Array | string {
   if (bytes !== undefined) return Buffer.from(bytes, "base64");
   if (value === undefined) return "";
@@ -122,9 +122,11 @@ function outputOf(
     child.stdout.on("data", collect);
     const closed = new Promise((done) => child.on("close", done));
     child.on("exit", async (status, by) => {
-      // After a long turn, timers run before waiting output is read. So one more turn follows.
+      // Wait for one more event-loop iteration, because after a long iteration, timers run before
+      // pending output is read.
       await Promise.race([closed, sleep(AFTER_EXIT_MS).then(() => nextTurn())]);
-      // A child in the background may go on writing. A closed pipe would end it with SIGPIPE.
+      // Keep the pipe open, because a background child may continue to write, and a closed pipe
+      // would kill it with SIGPIPE.
       (child.stdout.off("data", collect).resume() as Socket).unref();
       if (status === 0) resolve(Buffer.concat(pieces));
       else reject(new Error(`${file} exited with ${by ?? `status ${status}`}`));

@@ -1,5 +1,5 @@
 /**
- * Which agent a command asks.
+ * Creates the client for the agent that a command's options select.
  * @module
  */
 import type { Environment } from "@hearsay/terminal";

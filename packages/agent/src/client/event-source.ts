@@ -1,5 +1,5 @@
 /**
- * Reading `/v1/events`: server-sent events, as far as the agent sends them.
+ * Parses the subset of server-sent events that the agent sends, as on `/v1/events`.
  * @module
  */
 import type { Readable } from "node:stream";
@@ -8,32 +8,39 @@ import type { AgentAnswer } from "./request.ts";
 import { afterPendingReads } from "./timer.ts";
 
 /**
- * Characters of one event. The longest event is the list of all members. The limit equals
- * `MAX_ANSWER_BYTES`.
+ * The number of characters in one server-sent event. The longest event is the list of all members.
+ * The limit equals `MAX_ANSWER_BYTES`.
  */
 const MAX_LINE_CHARS = 64 * 1024 * 1024;
 
-/** A stream that has ended is opened again after this time. Quick for people, and no load. */
+/**
+ * The delay before a stream that has ended is reopened. It is short enough for a waiting user, and
+ * causes no significant load.
+ */
 export const REOPEN_MS = 1000;
 
-/** An agent sends a comment every 15 s on an idle stream. This is two missed comments. */
+/**
+ * The time after which a stream counts as silent. An agent sends a comment every 15 s on an idle
+ * stream, so this time means two missed comments.
+ */
 const SILENCE_MS = 30_000;
 
-/** The connection of a stream has broken. */
+/** The error for a stream whose connection has broken. */
 export class BrokenStream extends Error {}
 
 /** Completes a sentence about an agent whose stream is silent. */
 export const SILENT: string = `has sent nothing for ${SILENCE_MS / 1000} s, and may be paused or unreachable`;
 
 export interface SourceEvent {
-  /** To go on from after it. */
+  /** The id with which a client resumes the stream after this event. */
   readonly id: string | undefined;
   readonly data: string;
 }
 
 /**
  * Yields each event with the latest id.
- * @param onSilence called once for each silence. The stream stays open, because a paused agent still has its events
+ * @param onSilence called once for each period of silence; the stream stays open, because a paused
+ * agent still has its events
  * @throws BrokenStream
  */
 export async function* readEvents(
@@ -49,7 +56,10 @@ export async function* readEvents(
   }
 }
 
-/** The time that the reader takes for a piece does not count as silence. */
+/**
+ * Yields the chunks of a body, and reports silence. The time that the consumer spends on a chunk
+ * does not count as silence.
+ */
 export async function* watchedPieces(
   body: Readable,
   onSilence: () => void,

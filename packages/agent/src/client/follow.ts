@@ -1,5 +1,5 @@
 /**
- * Prints a line for each event of an agent until Ctrl-C, and connects again after an interruption.
+ * Prints a line for each event of an agent until Ctrl-C, and reconnects after an interruption.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,8 +9,8 @@ import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 
 /**
- * The line for an event's data; nothing for events that are not shown. `counts` says whether it is
- * one of `count`.
+ * Formats the data of an event as a line, or returns `undefined` for an event that is not shown.
+ * `counts` says whether the event counts toward `count`.
  */
 export type Readable = (
   data: string,
@@ -20,15 +20,16 @@ export interface Followed {
   /** Opens the stream. */
   open(stop: AbortSignal): Promise<AgentAnswer>;
   readonly readable: Readable;
-  /** Prints the data as they are. */
+  /** Whether to print the data unchanged. */
   readonly json: boolean;
-  /** It ends after this many events; `undefined` for never. */
+  /** The number of events after which to stop, or `undefined` for no limit. */
   readonly count: number | undefined;
 }
 
 /**
- * Ends with `stop`, after `count` events, or when the reader of the output has ended.
- * @throws CommandError if no agent answers at the first try
+ * Prints events until `stop` is aborted, `count` events have been printed, or the reader of the
+ * output has exited.
+ * @throws CommandError if no agent responds to the first attempt
  */
 export async function follow(
   { open, readable, json, count }: Followed,
@@ -51,7 +52,7 @@ export async function follow(
           if (shown.counts && --left <= 0) return;
         }
       } catch {
-        // The agent has gone in the middle of a line.
+        // The connection to the agent broke in the middle of a line.
       }
       if (stop.aborted) return;
       note("lost the connection to the agent; reconnecting. Events until then will be missing");

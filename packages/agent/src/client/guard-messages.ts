@@ -1,22 +1,25 @@
 /**
- * What a command and the guard of its program send each other.
+ * The messages between a command and the guard process that supervises its program.
  * @module
  */
 
-/** The times at which the program gets SIGTERM and SIGKILL unless later ones come; or a signal for it now. */
+/**
+ * An order to the guard: either the times at which to send SIGTERM and SIGKILL to the program,
+ * unless a later order postpones them, or a signal to send immediately.
+ */
 export type GuardOrder =
   | { readonly termAt: number; readonly killAt: number }
   | { readonly signal: NodeJS.Signals };
 
-/** Sent once, when no process of the program is left. */
+/** The report that the guard sends once, when all processes of the program have exited. */
 export interface GuardReport {
-  /** As a shell reports it; absent if the program could not be started. */
+  /** The exit status as a shell reports it, which is absent if the program could not be started. */
   readonly status?: number;
-  /** Why it could not be started. */
+  /** The reason why the program could not be started. */
   readonly failure?: string;
-  /** A signal came before the start. */
+  /** Whether a signal arrived before the program was started. */
   readonly isCancelled?: boolean;
-  /** Whether it was ended because its lease was not renewed in time. */
+  /** Whether the program was terminated because its lease was not renewed in time. */
   readonly isLate: boolean;
 }
 

@@ -1,11 +1,13 @@
 /**
- * Runs the program of `hearsay single` or `hearsay lock`, and ends all of its processes before the lease ends.
+ * Runs the program of `hearsay single` or `hearsay lock`, and terminates all of its processes
+ * before the lease expires.
  *
- *     command ── times of the lease, signals ──▶ guard ──▶ the program, in a session of its own
- *                                                  └─ a pipe ─▶ sh, which starts killer.ts when the guard dies
+ *     command ── lease deadlines, signals ──▶ guard ──▶ the program, in its own session
+ *                                               └─ pipe ─▶ sh: starts killer.ts if the guard dies
  *
- * The guard is a separate process in its own session, because a command that is killed or paused cannot stop its program.
- * Arguments: the ms between SIGTERM and SIGKILL while the lease lasts, and then the program.
+ * The guard is a separate process in its own session, because a command that is killed or paused
+ * cannot stop its program. The guard's arguments are the grace period in milliseconds, which is the
+ * time between SIGTERM and SIGKILL while the lease lasts, and then the program.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -17,14 +19,18 @@ import { machineMs } from "./guard-messages.ts";
 import type { GuardOrder, GuardReport } from "./guard-messages.ts";
 import { ProgramProcesses } from "./program-processes.ts";
 
-/** No event reports the exit of a grandchild, so the guard polls. A poll reads all processes, so the interval grows. */
+/**
+ * No event reports the exit of a grandchild, so the guard polls. Each poll reads the whole process
+ * table, so the interval grows.
+ */
 const POLL_MS = { first: 10, last: 250 };
-/** After SIGKILL, a process that lives for so long is reported. */
+/** A process that survives SIGKILL for this long is reported. */
 const SURVIVOR_MS = 2000;
 const KILLER = fileURLToPath(new URL("./killer.js", import.meta.url));
 /**
- * Keeps the last line from the guard: the program's sessions, or nothing once the program has exited. The shell stops the main process
- * groups at once, because Node.js takes time to start, and kills them itself if Node.js fails.
+ * The watchdog script remembers the last line from the guard: the program's sessions, or an empty
+ * line once the program has exited. The shell stops the main process groups immediately, because
+ * Node.js takes time to start, and kills them itself if Node.js fails.
  */
 const WATCHDOG_SCRIPT = `sessions=
 while read -r line; do sessions=$line; done
@@ -37,11 +43,11 @@ const watchdog = spawn("/bin/sh", ["-c", WATCHDOG_SCRIPT, process.execPath, KILL
   stdio: ["pipe", "ignore", "ignore"],
 });
 let hasStarted = false;
-/** Set if the start has succeeded. */
+/** The program's processes, once the program has started successfully. */
 let program: ProgramProcesses | undefined;
 let report: GuardReport = { isLate: false };
 let leaseEndsAt = 0;
-/** Finite once the program has received a signal. */
+/** The end of the grace period, which is `Infinity` until the program has been sent a signal. */
 let graceEndsAt = Infinity;
 let killedAt = Infinity;
 let hasWarned = false;
@@ -50,7 +56,7 @@ let termTimer: NodeJS.Timeout | undefined;
 let killTimer: NodeJS.Timeout | undefined;
 let pollTimer: NodeJS.Timeout | undefined;
 
-// Without a shell, the guard still ends the program.
+// Ignore watchdog errors, because the guard can still terminate the program without a shell.
 for (const part of [watchdog, watchdog.stdin]) part.on("error", () => {});
 process.on("SIGUSR1", () => {});
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -63,7 +69,7 @@ process.on("message", (order: GuardOrder) =>
 
 function keep({ termAt, killAt }: Extract<GuardOrder, { termAt: number }>): void {
   const leftMs = termAt - machineMs();
-  // An order that has waited for this process to start may be too old.
+  // An order that was queued while this process started may already have expired.
   if (isOver || (!hasStarted && leftMs <= 0)) return;
   leaseEndsAt = Math.max(leaseEndsAt, killAt);
   clearTimeout(termTimer);
@@ -81,24 +87,26 @@ function keep({ termAt, killAt }: Extract<GuardOrder, { termAt: number }>): void
 
 function start(): void {
   hasStarted = true;
-  // Node.js rejects an empty name as an invalid argument. A shell reports that the program is not found.
+  // Node.js would reject an empty name as an invalid argument. Report that the program was not
+  // found, as a shell does.
   if (file === "") return fail({ code: "ENOENT", message: "" });
   let child: ChildProcess;
   try {
     child = spawn(file, args, { detached: true, stdio: "inherit" });
   } catch (error) {
-    // Node.js emits only the most common errors as events.
+    // Node.js emits only the most common spawn errors as events, and throws the rest.
     return fail(error as NodeJS.ErrnoException);
   }
   child.on("error", fail);
   if (child.pid === undefined) return;
-  // The search for the start time takes a moment, in which the guard could be killed.
+  // Inform the watchdog first, because the guard could be killed while it looks up the start time.
   watchdog.stdin.write(`${child.pid}:\n`);
   program = ProgramProcesses.of(child.pid);
   informWatchdog();
   child.on("exit", (code, signal) => {
     report = { ...report, status: code ?? 128 + constants.signals[signal ?? "SIGKILL"] };
-    // Background processes must not overlap with the next holder.
+    // Terminate the program's background processes, so that they do not overlap with the next lease
+    // holder.
     if (graceEndsAt === Infinity) stop("SIGTERM");
     else poll();
   });
@@ -135,7 +143,10 @@ function scheduleKill(): void {
   );
 }
 
-/** Reports to the command once no process is left. Until then the command keeps the lease. */
+/**
+ * Polls until no process is left, and then reports to the command. The command keeps the lease
+ * until then.
+ */
 function poll(nextMs = POLL_MS.first): void {
   clearTimeout(pollTimer);
   if (isOver || program === undefined) return;

@@ -1,5 +1,6 @@
 /**
- * One run of a program under a grant: renews the lease at the agent, and passes its times on to the guard.
+ * Runs a program once under a lease. It renews the lease at the agent, and passes the lease's
+ * deadlines to the guard.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -15,21 +16,27 @@ import { machineMs } from "./guard-messages.ts";
 import type { GuardOrder, GuardReport } from "./guard-messages.ts";
 
 const GUARD = fileURLToPath(new URL("./guard.js", import.meta.url));
-/** A renewal that takes longer is repeated: its connection may be the only one that hangs. Half of the longest promise. */
+/**
+ * A renewal that takes longer than this is retried, because only its own connection may be hanging.
+ * The timeout is half of the longest time for which a renewal is valid.
+ */
 const ANSWER_MS = 2000;
-/** At most 50 renewals a second while they fail. */
+/** Limits failing renewals to 50 per second. */
 const MIN_PAUSE_MS = 20;
 
 export interface GuardedProgram {
-  /** The file and its arguments. */
+  /** The executable and its arguments. */
   readonly command: readonly string[];
   readonly env: Environment;
-  /** Between the first signal and SIGKILL, while the lease lasts. */
+  /** The time between the first signal and SIGKILL, provided that the lease lasts that long. */
   readonly graceMs: number;
 }
 
 export class GuardedRun {
-  /** Resolves when no process of the program is left; with nothing if the guard itself was killed. */
+  /**
+   * Resolves when all processes of the program have exited, or with `undefined` if the guard itself
+   * was killed.
+   */
   readonly ended: Promise<GuardReport | undefined>;
   readonly #agent: AgentClient;
   readonly #path: string;
@@ -56,22 +63,29 @@ export class GuardedRun {
     void this.#renew(over.signal);
   }
 
-  /** The program has its time of grace, or as much of it as the lease lasts. */
+  /**
+   * Sends a signal to the program. SIGKILL follows after the grace period, or earlier if the lease
+   * expires.
+   */
   stop(signal: NodeJS.Signals): void {
     this.#order({ signal });
   }
 
-  /** Lets the next holder begin at once. If the agent does not answer, the lease runs out by itself. */
+  /**
+   * Releases the lease, so that the next holder can start immediately. If the agent does not
+   * respond, the lease expires by itself.
+   */
   async release(): Promise<void> {
     await this.#agent.call("DELETE", this.#path, anything, undefined, ANSWER_MS).catch(() => {});
   }
 
   async #renew(over: AbortSignal): Promise<void> {
-    // The length of leases follows from the agent's preset.
+    // Learn the length of a lease from the responses, because it depends on the agent's preset.
     let longestMs = 0;
     while (!over.aborted) {
       const askedAt = machineMs();
-      // Whatever goes wrong here, the guard ends the program in time.
+      // Errors are ignored, because the guard terminates the program in time if the lease is not
+      // renewed.
       const { validMs } = await this.#agent
         .call("POST", this.#path, renewalSchema, undefined, ANSWER_MS)
         .catch(() => ({ validMs: 0 }));

@@ -1,5 +1,5 @@
 /**
- * The calls of the commands for rings, jobs, requests, presence and Serf's queries.
+ * The API calls that the commands make for rings, jobs, requests, presence and Serf's queries.
  * @module
  */
 import { roomSchema } from "../answers/presence.ts";
@@ -14,7 +14,10 @@ import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** The agent reports a timeout by itself, well before this further time is over. As `ANSWER_MS`. */
+/**
+ * The time that the client waits beyond a call's timeout. The agent reports the timeout itself well
+ * before then. The value equals `ANSWER_MS`.
+ */
 const MARGIN_MS = 15_000;
 
 export class HeldCalls {
@@ -63,7 +66,7 @@ export class HeldCalls {
     return this.#agent.call("POST", path, answerValueSchema, body, query.timeoutMs + MARGIN_MS);
   }
 
-  /** All pages. */
+  /** Lists the keys that are present in a room, reading all pages. */
   async present(room: string): Promise<RoomJson["present"]> {
     const all: RoomJson["present"] = [];
     let after: string | undefined;

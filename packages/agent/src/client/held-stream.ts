@@ -8,8 +8,8 @@ import type { AgentClient } from "./agent-client.ts";
 import { BrokenStream, readEvents, SILENT } from "./event-source.ts";
 
 /**
- * Passes each event to `take`, until the stream ends, falls silent, or `stop` aborts.
- * @returns why the stream has ended
+ * Passes each event to `take`, until the stream ends or falls silent, or until `stop` is aborted.
+ * @returns the reason why the stream has ended
  * @throws CommandError if the stream cannot be opened
  */
 export async function followHeld<Event>(

@@ -1,8 +1,8 @@
 /**
- * What `hearsay single` and `hearsay lock` do.
+ * Implements `hearsay single` and `hearsay lock`.
  *
- *     waiting ──granted──▶ the program runs ──it ends, or a signal──▶ the exit status
- *        ▲                       │ the lease is lost, or the agent is gone: the program is ended
+ *     waiting ──granted──▶ the program runs ──it exits, or a signal arrives──▶ the exit status
+ *        ▲                       │ the lease or the agent is lost: the program is terminated
  *        └──────── a job ────────┴── a lock ──▶ an error
  *
  * @module
@@ -25,16 +25,19 @@ import { afterPendingReads } from "./timer.ts";
 export interface Holding extends GuardedProgram {
   readonly kind: "job" | "lock";
   readonly name: string;
-  /** Parameters of the route. */
+  /** The query parameters of the route. */
   readonly query: { readonly timeoutMs?: number | undefined };
 }
 
 /**
- * The agent takes the grant from a command that is frozen for so long. Well above the longest
- * promise of 4 s.
+ * The agent revokes the grant of a command that is paused for this long. The time is well above the
+ * 4 s for which a renewal is valid at most.
  */
 const TTL_MS = 10_000;
-/** The agent reports the timeout of a lock with its reason. The command waits this much longer for that. */
+/**
+ * How much longer than the lock's timeout the command waits, so that the agent can report the
+ * timeout with its reason.
+ */
 const REPORT_MS = 2000;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 const START_FAILURES = new Map([
@@ -71,13 +74,13 @@ class Holder {
   readonly #holding: Holding;
   readonly #terminal: Terminal;
   readonly #what: string;
-  /** Aborts when the command is to end. */
+  /** This controller is aborted when the command should exit. */
   readonly #done = new AbortController();
   #outcome: number | CommandError = 0;
   #run: GuardedRun | undefined;
-  /** Resolves when the last run has ended, and its grant is given back. */
+  /** Resolves when the latest run of the program has ended, and its lease has been released. */
   #settled: Promise<void> = Promise.resolve();
-  /** Why the present run must end. */
+  /** The reason why the current run of the program must end. */
   #loss: string | undefined;
   #isInterrupted = false;
   #hasConnected = false;
@@ -132,7 +135,7 @@ class Holder {
   async #take(event: LeaseEventJson): Promise<void> {
     this.#hasConnected = true;
     if (event.type === "lost") return this.#lose(printable(event.message));
-    // With a timeout of 0, an agent that answers may take as long as the ring needs to decide.
+    // With a timeout of 0, a responsive agent may take as long as the ring needs to decide.
     if (event.type !== "waiting" || this.#holding.query.timeoutMs === 0) this.cancelTimeout();
     if (event.type === "waiting") return this.#note("waiting for its turn");
     if (event.type === "error") {
@@ -160,7 +163,7 @@ class Holder {
     const late =
       report?.isLate === true ? "the agent has not renewed the lease in time" : undefined;
     const loss = late ?? this.#loss;
-    // The program may still run, so the lease is not released, and runs out by itself.
+    // The program may still be running, so the lease is left to expire instead of being released.
     if (report === undefined) {
       return this.#end(
         new CommandError(`${this.#what}: the guard process of the program was killed`),
@@ -181,7 +184,7 @@ class Holder {
     await run.release();
   }
 
-  /** A signal is the usual end of a job. */
+  /** An interrupted job exits with status 0, because a signal is the normal way to stop a job. */
   #statusAfter(status: number): number {
     return this.#holding.kind === "job" && this.#isInterrupted ? 0 : status;
   }
@@ -192,7 +195,10 @@ class Holder {
     this.#done.abort();
   }
 
-  /** A lock is part of a script, whose output it leaves alone. */
+  /**
+   * Prints a status message for a job. A lock prints none, because it is used in scripts whose
+   * output must stay unchanged.
+   */
   #note(text: string): void {
     if (this.#holding.kind === "lock" || text === this.#lastNote) return;
     this.#lastNote = text;

@@ -1,5 +1,5 @@
 /**
- * Reads a map or a set in pages, since an answer has a limit and a map may be larger.
+ * Reads a map or a set in pages, because a map may exceed the size limit of a response.
  * @module
  */
 import { CommandError } from "@hearsay/terminal";
@@ -8,11 +8,14 @@ import { isSelected } from "./agents-0.2.ts";
 
 export interface Page<T> {
   readonly items: T[];
-  /** `after` for the rest, if there is more. */
+  /** The value of `after` for the next page, if there is one. */
   readonly next?: string | undefined;
 }
 
-/** Fewer pages are quicker. The smaller size fits an answer even with the largest values. */
+/**
+ * Large pages are faster. A small page fits into a response even if it has the largest possible
+ * values.
+ */
 const [LARGE_PAGE, SMALL_PAGE] = [10_000, 500];
 
 export async function readPages<T>(
@@ -34,5 +37,5 @@ export async function readPages<T>(
   }
 }
 
-/** An answer that is too long, cut off, or of another form. */
+/** The error for a response that is too long, is truncated, or does not match its schema. */
 export class UnreadableAnswer extends CommandError {}

@@ -1,5 +1,6 @@
 /**
- * Kills a program whose guard has died. The guard's watchdog starts this process, with the program's sessions as arguments.
+ * Kills a program whose guard has died. The guard's watchdog starts this process, with the
+ * program's sessions as arguments.
  * @module
  */
 import { ProgramProcesses } from "./program-processes.ts";

@@ -1,5 +1,6 @@
 /**
- * `hearsay kv export`. The lines are parsed as an import parses them, so a successful export is readable.
+ * `hearsay kv export`. The lines are parsed as an import parses them, so a successful export is
+ * readable.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -58,7 +59,7 @@ export async function exportMap(
   stderr.write(`exported ${keyCount(keys)} from ${printable(map)}\n`);
 }
 
-/** Replaces an earlier backup only with a complete backup. */
+/** Writes the backup atomically, so that an earlier backup is replaced only by a complete one. */
 async function save(path: string, pieces: AsyncIterable<string>): Promise<void> {
   if ((await stat(path).catch(() => undefined))?.isFile() === false) {
     throw new UsageError(

@@ -16,10 +16,13 @@ import type { AgentClient } from "./agent-client.ts";
 import { keyCount, keyProgress } from "./progress.ts";
 
 const [BATCH_LINES, BATCH_CHARS] = [500, 262_144];
-/** Attempts of a request that the agent's rate limit refuses, one per second. */
+/** The number of attempts, one per second, for a request that the agent's rate limit rejects. */
 const ATTEMPTS = 30;
 
-/** What the agent limits. If it accepts the line with the maximum of each, it accepts all lines. */
+/**
+ * The quantities that the agent limits. If the agent accepts the line with the largest value of
+ * each quantity, it accepts all lines.
+ */
 const MEASURES: readonly ((entry: BackupEntry) => number)[] = [
   ({ key }) => Buffer.byteLength(key),
   ({ bytes }) => bytes.length,
@@ -30,8 +33,9 @@ type Send = (text: string, query: object) => Promise<ImportedJson>;
 
 /**
  * @param file `-` for standard input
- * @param copies `undefined` leaves the number to the agent
- * @param untilSignal runs the writes. Before them, a signal may simply end the process.
+ * @param copies `undefined` uses the agent's default
+ * @param untilSignal runs the writes with signal handling; before the writes, a signal may simply
+ * terminate the process
  */
 export async function importMap(
   agent: AgentClient,
@@ -78,7 +82,7 @@ export async function importMap(
   }
 }
 
-/** Returns the number of entries. */
+/** Validates a backup, and returns the number of its entries. */
 async function validate(
   lines: AsyncIterable<BackupLine>,
   send: Send,
@@ -98,7 +102,7 @@ async function validate(
       if (size > (largest[index]?.size ?? -Infinity)) largest[index] = { size, line };
     }
   }
-  // Without entries first, so that no line is blamed for a wrong map or token.
+  // Send an empty backup first, so that a wrong map or token is not reported as an error in a line.
   await send(emptyBackup(durability), { dryRun: true });
   for (const { number, text } of new Set(largest.map(({ line }) => line))) {
     await send(text, { dryRun: true }).catch((error: Error) => {
@@ -124,7 +128,10 @@ async function* batches(lines: AsyncIterable<BackupLine>): AsyncGenerator<string
   if (batch.length > 0) yield batch.join("\n");
 }
 
-/** Prints each warning of the agent once. */
+/**
+ * Returns a function that sends lines to the agent. The function prints each of the agent's
+ * warnings only once.
+ */
 function sender(
   agent: AgentClient,
   map: string,

@@ -1,8 +1,9 @@
 /**
- * Prints a line for each event of an agent, and each event and query of Serf, until it is stopped.
+ * Prints a line for each event of an agent, and for each Serf event and query, until the command is
+ * stopped.
  *
- *     connect ──▶ follow ──▶ the stream ends: wait, connect again and go on after the last event, ...
- *        └──▶ no answer the first time: an error
+ *     connect ──▶ follow ──▶ the stream ends: wait, reconnect, and resume after the last event
+ *        └──▶ no response to the first attempt: an error
  *
  * @module
  */
@@ -17,12 +18,15 @@ import type { AgentClient } from "./agent-client.ts";
 import { readEvents, REOPEN_MS, SILENT } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** The refusals of an agent of 0.2, and of one in a cluster of another application. */
+/**
+ * The error codes of agents without Serf events: an agent of 0.2, and an agent in the cluster of
+ * another application.
+ */
 const WITHOUT_SERF: ReadonlySet<unknown> = new Set(["ERR_NOT_FOUND", "ERR_STATE"]);
 
 /**
- * Ends with `stop`, or when the reader of the output has ended.
- * @throws CommandError if no agent answers at the first try
+ * Prints events until `stop` is aborted, or until the reader of the output has exited.
+ * @throws CommandError if no agent responds to the first attempt
  */
 export async function runMonitor(
   client: AgentClient,
@@ -65,7 +69,7 @@ export async function runMonitor(
   }
 }
 
-/** @returns false when the reader of the output has ended */
+/** @returns false if the reader of the output has exited */
 async function showSerf(answer: AgentAnswer, json: boolean, terminal: Terminal): Promise<boolean> {
   try {
     for await (const { data } of readEvents(answer)) {
@@ -74,12 +78,15 @@ async function showSerf(answer: AgentAnswer, json: boolean, terminal: Terminal):
       if (!(await written(terminal.stdout, `${json ? data : line}\n`))) return false;
     }
   } catch {
-    // The other stream ends with the agent too, and reports that.
+    // If the agent is lost, the main event stream also ends, and reports the loss.
   }
   return true;
 }
 
-/** Nothing for unknown events: a newer agent may send types that this version does not know. */
+/**
+ * Formats an event. Returns `undefined` for an unknown event, because a newer agent may send types
+ * that this version does not know.
+ */
 function readable(data: string): string | undefined {
   const event = parsed(data, eventSchema);
   return event && hasLine(event) ? eventLine(event) : undefined;

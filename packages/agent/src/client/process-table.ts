@@ -9,19 +9,27 @@ export interface ProcessEntry {
   readonly pid: number;
   readonly parent: number;
   readonly group: number;
-  /** The `ps` of macOS does not show sessions, so entries from `ps` have their process group here. */
+  /**
+   * The `ps` of macOS does not show sessions, so entries from `ps` have their process group here.
+   */
   readonly session: number;
-  /** Its start time, as one word. It distinguishes two processes that have had the same id. */
+  /**
+   * The start time of the process, as a string without spaces. It distinguishes two processes that
+   * have had the same id.
+   */
   readonly started: string;
-  /** False for a zombie. */
+  /** Whether the process is running. The value is `false` for a zombie. */
   readonly isAlive: boolean;
 }
 
-/** A machine that forks constantly has new processes in every listing. */
+/**
+ * The maximum number of times that /proc is listed, because a machine that forks constantly has new
+ * processes in every listing.
+ */
 const LISTINGS = 8;
 const PS_TIMEOUT_MS = 1000;
 
-/** `undefined` if this system does not show its processes. */
+/** Lists the processes, or returns `undefined` if the system does not expose them. */
 export function processTable(): ProcessEntry[] | undefined {
   try {
     return process.platform === "linux" ? tableFromProc() : tableFromPs();
@@ -53,7 +61,8 @@ function entryFromProc(pid: string): ProcessEntry | undefined {
     if (["ENOENT", "ESRCH", "EACCES", "EPERM"].includes(code)) return undefined;
     throw error;
   }
-  // Fields 3 and later of proc_pid_stat(5). The name before them can contain spaces and parentheses.
+  // These are fields 3 and later of proc_pid_stat(5). The command name before them can contain
+  // spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const [state, parent, group, session] = fields;
   const [threads, started = ""] = [fields[17], fields[19]];

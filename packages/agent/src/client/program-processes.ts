@@ -1,19 +1,26 @@
 /**
- * Finds and signals all processes of a program that was started in a session of its own.
+ * Finds and signals all processes of a program that was started in its own session.
  *
- * A process can enter a session only by creating it or by being born in it. So every member of the program's session descends from the
- * program, whatever its process group, and even after its parent has exited. If a child of a member has another session, a descendant
- * created that session, and the same holds for its members.
+ * A process can enter a session only by creating it or by inheriting it at fork. Every member of
+ * the program's session therefore descends from the program, whatever its process group, and even
+ * after its parent has exited. If a member's child is in another session, a descendant of the
+ * program created that session, so its members belong to the program too.
  * @module
  */
 import { processTable } from "./process-table.ts";
 import type { ProcessEntry } from "./process-table.ts";
 
-/** A descendant that cannot be stopped, such as one of another user, could create process groups forever. */
+/**
+ * The number of rounds is limited because a descendant that cannot be stopped, such as a process of
+ * another user, could create process groups forever.
+ */
 const FREEZE_ROUNDS = 8;
-/** In place of the start time of a leader that exists, but was not looked up. */
+/** The placeholder for the start time of a session leader that exists, but was not looked up. */
 const UNKNOWN = "";
-/** In place of the start time of a leader that has exited: any process with its id is unrelated. */
+/**
+ * The placeholder for the start time of a session leader that has exited. Any process with its id
+ * is unrelated.
+ */
 const EXITED = "exited";
 
 export class ProgramProcesses {
@@ -21,13 +28,16 @@ export class ProgramProcesses {
   readonly #sessions: Map<number, string>;
   readonly #table: () => readonly ProcessEntry[] | undefined;
 
-  /** @param pid a session leader that is a child of this process, and that this process has not reaped yet */
+  /**
+   * @param pid a session leader that is a child of this process, and that this process has not
+   * reaped yet
+   */
   static of(pid: number, table: typeof processTable = processTable): ProgramProcesses {
     const started = table()?.find((entry) => entry.pid === pid)?.started ?? UNKNOWN;
     return new ProgramProcesses([`${pid}:${started}`], table);
   }
 
-  /** @param sessions the `sessions` of another instance */
+  /** @param sessions the value of `sessions` from another `ProgramProcesses` object */
   constructor(sessions: readonly string[], table: typeof processTable = processTable) {
     this.#sessions = new Map(
       sessions.map((word) => [Number.parseInt(word, 10), word.slice(word.indexOf(":") + 1)]),
@@ -66,7 +76,10 @@ export class ProgramProcesses {
     for (const group of this.#groups()) signalGroup(group, signal);
   }
 
-  /** Stops all processes before it kills any, because a child in a new session cannot be found once its parent is dead. */
+  /**
+   * Stops all processes before it kills any, because a child in a new session cannot be found once
+   * its parent is dead.
+   */
   kill(): void {
     const stopped = new Set<number>();
     for (let i = 0; i < FREEZE_ROUNDS; i++) {
@@ -80,7 +93,10 @@ export class ProgramProcesses {
     for (const group of stopped) signalGroup(group, "SIGKILL");
   }
 
-  /** A process group never spans sessions, and a signal to a group also reaches a child that was forked after the search. */
+  /**
+   * Returns the program's process groups. Signalling groups is safe because a group never spans
+   * sessions, and it also reaches children that were forked after the search.
+   */
   #groups(): number[] {
     return [...new Set(this.liveProcesses().map(({ group }) => group))];
   }

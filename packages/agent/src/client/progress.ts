@@ -1,5 +1,5 @@
 /**
- * The progress of a long command.
+ * Reports the progress of a long-running command.
  * @module
  */
 import type { Output } from "@hearsay/terminal";

@@ -1,5 +1,6 @@
 /**
- * Requests to an agent, by Node's own HTTP client: `fetch` takes longer to load than a command takes to run.
+ * Sends requests to an agent with the `http` module of Node.js, because `fetch` takes longer to
+ * load than a command takes to run.
  * @module
  */
 import { request as httpRequest } from "node:http";
@@ -9,15 +10,21 @@ import type { Readable } from "node:stream";
 import { afterPendingReads } from "./timer.ts";
 
 /**
- * Bytes of one answer. The longest is the list of all members. The limit leaves room for some
- * 10,000 members with full tags.
+ * The bytes in one response from an agent. The longest response is the list of all members. The
+ * limit is enough for about 10,000 members with tags of the maximum size.
  */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
-/** TCP's probes end a stream whose agent's machine is gone. The machine of a paused agent answers them. */
+/**
+ * The idle time before TCP keep-alive probes, which end a stream if the agent's machine is gone.
+ * The machine of a paused agent still answers the probes.
+ */
 const PROBE_AFTER_MS = 30_000;
 
-/** Ends a request and its answer: a signal, or a timeout in ms. A process's first `AbortSignal` takes more than 1 ms to load. */
+/**
+ * The limit on a request and its response: a signal, or a timeout in milliseconds. A plain timeout
+ * is offered because a process's first `AbortSignal` takes more than 1 ms to load.
+ */
 export type RequestLimit = AbortSignal | number;
 
 export class AnswerTimeout extends Error {
@@ -32,10 +39,13 @@ export class AnswerTimeout extends Error {
 
 export interface Request {
   readonly method: string;
-  /** Every part of it encoded. */
+  /** The path and query, with every part already URL-encoded. */
   readonly path: string;
   readonly limit: RequestLimit;
-  /** With a signal as the limit, the timeout for the answer's headers, in ms. @default none */
+  /**
+   * The timeout for the response headers, in milliseconds. It applies only if `limit` is a signal.
+   * @default none
+   */
   readonly headersMs?: number | undefined;
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: string | Uint8Array;
@@ -43,16 +53,19 @@ export interface Request {
 
 export interface AgentAnswer {
   readonly status: number;
-  /** Without parameters, such as `application/json`; empty if the answer does not say. */
+  /**
+   * The media type without parameters, such as `application/json`, or an empty string if the
+   * response has none.
+   */
   readonly type: string;
   readonly etag?: string | undefined;
   readonly body: Readable;
 }
 
 /**
- * Resolves when the headers of the answer have arrived.
+ * Resolves when the response headers have arrived.
  * @param at `host:port` or a URL
- * @throws what Node's sockets report, `AnswerTimeout`, or the reason of the signal
+ * @throws a Node.js socket error, `AnswerTimeout`, or the signal's abort reason
  */
 export async function request(
   at: string,
@@ -91,7 +104,10 @@ function answerOf(message: IncomingMessage): AgentAnswer {
   return { status: message.statusCode ?? 0, type, etag: message.headers.etag, body: message };
 }
 
-/** The JSON of an answer; `undefined` if it is invalid, too long or incomplete. */
+/**
+ * Reads a response as JSON. Resolves with `undefined` if the body is invalid, too long or
+ * incomplete.
+ */
 export function jsonOf({ body }: AgentAnswer): Promise<unknown> {
   const pieces: Uint8Array[] = [];
   let bytes = 0;

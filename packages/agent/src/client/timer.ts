@@ -1,9 +1,9 @@
 /**
- * Timeouts that do not blame the agent for a pause of this process.
+ * Timeouts that do not mistake a pause of this process for an unresponsive agent.
  * @module
  */
 
-/** Long enough for received data to reach its reader, who can then cancel the timeout. */
+/** The delay that lets received data reach its reader, which can then cancel the timeout. */
 const READ_MS = 100;
 
 /**

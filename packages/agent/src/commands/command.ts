@@ -1,10 +1,11 @@
 /**
  * Helpers that declare commands, and utilities that most commands share.
  *
- *     hearsay topics ──▶ index.ts declares all commands ──▶ the action of one runs ──▶ it loads the HTTP client, tables, …
+ *     hearsay topics ──▶ index.ts declares the commands ──▶ one command's action runs
+ *                    ──▶ the action loads the HTTP client, tables, …
  *
- * The help declares all commands, so the file of a command loads little: what its action needs is imported by the action.
- * `checks/rules/layers.mjs` enforces that.
+ * The help output needs the declarations of all commands, so each command's file must load quickly:
+ * an action imports its own dependencies when it runs. `checks/rules/layers.mjs` enforces that.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
@@ -23,7 +24,7 @@ export type AddCommand = (program: Command, context: CommandContext) => void;
 
 export class CommandContext {
   readonly terminal: Terminal;
-  /** Sets the exit status, where it is not 0. */
+  /** Sets the exit status. A command needs to call it only for a status other than 0. */
   readonly end: End;
   /** Flags of `serf agent`, as `name=value`. */
   readonly serfFlags: readonly string[];
@@ -35,7 +36,7 @@ export class CommandContext {
   }
 
   /**
-   * The HTTP API of the agent that the flags or the environment name.
+   * Returns a client for the agent that the flags or the environment select.
    * @throws UsageError
    */
   async client(flags: Flags): Promise<AgentClient> {
@@ -51,15 +52,15 @@ export class CommandContext {
     this.print(JSON.stringify(value, undefined, 2));
   }
 
-  /** A result as JSON with `--json`, otherwise as text for people. */
+  /** Prints the result as JSON with `--json`, and otherwise the human-readable text. */
   show(flags: Flags, result: unknown, text: string): void {
     if (flags["json"] === true) this.printJson(result);
     else this.print(text);
   }
 
   /**
-   * Does the same for each of several values, and shows each result as soon as it is there. As JSON, one value gives its result, and
-   * several give a list.
+   * Calls `act` for each value, and prints each text as soon as it is available. With `--json`, a
+   * single value prints its result, and several values print an array of results.
    */
   async showEach(
     flags: Flags,
@@ -91,10 +92,10 @@ export class CommandContext {
   }
 
   /**
-   * Shows what an agent streams, a line for each thing, until Ctrl-C or after as many as `--count`
-   * says.
+   * Prints a line for each event that an agent streams, until Ctrl-C or until `--count` events have
+   * been printed.
    * @param open opens the stream
-   * @param readable the text without `--json`
+   * @param readable formats an event if `--json` is not given
    */
   async follow(
     flags: Flags,
@@ -114,7 +115,7 @@ export class CommandContext {
   }
 }
 
-/** Adds a command that asks a running agent, with the options that say which one. */
+/** Adds a command that calls a running agent, with the options that select the agent. */
 export function clientCommand(
   parent: Command,
   usage: string,
@@ -138,7 +139,7 @@ export function addOptions(command: Command, options: readonly OptionSpec[]): Co
 }
 
 /**
- * A number that was given by a flag, if it was.
+ * Parses a flag as a whole number. Returns `undefined` if the flag was not given.
  * @throws UsageError
  */
 export function wholeNumberFlag(flags: Flags, key: string, least: number): number | undefined {
@@ -151,7 +152,10 @@ export function wholeNumberFlag(flags: Flags, key: string, least: number): numbe
   throw new UsageError(`--${flag}: expected a whole number of ${least} or more, got ${got}`);
 }
 
-/** The first SIGINT or SIGTERM aborts `stop`, the second ends the process as usual. */
+/**
+ * Runs `work`. The first SIGINT or SIGTERM aborts `stop`, and the second terminates the process as
+ * usual.
+ */
 export async function untilSignal(work: (stop: AbortSignal) => Promise<void>): Promise<void> {
   const stop = new AbortController();
   const onSignal = (): void => stop.abort();

@@ -12,7 +12,9 @@ For all future shells, as root:
   hearsay completion zsh > /usr/local/share/zsh/site-functions/_hearsay
   hearsay completion fish > /etc/fish/completions/hearsay.fish`;
 
-/** Needs all other commands beside it. */
+/**
+ * Adds `hearsay completion`, which requires all other commands to be declared on the same program.
+ */
 export const addCompletion: AddCommand = (program, context) => {
   program
     .command("completion")

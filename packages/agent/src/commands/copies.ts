@@ -1,5 +1,5 @@
 /**
- * `--copies` and `--ttl-ms`, of the commands that write what the cluster shares.
+ * The options `--copies` and `--ttl-ms` of the commands that write replicated data.
  * @module
  */
 import { expected } from "@hearsay/terminal";
@@ -18,7 +18,7 @@ export function copiesOf({ copies = "0" }: Flags): number | "all" {
   throw expected("--copies", 'a whole number of 0 or more, or "all"', String(copies));
 }
 
-/** For how long a value or an element stays. */
+/** The option for the time to live of a value or an element. */
 export const TTL = [
   "--ttl-ms <ms>",
   "time in ms after which the entry expires on all nodes",
@@ -29,7 +29,7 @@ export function ttlOf(flags: Flags): number | undefined {
   return wholeNumberFlag(flags, "ttlMs", 1);
 }
 
-/** The end of the sentence that confirms a write. */
+/** Returns the end of the sentence that confirms a write. */
 export function copiesText({
   copies,
   unconfirmed = [],

@@ -36,7 +36,7 @@ export const addCounter: AddCommand = (program, context) => {
       const result = await agent.count(name, amountOf(amount), copies);
       context.show(flags, result, String(result.value));
       if ((result.unconfirmed ?? []).length === 0 || flags["json"] === true) return;
-      // On stderr, so that the output stays a number.
+      // Write the warning to stderr, so that stdout contains only the number.
       const warning = printable(`hearsay: added${copiesText({ ...result, copies })}`);
       context.terminal.stderr.write(`${warning}\n`);
     });

@@ -1,23 +1,31 @@
 /**
- * The recent events of a server in the order of their delivery, and how much it has of each sender.
+ * The recent events of a server in the order of their delivery, and the range of events that the
+ * server holds from each sender.
  *
- * A position counts everything that happens at this server. A stamp counts the events of one
- * sender, so it is the same at all servers.
+ * A position numbers everything that happens on this server. A stamp numbers the events of one
+ * sender, so an event has the same stamp on all servers.
  * @module
  */
 
 /**
- * Bytes of recent events that a socket.io server keeps for connection state recovery. Clients that
- * have missed older events are not recovered. All of them must fit into one value of a channel.
+ * The bytes of recent events that a socket.io server keeps for connection state recovery. Clients
+ * that have missed older events are not recovered. The whole journal must fit into one channel
+ * message.
  */
 export const MAX_JOURNAL_BYTES: number = 16 << 20;
-/** Estimates of the memory of an entry beside its message, and of each room that it names. */
+/**
+ * The estimated memory overhead of an entry, in addition to its message, and of each room that the
+ * entry names.
+ */
 const ENTRY_BYTES = 320;
 const ROOM_BYTES = 48;
 /** Entries are dropped in batches, so that the array is seldom copied. */
 const SLACK = 15 / 16;
 
-/** `run` names one start of a server, and `count` numbers its events from 1. */
+/**
+ * Identifies an event. `processId` identifies one lifetime of the sending server, and `count`
+ * numbers its events from 1.
+ */
 export type Stamp = readonly [run: string, count: number];
 
 export interface EventEntry {
@@ -27,11 +35,11 @@ export interface EventEntry {
   readonly except: readonly string[];
   /** The encoded packet. */
   readonly bytes: Uint8Array;
-  /** Missing for an event that is only for the connected clients of this server. */
+  /** The stamp is absent for an event that is only for the connected clients of this server. */
   readonly stamp: Stamp | undefined;
 }
 
-/** A connected socket has joined or left a room. */
+/** Records that a connected socket has joined or left a room. */
 export interface RoomEntry {
   readonly at: number;
   readonly sid: string;
@@ -45,7 +53,7 @@ export type Entry = EventEntry | RoomEntry;
 export type Progress = readonly (readonly [run: string, count: number, hasEnded: boolean])[];
 
 interface Sender {
-  /** The journal has the events after `from`, up to `count`. */
+  /** The journal holds this sender's events after number `from`, up to number `count`. */
   from: number;
   count: number;
   /** The position at which `count` was last 0. */
@@ -62,7 +70,7 @@ export function sizeOf(entry: Entry): number {
   );
 }
 
-/** The entries after a position. It takes time only for those. */
+/** Returns the entries after a position, in time proportional to their number. */
 export function entriesAfter<T extends Entry>(entries: readonly T[], position: number): T[] {
   return entries.slice(entries.findLastIndex(({ at }) => at <= position) + 1);
 }
@@ -79,7 +87,9 @@ export class Journal {
   readonly #senders = new Map<string, Sender>();
   #entries: (Entry & { readonly ms: number })[] = [];
   #bytes = 0;
-  /** The latest position at which a sender vanished, perhaps with events that nobody has. */
+  /**
+   * The latest position at which a sender vanished, possibly with events that no server received.
+   */
   #vanishedAt = 0;
 
   constructor(now: () => number) {
@@ -108,7 +118,9 @@ export class Journal {
     return entry.at;
   }
 
-  /** A sender has emitted so many events. Those that have not arrived are lost. */
+  /**
+   * Records that a sender has emitted `count` events. Those that have not arrived count as lost.
+   */
   expect([run, count]: Stamp): void {
     const sender = this.#senders.get(run) ?? { from: 0, count: 0, silentAt: 0, end: undefined };
     this.#senders.set(run, sender);
@@ -118,7 +130,7 @@ export class Journal {
     this.lose();
   }
 
-  /** A sender has closed, and all its events have arrived. */
+  /** Records that a sender has closed, and that all its events have arrived. */
   end(run: string): void {
     const now = this.#now();
     const sender = this.#senders.get(run);
@@ -128,19 +140,19 @@ export class Journal {
     }
   }
 
-  /** A server is gone without closing, or its events had no stamps. */
+  /** Records that a server was lost without closing, or that its events had no stamps. */
   vanish(run: string | undefined): void {
     if (run !== undefined) this.#senders.delete(run);
     this.lose();
     this.#vanishedAt = this.position;
   }
 
-  /** No client can continue from before this moment. */
+  /** Records a loss of events, so that no client can resume from an earlier position. */
   lose(): void {
     this.floor = this.lostAt = ++this.position;
   }
 
-  /** `undefined` if some of them are missing. */
+  /** Returns the entries after a position, or `undefined` if some of them are missing. */
   after(position: number): Entry[] | undefined {
     return position < this.floor ? undefined : entriesAfter(this.#entries, position);
   }
@@ -154,8 +166,9 @@ export class Journal {
   }
 
   /**
-   * The events that another server had not seen; `undefined` unless this server has all of them.
-   * @param mark a position from before the other server took its `progress`
+   * Returns the events that another server had not seen, or `undefined` if this server does not
+   * have all of them.
+   * @param mark a position from before the other server recorded its `progress`
    */
   beyond(progress: Progress, mark: number): EventEntry[] | undefined {
     if (this.#vanishedAt > mark || this.isBehind(progress)) return undefined;
@@ -163,7 +176,8 @@ export class Journal {
     let missing = 0;
     for (const [run, { from, count, silentAt, end }] of this.#senders) {
       if (!seen.has(run)) {
-        // A sender that the other server has not met: its older events may precede the client's session.
+        // The other server does not know this sender, whose older events may precede the client's
+        // session.
         if (count === 0 || (end !== undefined && end.at <= mark)) continue;
         if (silentAt < mark) return undefined;
         seen.set(run, 0);

@@ -1,39 +1,54 @@
 /**
- * Which events a client has missed, given its session and the offset of the last event that it got.
+ * Determines which events a client has missed, given its session and the offset of the last event
+ * that it received.
  * @module
  */
 import type { Entry, EventEntry } from "./journal.ts";
 
-/** A disconnected socket. Positions are those of the server to which it was connected. */
+/**
+ * The state of a disconnected socket. Positions refer to the journal of the server to which the
+ * socket was connected.
+ */
 export interface Session {
   readonly nsp: string;
   readonly sid: string;
   readonly pid: string;
-  /** At the disconnection. */
+  /** The socket's rooms at the time of the disconnection. */
   readonly rooms: readonly string[];
   /** The encoded `socket.data`. */
   readonly data: Uint8Array;
   readonly run: string;
-  /** The positions of its connection and its disconnection. */
+  /** The journal positions at which the socket connected (`since`) and disconnected (`until`). */
   readonly since: number;
   readonly until: number;
   /** The client's offset when it connected. */
   readonly first: string | undefined;
-  /** The offset of the last event that it was sent, unless events were lost afterwards. */
+  /**
+   * The offset of the last event that was sent to the client, unless events were lost afterwards.
+   */
   readonly last: string | undefined;
 }
 
-/** The string that socket.io's client finds at the end of an event, and presents when it reconnects. */
+/**
+ * Returns the offset string that the socket.io client receives at the end of an event, and presents
+ * when it reconnects.
+ */
 export function offsetOf(run: string, position: number): string {
   return `${run}~${position.toString(36)}`;
 }
 
-/** The client takes any string at the end of an event for an offset, also that of a volatile event. */
+/**
+ * Returns whether a value has the format of an offset. The client treats any string at the end of
+ * an event as an offset, even in a volatile event.
+ */
 export function isOffset(value: unknown): value is string {
   return typeof value === "string" && /^[\w-]{8}~[\da-z]{1,11}$/u.test(value);
 }
 
-/** The position after which the client has missed events; `undefined` for an offset of another session. */
+/**
+ * Returns the position after which the client has missed events, or `undefined` if the offset
+ * belongs to another session.
+ */
 export function startOf(session: Session, offset: string): number | undefined {
   const { run, since, until, first, last } = session;
   // An idle client is up to date, however old its last event is.
@@ -44,7 +59,10 @@ export function startOf(session: Session, offset: string): number | undefined {
   return isOwn ? position : undefined;
 }
 
-/** The events among `entries` that were for this socket, by the rooms that it had at the time of each. */
+/**
+ * Returns the events in `entries` that were addressed to this socket, based on the socket's rooms
+ * at the time of each event.
+ */
 export function eventsFor(
   { nsp, sid, rooms: lastRooms }: Pick<Session, "nsp" | "sid" | "rooms">,
   entries: readonly Entry[],
@@ -64,7 +82,7 @@ export function eventsFor(
   return events.reverse();
 }
 
-/** Leaves out the entries that none of these sessions can need. */
+/** Returns the entries that any of these sessions may need. */
 export function entriesFor(sessions: readonly Session[], entries: readonly Entry[]): Entry[] {
   const sids = new Set(sessions.map(({ sid }) => sid));
   const rooms = new Set(sessions.flatMap((session) => session.rooms));

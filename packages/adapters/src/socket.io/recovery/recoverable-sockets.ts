@@ -1,6 +1,7 @@
 /**
- * The connected sockets of a namespace whose server has the option `connectionStateRecovery`: what
- * each was sent, and the replay for those that return.
+ * Tracks the connected sockets of a namespace whose server has the option
+ * `connectionStateRecovery`. It records which events each socket was sent, and replays the missed
+ * events to sockets that reconnect.
  * @module
  */
 /* oxlint-disable no-underscore-dangle -- socket.io has no public way to end a socket recoverably. */
@@ -10,14 +11,20 @@ import { SOCKET_ID } from "../own-rooms.ts";
 import { eventsFor, isOffset, offsetOf } from "./missed-events.ts";
 import type { Recovery, Restored, Transport } from "./recovery.ts";
 
-/** A client can miss events for this long before its server notices: socket.io's `pingInterval` and `pingTimeout`, and a margin. */
+/**
+ * A client can miss events for this long before its server notices: socket.io's `pingInterval` and
+ * `pingTimeout`, and a margin.
+ */
 const UNNOTICED_MS = 60_000;
-/** Characters of the private id with which a socket.io client asks for its session. socket.io's ids have 20. */
+/**
+ * The maximum length of the private id with which a socket.io client requests its session. A client
+ * with a longer id is not recovered. socket.io's own ids have 20 characters.
+ */
 const MAX_PRIVATE_ID_LENGTH = 64;
-/** No client can continue from this offset. */
+/** An offset from which no client can resume. */
 const NO_OFFSET = "-";
 
-/** What this module uses of socket.io's socket. */
+/** The parts of socket.io's socket that this module uses. */
 interface Socket {
   readonly id: string;
   pid: string;
@@ -28,7 +35,7 @@ interface Socket {
   _onclose(reason: string): void;
 }
 
-/** What this module uses of socket.io's namespace. */
+/** The parts of socket.io's namespace that this module uses. */
 export interface SocketNamespace {
   readonly name: string;
   readonly sockets: ReadonlyMap<string, Socket>;
@@ -41,7 +48,7 @@ export interface Packet {
   readonly data: readonly unknown[];
 }
 
-/** What socket.io saves of a socket. */
+/** The state that socket.io saves for a socket. */
 export interface SocketState {
   readonly sid: string;
   readonly pid: string;
@@ -64,7 +71,7 @@ export class RecoverableSockets {
   readonly #durationMs: number;
   readonly #connections = new Map<string, Connection>();
   readonly #byPrivateId = new Map<string, Socket>();
-  /** Sockets that are still in the middlewares. */
+  /** The restored sessions of sockets that are still passing through the middlewares. */
   readonly #returning = new Map<string, Restored>();
   #isDelivering = false;
 
@@ -76,7 +83,9 @@ export class RecoverableSockets {
     recovery.journal.keepMs = Math.max(recovery.journal.keepMs, durationMs + UNNOTICED_MS);
   }
 
-  /** socket.io joins a socket to its own room just before it confirms the connection to the client. */
+  /**
+   * socket.io joins a socket to its own room just before it confirms the connection to the client.
+   */
   joining(id: string): void {
     const socket = this.#namespace.sockets.get(id);
     if (socket === undefined || this.#connections.has(id)) return;
@@ -87,14 +96,17 @@ export class RecoverableSockets {
     const last = packets.length === 0 ? first : offsetOf(this.#recovery.run, since);
     this.#connections.set(id, { socket, since, first, last, lastAt: since });
     this.#byPrivateId.set(socket.pid, socket);
-    // The socket was in the middlewares when the server disconnected its clients.
+    // The socket was still passing through the middlewares when the server disconnected its
+    // clients.
     if (this.#recovery.hasReleased) void Promise.resolve().then(() => socket.conn.close());
     if (packets.length === 0) return;
-    // After the confirmation: a client buffers earlier packets, and would emit them twice if the connection broke in between.
+    // Replay only after the connection is confirmed. A client buffers packets that arrive earlier,
+    // and would emit them twice if the connection broke before the confirmation.
     this.#namespace.prependOnceListener("connect", () => {
       for (const [i, bytes] of packets.entries()) {
         const { order } = decodeMessage(bytes) as { order: { packet: Packet } };
-        // The journal has no positions between these packets.
+        // Only the last packet gets a real offset, because the journal has no positions between
+        // these packets.
         socket.packet(withOffset(order.packet, i === packets.length - 1 ? last : NO_OFFSET));
       }
     });
@@ -124,7 +136,8 @@ export class RecoverableSockets {
       connection.last = last;
       connection.lastAt = at;
     }
-    // An event that a listener of `onAnyOutgoing` emits overtakes the event that it listens to.
+    // If an `onAnyOutgoing` listener emits an event, that event overtakes the one being delivered,
+    // so the journal's order is no longer valid.
     if (this.#isDelivering) this.#recovery.journal.lose();
     const wasDelivering = this.#isDelivering;
     this.#isDelivering = true;
@@ -138,7 +151,8 @@ export class RecoverableSockets {
   persist({ sid, pid, rooms, data: value }: SocketState): void {
     const connection = this.#connections.get(sid);
     if (connection === undefined) return;
-    // The events for a connected socket's id stay at its server.
+    // Events for a room that looks like the id of a connected socket are not sent to other servers,
+    // so they could not be replayed there.
     if (rooms.some((room) => room !== sid && SOCKET_ID.test(room))) {
       return this.#recovery.report(
         "skips sockets in a room whose name looks like a socket's id: give such names a prefix, such as doc:",
@@ -159,7 +173,10 @@ export class RecoverableSockets {
     }
   }
 
-  /** The missed packets follow when the socket connects, because more can arrive during its middlewares. */
+  /**
+   * Restores the state of a socket. The missed packets are sent only when the socket connects,
+   * because more packets can arrive while its middlewares run.
+   */
   async restore(pid: string, offset: string): Promise<SocketState | undefined> {
     if (pid.length > MAX_PRIVATE_ID_LENGTH || !isOffset(offset)) return undefined;
     const restored = await this.#recovery.restore(this.#namespace.name, pid, offset);
@@ -169,7 +186,10 @@ export class RecoverableSockets {
     return { sid, pid, rooms: [...rooms], data: (decodeMessage(data) as { value: unknown }).value };
   }
 
-  /** Ends the socket with this private id, or all sockets, as socket.io does when it loses a client or shuts down. */
+  /**
+   * Disconnects the socket with this private id, or all sockets, as socket.io does when it loses a
+   * client or shuts down.
+   */
   release(pid: string | undefined): Transport[] {
     const pids = pid === undefined ? [...this.#byPrivateId.keys()] : [pid];
     const sockets = pids.flatMap((each) => this.#byPrivateId.get(each) ?? []);
@@ -186,14 +206,18 @@ export class RecoverableSockets {
     if (later !== undefined) {
       return [...restored.packets, ...eventsFor(restored.session, later).map(({ bytes }) => bytes)];
     }
-    // Events were lost during the middlewares. A new private id tells the client that it was not recovered.
+    // Events were lost while the middlewares ran. A new private id tells the client that it was not
+    // recovered.
     socket.recovered = false;
     socket.pid = randomBytes(15).toString("base64url");
     return [];
   }
 }
 
-/** A copy, because the children of a dynamic namespace share one packet. */
+/**
+ * Returns a copy with the offset appended, because the children of a dynamic namespace share one
+ * packet.
+ */
 function withOffset(packet: Packet, offset: string | undefined): Packet {
   return { ...packet, data: [...packet.data, offset] };
 }

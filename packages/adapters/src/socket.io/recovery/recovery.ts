@@ -1,12 +1,12 @@
 /**
- * Connection state recovery between servers.
+ * Connection state recovery across servers.
  *
- *     server a                               server b
- *     holds the session  ◀──── claim ─────── the client reconnects
- *     missed events, and how much a ───────▶ adds the events that a had not seen yet
- *     has seen of each sender
+ *     server a                                server b
+ *     holds the session   ◀──── claim ─────── the client reconnects
+ *     sends the missed events, and ─────────▶ adds the events that server a
+ *     its progress for each sender            had not received yet
  *
- * A server that shuts down gives its sessions to another one in the same way.
+ * A server that shuts down transfers its sessions to another server in the same way.
  * @see docs/internals/adapters.md#connection-state-recovery
  * @module
  */
@@ -22,9 +22,15 @@ import type { Session } from "./missed-events.ts";
 import { SavedSessions } from "./saved-sessions.ts";
 import type { Archive } from "./saved-sessions.ts";
 
-/** How long a reconnecting client waits for each round of answers, as for `fetchSockets`. Then it gets a new session. */
+/**
+ * How long a reconnecting client waits for each round of responses, as for `fetchSockets`. After a
+ * timeout, the client gets a new session.
+ */
 const CLAIM_MS = CONVERGENCE_MS;
-/** Each of the two steps of a transfer. Together they fit into the time that `node.close()` gives an adapter. */
+/**
+ * The timeout for each of the two steps of a session transfer. Both steps together fit into the
+ * time that `node.close()` gives an adapter.
+ */
 const TRANSFER_MS = 2 * RESPONSE_MS;
 
 /** Servers without recovery ignore these messages. */
@@ -44,7 +50,10 @@ interface Adoption {
   readonly mark: number;
 }
 
-/** `mark` asks for the position of a server that can adopt sessions. `sync` only waits for the events before its answer. */
+/**
+ * A recovery request. `mark` requests the journal position of a server that can adopt sessions.
+ * `sync` only waits for the events that were sent before its response.
+ */
 export type RecoveryCall = Claim | Adoption | { readonly type: "mark" | "sync" };
 
 interface Claimed {
@@ -53,25 +62,34 @@ interface Claimed {
   readonly progress: Progress;
 }
 
-/** A session, and the encoded packets that its client has missed up to a position of this server. */
+/**
+ * A session, and the encoded packets that its client has missed up to a position in this server's
+ * journal.
+ */
 export interface Restored {
   readonly session: Session;
   readonly packets: readonly Uint8Array[];
   readonly position: number;
 }
 
-/** A client's connection. The client reconnects when it closes. */
+/** A client's connection. The client reconnects when the connection closes. */
 export interface Transport {
   close(): void;
 }
 
 export interface RecoveryDependencies {
   servers(): string[];
-  /** Sends to one server or to all. */
+  /** Sends a greeting to one server, or to all servers if `server` is omitted. */
   greet(greeting: Greeting, server?: string): void;
-  /** Asks one server or all. Resolves with their answers, or with `undefined` after the timeout. */
+  /**
+   * Sends a request to one server, or to all servers if `server` is omitted. Resolves with their
+   * responses, or with `undefined` after the timeout.
+   */
   call(call: RecoveryCall, timeoutMs: number, server?: string): Promise<unknown[] | undefined>;
-  /** Ends the socket with this private id, or all sockets, so that their sessions are saved. Returns their connections. */
+  /**
+   * Disconnects the socket with this private id, or all sockets, so that their sessions are saved.
+   * Returns their connections.
+   */
   release(pid?: string): Transport[];
 }
 
@@ -89,7 +107,7 @@ export class Recovery {
   #hasReleased = false;
   #hasSaidGoodbye = false;
 
-  /** @param hasEmitted whether events without stamps have left this server already */
+  /** @param hasEmitted whether this server has already sent events without stamps */
   constructor(program: ProgramNode, dependencies: RecoveryDependencies, hasEmitted: boolean) {
     const now = (): number => program.platform.now();
     this.#program = program;
@@ -104,7 +122,7 @@ export class Recovery {
     return this.#isClosing;
   }
 
-  /** Whether `handOver` has ended the sockets. */
+  /** Whether `handOver` has disconnected the sockets. */
   get hasReleased(): boolean {
     return this.#hasReleased;
   }
@@ -114,7 +132,7 @@ export class Recovery {
     return [this.run, this.journal.countOf(this.run) + 1];
   }
 
-  /** Tells a server, or all, how many events this one has emitted. */
+  /** Tells one server, or all servers, how many events this server has emitted. */
   greet(server?: string): void {
     this.#dependencies.greet(
       { type: "hello", stamp: [this.run, this.journal.countOf(this.run)] },
@@ -139,23 +157,27 @@ export class Recovery {
     } else if (peer !== undefined) peer.hasClosed = true;
   }
 
-  /** A server has shown that it stamps its events. */
+  /** Registers a server that is known to stamp its events. */
   meet(server: string, [run]: Stamp): void {
     if (this.#peers.has(server)) return;
     this.#peers.set(server, { run, hasClosed: false });
-    // The server may have enabled recovery after it got the first greeting.
+    // Greet again, because the server may have enabled recovery after it received the first
+    // greeting.
     this.greet(server);
     if (this.#hasSaidGoodbye) this.#dependencies.greet({ type: "bye" }, server);
   }
 
-  /** `undefined` is no answer. */
+  /** Handles a recovery request. If the result is `undefined`, the response contains no value. */
   async answer(call: RecoveryCall): Promise<unknown> {
     if (call.type === "claim") return this.#claim(call);
     if (call.type === "adopt") return this.#adopt(call);
     return call.type === "mark" && !this.#isClosing ? this.journal.position : undefined;
   }
 
-  /** `undefined` unless the client can get every event that it has missed. */
+  /**
+   * Restores a session. Resolves with `undefined` unless the client can receive every event that it
+   * has missed.
+   */
   async restore(nsp: string, pid: string, offset: string): Promise<Restored | undefined> {
     if (this.#isClosing) return undefined;
     const restored = this.#restore(nsp, pid, offset);
@@ -168,7 +190,8 @@ export class Recovery {
     const claim: Claim = { type: "claim", nsp, pid, offset };
     const asked = this.#dependencies.servers();
     const own = this.#claim(claim);
-    // Also for a session of this server: the answers prove that no sender has crashed unnoticed.
+    // Contact the other servers even for a local session, because their responses prove that no
+    // sender has crashed unnoticed.
     const answers = await this.#dependencies.call(
       own === undefined ? claim : { type: "sync" },
       CLAIM_MS,
@@ -185,18 +208,22 @@ export class Recovery {
     }));
   }
 
-  /** Disconnects the clients, and gives their sessions to a server that stays. */
+  /** Disconnects the clients, and transfers their sessions to a server that keeps running. */
   async handOver(): Promise<void> {
     this.#isClosing = true;
     if (this.#restoring.size > 0) await this.#finishRestoring();
     this.#hasReleased = true;
     const transports = this.#dependencies.release();
     if (!this.sessions.isEmpty) await this.#transferSessions();
-    // Only now, so that no client looks for a session that is in flight.
+    // Close the connections only after the transfer, so that no client reconnects while its session
+    // is in flight.
     for (const transport of transports) transport.close();
   }
 
-  /** A claimed session has left its previous server, so its socket must connect here to take part in the transfer. */
+  /**
+   * Waits for the restores in progress. A claimed session has left its previous server, so its
+   * socket must connect to this server to be included in the transfer.
+   */
   #finishRestoring(): Promise<void> {
     const { platform } = this.#program;
     return new Promise((resolve) => {
@@ -207,7 +234,7 @@ export class Recovery {
   }
 
   async #transferSessions(): Promise<void> {
-    // The first to answer, so that a paused server does not hold up the shutdown.
+    // Choose the first server that responds, so that a paused server does not delay the shutdown.
     const successor = await Promise.any(
       this.#dependencies.servers().map(async (server) => {
         const [mark] = (await this.#dependencies.call({ type: "mark" }, TRANSFER_MS, server)) ?? [];
@@ -225,7 +252,7 @@ export class Recovery {
     );
   }
 
-  /** Tells the other servers that they have all events of this one. */
+  /** Tells the other servers that this server has sent its last event. */
   sayGoodbye(): void {
     this.#hasSaidGoodbye = true;
     this.#dependencies.greet({ type: "bye" });
@@ -260,7 +287,10 @@ export class Recovery {
     });
   }
 
-  /** Calls `use` before another event can arrive. */
+  /**
+   * Calls `use` with the events beyond another server's `progress`, before any further event can
+   * arrive.
+   */
   async #withEventsBeyond<T>(
     progress: Progress,
     mark: number,
@@ -272,7 +302,10 @@ export class Recovery {
     return events && use(events);
   }
 
-  /** Servers that send events only to the rooms of connected clients, or have not greeted this one yet. */
+  /**
+   * Returns the servers that do not stamp their events, and so send them only to the rooms of
+   * connected clients. Servers that have not greeted this server yet are included.
+   */
   #unstamped(): string[] {
     return this.#dependencies.servers().filter((server) => !this.#peers.has(server));
   }

@@ -1,6 +1,6 @@
 /**
- * Refuses clients while a server shuts down. A client that was accepted would get a new session, and forget the id of the session
- * that another server keeps for it.
+ * Rejects clients while a server shuts down. An accepted client would get a new session, and would
+ * forget the id of the session that another server keeps for it.
  * @module
  */
 import type { Transport } from "./recovery.ts";
@@ -10,7 +10,10 @@ export interface MiddlewareRunner {
   run(socket: { readonly conn: Transport }, done: (error?: unknown) => void): void;
 }
 
-/** Closes the connection before any middleware runs: a client retries after a lost connection, but not after a middleware's error. */
+/**
+ * Closes the connection before any middleware runs, because a client retries after a lost
+ * connection but not after a middleware error.
+ */
 export function refuseClients(namespace: MiddlewareRunner, isRefusing: () => boolean): void {
   const run = namespace.run.bind(namespace);
   namespace.run = (socket, done) => {

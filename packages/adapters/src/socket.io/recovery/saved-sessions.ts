@@ -1,6 +1,7 @@
 /**
- * The sessions of disconnected clients that this server holds: its own, and those of servers that
- * have shut down. A session is at one server only, and the first claim removes it.
+ * The sessions of disconnected clients that this server holds: its own sessions, and those adopted
+ * from servers that have shut down. Each session exists on only one server, and the first claim
+ * removes it.
  * @module
  */
 import { entriesAfter, sizeOf } from "./journal.ts";
@@ -9,24 +10,27 @@ import { entriesFor, eventsFor, startOf } from "./missed-events.ts";
 import type { Session } from "./missed-events.ts";
 
 /**
- * Bytes of the sessions that a socket.io server keeps for connection state recovery, with the
- * events that came with sessions of other servers. Beyond that, it forgets the oldest sessions.
- * They must fit into one value of a channel, together with the server's recent events.
+ * The bytes of sessions that a socket.io server keeps for connection state recovery, including the
+ * events that came with sessions adopted from other servers. Beyond the limit, the server forgets
+ * the oldest sessions. The sessions and the server's recent events must fit into one channel
+ * message together.
  */
 const MAX_SESSION_BYTES: number = 32 << 20;
-/** Estimates of the memory of a session beside its data, and of each of its rooms. */
+/**
+ * The estimated memory overhead of a session, in addition to its data, and of each of its rooms.
+ */
 const SESSION_BYTES = 640;
 const ROOM_BYTES = 48;
 
-/** Sessions of one server, with all that their clients may have missed. */
+/** The sessions of one server, with all journal entries that their clients may have missed. */
 export interface Archive {
-  /** `entries` are complete after this position of that server. */
+  /** `entries` is complete after this position in the original server's journal. */
   readonly floor: number;
   readonly entries: readonly Entry[];
   readonly sessions: readonly (readonly [session: Session, leftMs: number])[];
 }
 
-/** An archive that this server has taken over. */
+/** An archive that this server has adopted. */
 interface History {
   readonly floor: number;
   readonly entries: readonly Entry[];
@@ -39,14 +43,14 @@ interface History {
 interface Saved {
   readonly session: Session;
   readonly expiresMs: number;
-  /** Missing if the socket was connected to this server. */
+  /** The adopted history, or `undefined` if the socket was connected to this server. */
   readonly history: History | undefined;
 }
 
 export class SavedSessions {
   readonly #journal: Journal;
   readonly #now: () => number;
-  /** By private id, oldest first. */
+  /** The sessions, indexed by private id and ordered from oldest to newest. */
   readonly #saved = new Map<string, Saved>();
   #bytes = 0;
 
@@ -89,7 +93,7 @@ export class SavedSessions {
     }
     const archives: Archive[] = [];
     let bytes = 0;
-    // This server's own sessions first: their clients are about to reconnect.
+    // This server's own sessions come first, because their clients are about to reconnect.
     for (const history of new Set([undefined, ...groups.keys()])) {
       const sessions = groups.get(history);
       const { floor } = history ?? this.#journal;
@@ -145,14 +149,20 @@ export class SavedSessions {
   }
 }
 
-/** The events for all servers among `entries`, placed after every position of another server. */
+/**
+ * Returns the stamped events in `entries`, with a position that sorts after every position of
+ * another server.
+ */
 function appended(entries: readonly Entry[]): EventEntry[] {
   return entries.flatMap((entry) =>
     "sid" in entry || entry.stamp === undefined ? [] : { ...entry, at: Number.MAX_SAFE_INTEGER },
   );
 }
 
-/** For the next transfer: `JSON.stringify` would first turn a `Buffer` into an array of numbers. */
+/**
+ * Converts a `Buffer` to a `Uint8Array` for the next transfer, because `JSON.stringify` would first
+ * turn a `Buffer` into an array of numbers.
+ */
 function withPlainBytes(entry: Entry): Entry {
   return "sid" in entry ? entry : { ...entry, bytes: new Uint8Array(entry.bytes) };
 }
