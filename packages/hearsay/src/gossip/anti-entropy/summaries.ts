@@ -1,9 +1,9 @@
 /**
- * The periodic comparison with listed replicas (Demers's checksum): one fingerprint covers all
- * stores that two nodes share.
+ * Compares stores periodically with their listed replicas (Demers's checksum). A _summary_ carries
+ * one checksum that covers all stores that two nodes share.
  *
- *     one sum ──▶                                if equal, the round ends
- *     ◀── a sum for each bucket of names
+ *     one checksum ──▶                           if it matches, the round ends
+ *     ◀── a checksum for each bucket of store names
  *     comparisons of the stores in the buckets that differ ──▶
  *
  * All unchanged stores together thus cost one small packet per round. Most summaries stay within
@@ -24,35 +24,40 @@ import type { Searches } from "./searches.ts";
 import { ENVELOPE_BYTES } from "./wire.ts";
 
 /**
- * Summaries that a node sends in one round, which bounds the traffic of an idle node. If its stores
- * have more groups of replicas, the rounds rotate through the groups.
+ * Summaries that a node sends in one round. The limit bounds the traffic of an idle node. If the
+ * node's stores have more distinct groups of replicas, the rounds rotate through the groups.
  */
 const MAX_SUMMARIES = 4;
-/** Buckets of names in a summary. 1,024 stores need 96. */
+/**
+ * Buckets of store names in a summary. With more stores, each bucket covers more names. 1,024
+ * stores need 96 buckets.
+ */
 const MAX_BUCKETS = 256;
-/** Bytes of a sum: two lanes. */
+/** The encoded size of a checksum, which consists of two 32-bit lanes. */
 const SUM_BYTES = 10;
-/** Bytes of a summary beside its sums and its envelope. The clocks and headers, rounded up. */
+/** The size of a summary's clock readings and headers, rounded up. It excludes the envelope. */
 const HEAD_BYTES = 34;
-/** The first message about a store take as many bytes as so many sums. That is about 90 bytes. */
+/** The first comparison message for a store (about 90 bytes) is as large as this many checksums. */
 const SUMS_PER_COMPARISON = 9;
-/** A store that gets so many bytes of changes in a round is busy. About 500 small writes. */
+/**
+ * A store is busy if it receives this many bytes of changes in a round (about 500 small writes).
+ */
 const BUSY_BYTES: number = 64 << 10;
 /**
- * A busy store is compared once in so many rounds. It saves most of the cost, and a lost change
- * still comes within seconds.
+ * A busy store is compared once in this many rounds. That saves most of the cost, and a lost change
+ * is still repaired within seconds.
  */
 const BUSY_ROUNDS = 4;
 
 export class Summaries {
   readonly #parts: AntiEntropyParts;
-  /** A store that still searches for its contents chooses its partners itself. */
+  /** A store that is still searching for a replica to copy chooses its own partners. */
   readonly #searches: Searches;
-  /** The stores that have had their turn. */
+  /** The stores that a summary has already covered in the current rotation. */
   private readonly covered = new LazySet<string>();
-  /** By store: the bytes of the changes that have arrived in this round. */
+  /** For each store, the bytes of the changes that have arrived in this round. */
   private readonly changedBytes = new LazyMap<string, number>();
-  /** For each busy store, the rounds since it was compared. */
+  /** For each busy store, the number of rounds since its last comparison. */
   private busy: Map<string, number> = new LazyMap();
 
   constructor(parts: AntiEntropyParts, searches: Searches) {
@@ -117,13 +122,13 @@ export class Summaries {
       const calm = different.filter(({ spec }) => !this.busy.has(spec.store));
       return compare(namesOf(this.#some(calm, context.rng)), peer, context);
     }
-    // With this many, the sums take as many bytes as the comparisons of one bucket.
+    // With this many buckets, the checksums take as many bytes as the comparisons of one bucket.
     const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
     const most = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
     this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, context);
   }
 
-  /** About one replica of each zone asks another zone in a round. */
+  /** Chooses a peer so that, per round, about one replica of each zone contacts another zone. */
   #partnerOf(store: string, rng: Rng): PeerId {
     const [near, far] = this.#parts.replicas.byZone(store);
     const group = far.length > 0 && rng.below(near.length + 1) === 0 ? far : near;
@@ -159,7 +164,7 @@ export class Summaries {
     );
   }
 
-  /** As many as a round may have, from a place chosen at random. */
+  /** Selects at most `storesPerRound` consecutive stores, starting at a random index. */
   #some(rows: readonly StoreRow[], rng: Rng): readonly StoreRow[] {
     const { storesPerRound } = this.#parts.config;
     if (rows.length <= storesPerRound) return rows;

@@ -1,11 +1,13 @@
 /**
- * Sends a large store to a peer that has almost nothing, in the order in which the items were inserted. In the order of positions,
- * each item would miss the sender's cache, and would fragment the receiver's set of seen writes.
+ * Sends a large store to a nearly empty peer, in the order in which the items were inserted. If the
+ * items were sent in the order of their positions, each item would miss the sender's CPU cache, and
+ * would fragment the receiver's set of seen writes.
  *
  *     ◀── have, have, … have       few versions, in adjacent ranges that cover almost all positions
  *     entries ──▶  entries ──▶     all other items of these ranges
  *
- * The receiver cannot tell the difference, because a pipeline promises nothing about a range until it is complete.
+ * The receiver does not depend on the order, because a pipeline guarantees nothing about a range
+ * until the pipeline is complete.
  * @see docs/protocols/anti-entropy.md#first-copies
  * @module
  */
@@ -15,24 +17,43 @@ import type { FingerprintTree } from "./fingerprint-tree.ts";
 import { LISTED_VERSION_BYTES, readVersions, versionKey } from "./range-wire.ts";
 import type { Range, RangeVersions } from "./range-wire.ts";
 
-/** A place in the order of insertion. Unlike a slot, it stays valid when the table changes or is restored. @internal */
+/**
+ * A cursor in the insertion order. Unlike a slot, it stays valid when the table changes or is
+ * restored.
+ * @internal
+ */
 export interface TablePlace {
   readonly key: string;
   readonly previousKey: string | undefined;
   readonly serial: number;
 }
 
-/** The slots of a store in the order of insertion. An item keeps its place or moves to the end. @internal */
+/**
+ * The slots of a store in insertion order. An item either keeps its place or moves to the end.
+ * @internal
+ */
 export interface TableOrder {
-  /** Visits slots until `visit` returns false, and returns the place of that slot; `undefined` at the end. */
+  /**
+   * Visits slots until `visit` returns false, and returns the cursor of that slot. Returns
+   * `undefined` after the last slot.
+   */
   walk(from: TablePlace | undefined, visit: (slot: number) => boolean): TablePlace | undefined;
 }
 
-/** A smaller store stays in the processor's cache. @internal */
+/**
+ * A store with up to this many items fits the CPU cache, so the order does not matter.
+ * @internal
+ */
 export const LARGE_STORE_ITEMS = 16_384;
-/** The items of a peer that has almost nothing. Their versions fit one message. @internal */
+/**
+ * A peer with at most this many items counts as nearly empty. The versions of that many items fit
+ * in one message.
+ * @internal
+ */
 export const FEW_ITEMS = 768;
-/** Items outside the ranges are visited in vain. */
+/**
+ * The ranges must cover this many positions, because visiting items outside them is wasted work.
+ */
 const LEAST_WIDTH = (15 / 16) * POSITIONS;
 
 /** @internal */
@@ -41,16 +62,16 @@ export class TableCopy {
     stateClass("TableCopy", this);
   }
 
-  /** The peer's lists, which this copy answers. */
+  /** The peer's version lists, to which this copy is the response. */
   readonly lists: readonly RangeVersions[];
-  /** The lists that may still have versions which this side lacks. */
+  /** The lists that may still contain versions that this node lacks. */
   readonly unchecked: RangeVersions[];
   private readonly range: Range;
   private readonly theirs: Set<number>;
   private place: TablePlace | undefined = undefined;
   private visitsLeft: number;
 
-  /** The copy that answers these lists, if they ask for almost all of a large store. */
+  /** Creates a copy in response to these lists, if they request almost all of a large store. */
   static of(lists: readonly RangeVersions[], items: number): TableCopy | undefined {
     const from = lists[0]?.from;
     if (from === undefined || items <= LARGE_STORE_ITEMS) return undefined;
@@ -72,7 +93,10 @@ export class TableCopy {
     this.visitsLeft = 2 * items;
   }
 
-  /** The copy follows items that move to the end, so it would never end if the writers are faster. */
+  /**
+   * Whether the copy has used up its visits. The copy follows items that move to the end, so
+   * without a limit it would never finish if the writers are faster.
+   */
   get isOutrun(): boolean {
     return this.visitsLeft <= 0;
   }

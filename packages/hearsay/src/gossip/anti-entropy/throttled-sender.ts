@@ -1,9 +1,12 @@
 /**
- * Sends messages within the budget of a round: in a datagram if they fit, otherwise on a connection.
+ * Sends messages within the byte budget of a round. A message is sent in a datagram if it fits, and
+ * otherwise on a connection.
  *
- *     messages of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
+ *     small messages of several stores ──▶ │ a b c │ d e │ ──▶ packets
+ *     a message that exceeds a packet  ──▶ its own stream
  *
- * A comparison on a stream stays there. A side that ends the comparison also ends the stream:
+ * A comparison that has moved to a stream stays on that stream. The side that ends the comparison
+ * also ends the stream:
  *
  *     dialed     ── dial, message ──▶   ◀── answer ──   ── message ──▶   ◀── end     end ──▶
  *     accepted                                                           has no answer
@@ -11,8 +14,9 @@
  * A node opens no second stream for the same store and peer while the first is in use, because both
  * would carry the same data and delay each other.
  *
- * Many messages can arrive on a connection at once. One input handles only a _step_ of them, so that
- * the host can run other work. The next step follows when a stream is writable, or after 1 ms.
+ * Many messages can arrive on a connection at once. One input handles only a limited number of them
+ * (a _step_), so that the host can run other work. The next step follows when a stream is writable,
+ * or after 1 ms.
  *
  * Only a session (a reliable, ordered channel to a peer) can route around a broken link, so
  * comparisons use the session while it is relayed.
@@ -45,9 +49,12 @@ import {
 
 type Effects = InputContext["effects"];
 
-/** Handles what arrives on connections. */
+/** Handles the comparison messages that arrive on streams and in sessions. */
 export interface ComparisonHandler {
-  /** Returns up to `count` answers, or `undefined` to end the comparison. `poster` is `NO_PEER` on a stream. */
+  /**
+   * Returns up to `count` answers, or `undefined` to end the comparison. `poster` is the peer whose
+   * session delivered the message, or `NO_PEER` if it arrived on a stream.
+   */
   answer(
     part: TalkPart,
     count: number,
@@ -65,57 +72,65 @@ interface Stream {
   hasEnded: boolean;
   /** Whether received messages may be waiting for a step. */
   isWaiting: boolean;
-  /** The store that is compared, once the first bytes have arrived. */
+  /** The store that is being compared. It is known once the first bytes have arrived. */
   store: string | undefined;
   /** The address that this node dialed. */
   readonly to: Address | undefined;
-  /** Messages that were read. */
+  /** The number of messages that have been read from the stream. */
   messages: number;
 }
 
 /** Comparisons have their own flow in a session, so that large messages do not delay changes. */
 const COMPARISON_FLOW = 2;
-/** Bytes of a frame around its message. */
+/** The bytes that a frame adds to its message. */
 const FRAME_BYTES = 4;
 /**
- * Bytes of a stream that are received at once, in addition to the bytes in flight and two messages. With more, the stream
- * is closed (`tooLarge`). The limit is 16 times what Node.js reads at once.
+ * Bytes that a stream can receive at once, in addition to the bytes in flight and two messages. If
+ * more bytes arrive, the stream is closed (`tooLarge`). The limit is 16 times what Node.js reads at
+ * once.
  */
 const MAX_CHUNK_BYTES = 1 << 20;
 
 /**
- * Bytes of comparisons from sessions that wait to be processed. Further messages make the node
- * process the oldest immediately, which slows the senders down.
+ * Bytes of comparison messages from sessions that wait to be processed. Beyond the limit, the node
+ * processes the oldest messages immediately, which slows the senders down.
  */
 const MAX_QUEUED_COMPARISON_BYTES = 16 << 20;
 /**
- * A step ends when it has read and written this many bytes for each row of `maxWordsRows`. That is
- * one message of small rows on a stream, and about two in sessions, whose steps wait for a timer.
+ * A step ends when the bytes that it has read and written reach this factor times `maxWordsRows`.
+ * That is one message of small rows on a stream, and about two messages in sessions, whose steps
+ * wait for a timer.
  */
 const STEP_BYTES_PER_ROW = { stream: 16, sessions: 48 } as const;
-/** With two answers to each message, the bytes in flight double in each round trip, as in TCP's slow start. */
+/**
+ * With two answers to each message, the bytes in flight double in each round trip, as in TCP's slow
+ * start.
+ */
 const ANSWERS_PER_MESSAGE = 2;
 
 export class ThrottledSender {
-  /** When the next step is due. */
+  /** The time at which the next step is due. */
   deadline: Instant = NEVER;
   readonly #handler: ComparisonHandler;
   readonly #config: AntiEntropyConfig;
   readonly #peers: Peers;
-  /** Whether every message is posted, as between neighbours. */
+  /** Whether every message is sent in a session, as it is between overlay neighbours. */
   readonly #onlyPosts: boolean;
   readonly #maxFrame: number;
   readonly #readFrame: (reader: Reader) => AntiEntropyMessage;
-  /** What this round has used of its budget. */
+  /** The answers and bytes that this round has used of its budget. */
   private answers = 0;
   private bytes = 0;
   private readonly streams = new LazyMap<ExchangeId, Stream>();
   private readonly open = { dialed: 0, accepted: 0 };
   private lastDialed = 0;
-  /** Messages from sessions that wait for a step, the oldest first. */
+  /** The messages from sessions that wait for a step, in order of arrival. */
   private readonly queue: { readonly part: TalkPart; readonly peer: PeerId }[] = [];
   private queuedBytes = 0;
-  /** The work of the sessions' current step. Each message is an input of its own, so only a timeout starts a new step. */
+  /**
+   * The bytes read and written in the current step for sessions. Each message is a separate input,
+   * so only a timeout starts a new step.
+   */
   private sessionStepBytes = 0;
 
   constructor(
@@ -138,7 +153,7 @@ export class ThrottledSender {
     this.step(context);
   }
 
-  /** Does one step for the sessions, and one for the stream that has waited longest. */
+  /** Runs one step for the sessions, and one step for the stream that has waited longest. */
   step(context: InputContext): void {
     this.deadline = NEVER;
     this.sessionStepBytes = 0;
@@ -215,7 +230,10 @@ export class ThrottledSender {
     return true;
   }
 
-  /** If the round has no room for an answer, a stream waits for the next round. */
+  /**
+   * Handles an event of a stream. If the round's budget allows no further answer, the stream waits
+   * for the next round.
+   */
   onStream(input: ExchangeInput, context: InputContext): void {
     const { exchange, type } = input;
     const { effects, now } = context;
@@ -230,13 +248,14 @@ export class ThrottledSender {
     if (type === "failed") this.#forget(exchange);
     else this.#read(exchange, stream, type === "chunk" ? input.bytes : NO_BYTES, context);
     if (stream.store === undefined) return;
-    // On a busy node, a large message takes long to arrive, so its store learns that the sender is alive.
+    // On a busy node, a large message takes long to arrive, so each chunk tells the store that the
+    // sender is alive.
     const continues = this.streams.has(exchange) && stream.messages > 0 && !stream.isFinished;
     const isOpen = this.#hasStream(stream.store);
     this.#handler.streamed(stream.store, isOpen, type === "chunk" && continues, now);
   }
 
-  /** Whether this node has dialed a stream for the store to the peer, which is still in use. */
+  /** Whether a stream that this node dialed to the peer for this store is still in use. */
   isComparing(store: string, peer: PeerId): boolean {
     const to = this.#peers.addressOf(peer);
     for (const stream of this.streams.values()) {
@@ -252,7 +271,7 @@ export class ThrottledSender {
     return false;
   }
 
-  /** Takes the bytes of a message from the budget. Returns false if it may not be sent now. */
+  /** Deducts a message's size from the budget. Returns false if the message may not be sent now. */
   #spend(size: number, effects: Effects): boolean {
     const isTooLarge = size > this.#config.maxWordsBytes;
     const isAllowed = !isTooLarge && this.bytes + size <= this.#config.maxRoundBytes;
@@ -261,14 +280,17 @@ export class ThrottledSender {
     return isAllowed;
   }
 
-  /** How many answers of the greatest size the budget allows for one message. It always allows the first of a round. */
+  /**
+   * The number of maximum-size answers to one message that the budget allows. The first answer of a
+   * round is always allowed.
+   */
   #allowedAnswers(): number {
     const { maxRoundBytes, maxWordsBytes } = this.#config;
     const fitting = Math.floor((maxRoundBytes - this.bytes) / maxWordsBytes);
     return Math.min(ANSWERS_PER_MESSAGE, Math.max(fitting, Number(this.bytes === 0)));
   }
 
-  /** Without a budget, the next round does the step. */
+  /** Schedules the next step. If the budget is used up, the next round runs the step instead. */
   #stepSoon({ now }: InputContext): void {
     if (this.#allowedAnswers() > 0) this.deadline = earlier(this.deadline, later(now, 1));
   }
@@ -305,7 +327,7 @@ export class ThrottledSender {
     return true;
   }
 
-  /** Adds received bytes, and does one step. */
+  /** Buffers the received bytes, and runs one step. */
   #read(id: ExchangeId, stream: Stream, bytes: Uint8Array, context: InputContext): void {
     const { effects } = context;
     const { reader } = stream;

@@ -2,23 +2,29 @@
  * The wire format of anti-entropy. Small messages use datagrams, changes use sessions, and large
  * comparisons use a stream.
  *
- *     08 65 01 [[[store, step, words], …]]      talk      comparisons, one of each store
- *     08 65 02 [store, hops, delta]             news      a change, sent at once; forwarded up to `hops` times
- *     08 65 03 [store, hops, delta, ticket]     offer     the same, and the receiver confirms that it has it
- *     08 65 04 [store, ticket, holder]          confirmed
- *     08 65 05 [store, ticket, is ending]       declined  only in answer to an offer that came in a session
+ *     08 65 01 [[[store, step, words], …]]     talk       comparison messages, one per store
+ *     08 65 02 [store, hops, delta]            news       a change, sent immediately and
+ *                                                         forwarded up to `hops` times
+ *     08 65 03 [store, hops, delta, ticket]    offer      like `news`, but the receiver confirms
+ *     08 65 04 [store, ticket, holder]         confirmed  the confirmation of an offer
+ *     08 65 05 [store, ticket, is ending]      declined   only for an offer sent in a session
  *
- * Between nodes with a directory:
+ * Nodes with a directory also use these messages:
  *
- *     08 65 06 [store, delta, reach, ticket]    change      for the replicas within `reach`; with a ticket, answered like an offer
- *     08 65 07 [store, delta, reach, id]        changeWave  the same; answered when all these replicas have it
- *     08 65 08 [id, holders, refusals, answers, [silent, …]]    changeEcho
- *     08 65 09 [store, is chosen, gap]          seek        does the receiver have the contents?
- *     08 65 0a [store, state, rows, gap]        sought
- *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
- *     08 65 0c [store, ticket, high, low]       handOver    the sender's store closes: does the receiver have all of it?
- *     08 65 0d [store, ticket, state]           handOverAnswer
- *     08 65 0e [store, ticket, member]          handOverHint
+ *     08 65 06 [store, delta, reach, ticket]   change     a change for the replicas within
+ *                                                         `reach`; like an offer if it has a ticket
+ *     08 65 07 [store, delta, reach, id]       changeWave like `change`, but answered when all of
+ *                                                         these replicas have the change
+ *     08 65 08 [id, holders, refusals, answers, [silent, …]]
+ *                                              changeEcho the answer to `changeWave`
+ *     08 65 09 [store, is chosen, gap]         seek       sync request: does the receiver have
+ *                                                         the store's contents?
+ *     08 65 0a [store, state, rows, gap]       sought     sync response
+ *     08 65 0b [wall, [high, low, …]]          summary    checksums of all shared stores
+ *     08 65 0c [store, ticket, high, low]      handOver   the sender is closing its store: does
+ *                                                         the receiver have all of its data?
+ *     08 65 0d [store, ticket, state]          handOverAnswer
+ *     08 65 0e [store, ticket, member]         handOverHint
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison
  *
@@ -67,7 +73,9 @@ import type { ClockReading } from "./cluster-time.ts";
 
 export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 
-/** The capability to read offers and compare maps row by row. Every node with maps advertises it. */
+/**
+ * The capability to read offers and compare maps row by row. Every node with maps advertises it.
+ */
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
 /**
@@ -76,8 +84,8 @@ export const ROW_RANGES: Channel = registeredChannel("rowRanges");
  */
 export const MAX_STORE_NAME = 64;
 /**
- * Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). The
- * limit is far above the longest name.
+ * Bytes of the name of a node that confirms a write. A longer name is invalid (`tooLarge`). The
+ * limit is far above the longest node name.
  */
 const MAX_CONFIRMER_BYTES = 1024;
 /**
@@ -86,8 +94,8 @@ const MAX_CONFIRMER_BYTES = 1024;
  */
 export const MAX_TALKS = 256;
 /**
- * Bytes of one store in a message. More are invalid (`tooLarge`). The option `maxWordsBytes` sets
- * how much a node reads. The limit is the greatest value of that option.
+ * Bytes of one store's payload in a message. A larger payload is invalid (`tooLarge`). The option
+ * `maxWordsBytes` sets how much a node reads, and this limit is the greatest value of that option.
  */
 export const MAX_BYTES: number = 16 << 20;
 /**
@@ -97,8 +105,8 @@ export const MAX_BYTES: number = 16 << 20;
  */
 export const MAX_IN_FLIGHT_BYTES: number = 1 << 20;
 /**
- * Lanes of the checksums in a summary. A summary with more is invalid (`tooMany`). The limit is
- * four times what `MAX_BUCKETS` needs.
+ * Lanes (32-bit halves) of the checksums in a summary. A summary with more is invalid (`tooMany`).
+ * The limit is four times what `MAX_BUCKETS` needs.
  */
 const MAX_SUMMARY_LANES = 2048;
 /**
@@ -108,7 +116,7 @@ const MAX_SUMMARY_LANES = 2048;
 export const MAX_SILENT_NAMES = 256;
 /** The ticket of a change that needs no confirmation. */
 export const NO_TICKET = 0;
-/** Bytes of a message's prefix and headers, rounded up. */
+/** The size of a message's prefix and headers, rounded up. */
 export const ENVELOPE_BYTES = 16;
 
 const NAME = text(MAX_STORE_NAME);
@@ -145,7 +153,8 @@ export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
   4,
   "confirmed",
   { store: NAME, ticket: TICKET, holder: HOLDER },
-  // By hand, like `change`: a program waits for both, and all messages share the slower code of tables.
+  // This codec is hand-written, like the codec of `change`, because the application waits for both
+  // messages, and the table-driven code that all messages share is slower.
   (table) => ({
     read(reader) {
       if (!readsHead(reader, 3)) return table.read(reader);
@@ -205,7 +214,7 @@ const CHANGE = channelMessage<Change>(
   }),
 );
 
-/** Reads the short header of a record, if it has so many fields. */
+/** Consumes a record's one-byte header if it announces exactly `fields` fields. */
 function readsHead(reader: Reader, fields: number): boolean {
   const isSo = reader.at < reader.end && reader.bytes[reader.at] === 0x90 + fields;
   if (isSo) reader.at++;
@@ -216,7 +225,7 @@ const CLOCK = optional(
   record<ClockReading>({ wallMs: COUNT, ageMs: optional(COUNT), ownMs: optional(COUNT) }, 1),
 );
 
-/** By kind − 1. */
+/** The message types, indexed by their kind minus 1. */
 const TYPES = [
   TALK,
   NEWS,
@@ -322,12 +331,15 @@ export function readFrame(reader: Reader, maxBytes: number): AntiEntropyMessage 
   throw new DecodeError("unknownType", `unexpected message kind ${kind ?? "none"} on a stream`);
 }
 
-/** The store that a frame with a `talk` is about, as soon as its first bytes are there. @throws DecodeError */
+/**
+ * Reads the store name from the first bytes of a frame that contains a comparison message (`talk`).
+ * @throws DecodeError
+ */
 export function storeOfFrame(reader: Reader): string | undefined {
   reader.skip(LENGTH_BYTES);
   if (reader.view(PREFIX_BYTES)[PREFIX_BYTES - 1] !== TALK.prefix[PREFIX_BYTES - 1])
     return undefined;
-  // The message, its parts, and the first part.
+  // Skip three array headers: those of the message, its list of parts, and the first part.
   for (let depth = 0; depth < 3; depth++) readArrayHeader(reader, MAX_TALKS);
   return NAME.read(reader);
 }

@@ -7,7 +7,7 @@ import { utf8Size } from "../../../core/codec/index.ts";
 import { HearsayError, optionError } from "../../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../crdt/index.ts";
 
-/** UTF-8 cannot encode half of a surrogate pair, so other nodes would get another key. */
+/** UTF-8 cannot encode half of a surrogate pair, so other nodes would get a different key. */
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** @throws HearsayError `ERR_OPTION` */

@@ -16,7 +16,7 @@ export interface ReplicaCloser {
   /**
    * Hands the data over to another replica, and then closes the store.
    * @param remove removes the map from the open maps, and returns the error for pending calls
-   * @param onDrained called just before the store closes
+   * @param onDrained is called just before the store closes
    */
   close(
     store: string,
@@ -26,7 +26,7 @@ export interface ReplicaCloser {
   ): Promise<void>;
   /** Closes the store without a hand-over. Pending writes reject with `closed`. */
   drop(store: string, closed: Error, keepSnapshot: boolean): Promise<void>;
-  /** Keeps a store open that was about to close. Returns whether there is such a store. */
+  /** Cancels the pending close of a store. Returns whether there is such a store. */
   cancel(store: string, reference: ReplicaReference): boolean;
 }
 
@@ -35,13 +35,15 @@ export interface GossipBackendDependencies {
   readonly hosted: HostedMaps;
   readonly writes: MapWrites;
   readonly closing: ReplicaCloser;
-  /** Notifies the store's current backend, because a store can outlive the backend that opened it. */
+  /**
+   * Notifies the store's current backend, because a store can outlive the backend that opened it.
+   */
   storeOpened(store: string, error?: Error): void;
 }
 
 export class GossipBackend implements MapBackend {
   readonly needsHandOver: boolean = true;
-  /** The name in the cluster, which includes the kind. */
+  /** The store's cluster-wide name, which includes the kind. */
   readonly storeName: string;
   readonly #name: string;
   readonly #kind: KindNames;
@@ -111,12 +113,18 @@ export class GossipBackend implements MapBackend {
     this.#listener = undefined;
   }
 
-  /** Reuses a store that is closing, or is open only to serve its snapshot. Returns whether there is such a store. */
+  /**
+   * Reuses a store that is closing, or is open only to serve its snapshot. Returns whether there is
+   * such a store.
+   */
   retainStore(reference: ReplicaReference): boolean {
     return this.#dependencies.closing.cancel(this.storeName, reference);
   }
 
-  /** Opens the store, and looks for a replica to copy. Call `resumeSearch` when `maySearch` becomes true. */
+  /**
+   * Opens the store, and looks for a replica to copy. Call `resumeSearch` when `maySearch` becomes
+   * true.
+   */
   openStore(
     reference: ReplicaReference,
     onOpened: (error?: Error) => void,

@@ -2,10 +2,11 @@
  * The contract between an open map and the backend that stores its data. All backends except the
  * first are in coordination/.
  *
- *     GossipBackend       an in-memory CRDT: sets, counters, and the maps of a node without requests
- *     QuorumBackend       a GossipBackend with a leader that orders updates under the map's policy
- *     DatabaseBackend     a cache of rows in the database
- *     MigrationBackend    wraps a DatabaseBackend, and the GossipBackend that has the map's earlier data
+ *     GossipBackend      an in-memory CRDT, for sets, counters, and the maps of a node that has
+ *                        requests disabled
+ *     QuorumBackend      a GossipBackend with a leader that orders updates under the map's policy
+ *     DatabaseBackend    a cache of rows in the database
+ *     MigrationBackend   wraps a DatabaseBackend and the GossipBackend with the map's earlier data
  *
  * @module
  */
@@ -35,7 +36,7 @@ export interface BackendListener {
 }
 
 export interface MapBackend {
-  /** Reads use either a store or a table. Both are `undefined` while the node does not run. */
+  /** Reads use either a store or a table. Both are `undefined` while the node is not running. */
   readonly store?: MapStore | undefined;
   readonly table?: MapTable | undefined;
   /** The names of the other live replicas. */
@@ -43,7 +44,7 @@ export interface MapBackend {
   readonly isLoading: boolean;
   /** Whether a shutdown must hand the map's store over to another replica. */
   readonly needsHandOver: boolean;
-  /** `undefined` if the backend never migrates. */
+  /** Whether the map is migrating to the database, or `undefined` if the backend never migrates. */
   readonly isMigrating?: boolean;
   readonly hasPolicy?: boolean;
   open(listener: BackendListener, options: BackendOptions): void;
@@ -59,22 +60,29 @@ export interface MapBackend {
   checkLookupKey?(key: string, limits: CrdtLimits): void;
   /** Returns `undefined` if the write has already completed. */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
-  /** @throws HearsayError `ERR_STATE` if the node has no requests */
+  /** @throws HearsayError `ERR_STATE` if the node has requests disabled */
   updates(): KeyUpdates;
   /** Whether `table` may lack rows of the database. */
   readonly isPartial?: boolean;
-  /** Reads one page of rows from the database. Absent unless the map is durable. */
+  /**
+   * Reads one page of rows from the database. Only the backends of durable maps have this method.
+   */
   scan?(after: string | undefined): Promise<ScannedPage>;
   /**
    * Whether a quorum or the database stores each acknowledged update.
    * @throws HearsayError as `updates` does
    */
   isLinearizable(): boolean;
-  /** Called when the map's store has finished looking for a replica to copy, or cannot be opened. */
+  /**
+   * Called when the map's store has finished looking for a replica to copy, or cannot be opened.
+   */
   storeOpened?(error?: Error): void;
   /** `remove` removes the map from the open maps, and returns the error for pending calls. */
   close(remove: () => Error, options: CloseOptions): Promise<void>;
-  /** Closes without a hand-over. Absent if the backend cannot tell that its map is idle. */
+  /**
+   * Closes the map without a hand-over. A backend omits this method if it cannot determine that its
+   * map is idle.
+   */
   evict?(remove: () => Error, keepSnapshot: boolean): void;
 }
 
@@ -87,22 +95,29 @@ export interface KeyUpdates {
 
 /** The checks with which backups and session stores verify that a replica is complete. @internal */
 export interface ReplicaChecks {
-  /** Like `ready`, but rejects if a value that is too large blocks the first copy. */
+  /** Waits like `ready`, but rejects if an oversized value blocks the initial copy. */
   loaded(options?: AbortOptions): Promise<void>;
   /**
-   * Resolves when the map is ready for an import, with the replicas that were declared dead.
-   * @param isStalled ends the wait for the first copy of a map in memory
+   * Waits until the map is ready for an import, and returns the replicas that were declared dead.
+   * @param isStalled ends the wait for the initial copy of an in-memory map when it returns true
    */
   writable(isStalled?: () => boolean): Promise<readonly string[]>;
   /**
-   * Resolves when this replica has every write that another replica or the database had at the time of the call.
+   * Resolves when this replica has every write that another replica or the database had at the time
+   * of the call.
    * @param allowsMissing whether to skip the replicas that do not answer
    * @returns the skipped replicas whose names are known, or `undefined` if the copy is complete
    */
   complete(allowsMissing?: boolean): Promise<readonly string[] | undefined>;
-  /** Pulls the writes of one replica in memory, or of all. Returns false if one of those has left meanwhile. */
+  /**
+   * Pulls the writes of one in-memory replica, or of all of them. Returns false if one of those
+   * replicas has left in the meantime.
+   */
   catchUp(replica?: string): Promise<boolean>;
-  /** The keys of a migrating durable map's replica in memory, which the database may still lack. */
+  /**
+   * While a durable map is migrating, returns the keys of its in-memory replica, which the database
+   * may still lack.
+   */
   migratingKeys(): string[];
 }
 
@@ -128,6 +143,6 @@ export interface ScannedPage<V = Uint8Array> {
 export interface BackendFactory {
   /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` if this node has no backend for the options */
   check(name: string, options: BackendOptions): void;
-  /** The backend for a name that is not open. */
+  /** Creates the backend for a name that is not open yet. */
   create(name: string, kind: KindNames, options: BackendOptions): MapBackend;
 }

@@ -7,7 +7,7 @@ import type { Clock } from "../../../runtime/host/clock.ts";
 import type { MapNode } from "../protocol/index.ts";
 
 export function mapClocksOf(clock: Clock): Pick<MapNode, "now" | "wallMs" | "after" | "nextTurn"> {
-  // For platforms that only know the second of their boot.
+  // This is the fallback for platforms without `wallMs`, which know the time only to the second.
   const wallOrigin = 1000 * clock.epochSeconds() - clock.now();
   return {
     now: () => clock.now(),

@@ -68,7 +68,10 @@ export class MapReports {
     this.#trouble(makeError());
   }
 
-  /** Reports that another node uses the name for a different kind, once for each name and kind. */
+  /**
+   * Reports that another node uses the name for a different kind of map. Each combination of name
+   * and kind is reported once.
+   */
   kindDiffers(name: string, ours: KindNames, theirs: KindNames): void {
     const what = storeNameOf(theirs, name);
     if (this.#reportedKinds.has(what)) return;
@@ -132,7 +135,9 @@ function separatedError(store: string, addedAgain: number): HearsayError {
   return new HearsayError("ERR_SEPARATED", message);
 }
 
-/** `part` comes from `untransferredPart`. */
+/**
+ * The error for a hand-over that no replica has confirmed. `part` comes from `untransferredPart`.
+ */
 export function noSuccessorError(part: string): HearsayError {
   const message = `a map was closed before another replica confirmed ${part}, so keys may be lost. Check that another replica is reachable and has room`;
   return new HearsayError("ERR_TIMEOUT", message);

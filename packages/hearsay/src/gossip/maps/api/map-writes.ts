@@ -1,5 +1,6 @@
 /**
- * Sends writes to the protocol's state machine, and waits until `copies` other replicas confirm them.
+ * Sends writes to the protocol's state machine, and waits until `copies` other replicas confirm
+ * them.
  *
  *     write ──▶ machine ──▶ applied locally                 copies: 0 resolves
  *                  └──▶ one other replica confirms          copies: 1 resolves
@@ -36,7 +37,7 @@ export type WritingHost = MapHost &
   Required<Pick<MapHost, "nextTurn">> &
   Pick<NodeMapHost, "replicasOf">;
 
-/** A write after a longer pause than this is never batched. */
+/** A write that follows a pause of more than this many milliseconds is never batched. */
 const LONE_MS = 50;
 
 /** A write that waits for confirmations from other replicas. */
@@ -66,7 +67,10 @@ export class MapWrites {
   #cancelCheck: () => void = noop;
   #isRefusing = false;
 
-  /** Choose `firstTicket` at random, because confirmations for this node's previous process may still arrive. */
+  /**
+   * Choose `firstTicket` at random, because confirmations for this node's previous process may
+   * still arrive.
+   */
   constructor(host: WritingHost, firstTicket: number) {
     this.#host = host;
     this.#tickets = firstTicket;
@@ -85,13 +89,16 @@ export class MapWrites {
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
         : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
-    // The caller waits for the network, so this iteration ends without a callback.
+    // The caller will wait for the network, so no callback at the end of this iteration is needed.
     if (isOnlyOne && this.#awaited.size > 0) return isDone;
     if (this.#inTurn++ === 0) this.#host.nextTurn(this.#onTurn);
     return isDone;
   }
 
-  /** Rejects all further writes. After the final hand-over has begun, they could not reach another replica. */
+  /**
+   * Rejects all further writes, because writes cannot reach another replica after the final
+   * hand-over has begun.
+   */
   refuse(): void {
     this.#isRefusing = true;
   }
@@ -202,8 +209,9 @@ export class MapWrites {
   }
 
   /**
-   * Returns a promise only if the host does not call back at once.
-   * @throws HearsayError if the machine refuses the command
+   * Sends a command to the state machine. Returns a promise only if the host does not call back
+   * synchronously.
+   * @throws HearsayError if the state machine refuses the command
    */
   #command(command: MapCommand): Promise<void> | undefined {
     let isSettled = false;
@@ -222,7 +230,10 @@ export class MapWrites {
   }
 }
 
-/** Builds the command of a write field by field, because an object spread is too slow for this hot path. */
+/**
+ * Builds the command of a write field by field, because an object spread is too slow for this hot
+ * path.
+ */
 function writeOf(
   host: MapHost,
   store: string,

@@ -85,7 +85,7 @@ const JSON_VALUES: TopicEncoding<unknown> = jsonEncoding<unknown>();
 export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChange<V>> {
   #form: MapForm<V>;
   readonly #checks: ReplicaChecks | undefined;
-  /** Keep calls and changes, respectively, in order while an asynchronous schema validates them. */
+  /** These queues keep calls and changes in order while an asynchronous schema validates them. */
   readonly #calls: ValidationQueue;
   readonly #changes: ValidationQueue;
 
@@ -188,7 +188,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
             options,
           ),
         );
-        // As with a synchronous schema, the watchers have the change when the call resolves.
+        // As with a synchronous schema, watchers receive the change before the call resolves.
         await this.#changes.pending;
         return result;
       }, options);
@@ -263,7 +263,8 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     };
     const change: ChangeValues = (all) =>
       andThen(this.#changes.inTime(this.#decodeAll(all)), (decoded) => {
-        // Unlike `get`, an update fails if a value cannot be decoded or merged, because its result replaces all values.
+        // Unlike `get`, an update fails if a value cannot be decoded or merged, because its result
+        // replaces all values.
         const values = valueOf(decoded).map(valueOf);
         const { merge } = this.#form;
         const current = merge && values.length > 1 ? merge(values, key) : values[0];
@@ -397,7 +398,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     for (const key of this.store?.conflicts() ?? []) yield [key, this.all(key)];
   }
 
-  /** @internal For session stores: one page of entries from the database, or all local entries if the map is not durable. @deprecated Internal. */
+  /**
+   * @internal Returns one page of entries from the database, or all local entries if the map is not
+   * durable. Session stores use this method.
+   * @deprecated Internal.
+   */
   scan(after: string | undefined): Promise<ScannedPage<V>> {
     return this.ports.calls.run(async () => {
       this.checkOpen();
@@ -410,7 +415,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     });
   }
 
-  /** @internal For the dashboard: the stored JSON of a key if the schema is asynchronous, and otherwise `undefined`. @deprecated Internal. */
+  /**
+   * @internal Returns the stored JSON of a key if the schema is asynchronous, and otherwise
+   * `undefined`. The dashboard uses this method.
+   * @deprecated Internal.
+   */
   unvalidated(key: string): unknown[] | undefined {
     const schema = this.#schema;
     const stored = this.contents?.values(key) ?? [];
@@ -418,12 +427,18 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return stored.map(parseJson).flatMap((json) => (json.error === undefined ? [json.value] : []));
   }
 
-  /** @internal For backups. Every map of a cluster node has these checks. @deprecated Internal. */
+  /**
+   * @internal The completeness checks that backups use. Every map of a cluster node has them.
+   * @deprecated Internal.
+   */
   get checks(): ReplicaChecks {
     return this.#checks as ReplicaChecks;
   }
 
-  /** @internal For backups: the encoded value of a last-writer-wins key, and its expiry time. @deprecated Internal. */
+  /**
+   * @internal Returns the encoded value of a last-writer-wins key and its expiry time, for backups.
+   * @deprecated Internal.
+   */
   getStored(key: string): { bytes: Uint8Array; expiresAt: number | undefined } | undefined {
     this.checkOpen();
     const [bytes] = this.contents?.values(key) ?? [];
@@ -433,14 +448,20 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return { bytes, expiresAt };
   }
 
-  /** @internal For backups: throws if the arguments of `setStored` are invalid. @deprecated Internal. */
+  /**
+   * @internal Throws if the arguments of `setStored` are invalid. Backups use this method.
+   * @deprecated Internal.
+   */
   checkStored(key: string, bytes: Uint8Array, options: SetOptions): void {
     this.ports.checkKey(key);
     this.ports.checkValue(bytes);
     SET_OPTIONS.resolve(options);
   }
 
-  /** @internal For backups: `set` with an encoded value. @deprecated Internal. */
+  /**
+   * @internal Works like `set`, but takes an encoded value. Backups use this method.
+   * @deprecated Internal.
+   */
   setStored(key: string, bytes: Uint8Array, asked: SetOptions): Promise<WriteResult | void> {
     return this.ports.calls.run(() => {
       this.ports.checkKey(key);
@@ -450,14 +471,19 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     }, asked);
   }
 
-  /** @internal Resolves when the calls that wait for an asynchronous schema have been made. @deprecated Internal. */
+  /**
+   * @internal Resolves when the calls that are waiting for an asynchronous schema have been
+   * executed.
+   * @deprecated Internal.
+   */
   get validating(): Promise<void> | undefined {
     return this.#calls.pending;
   }
 
   /**
-   * @internal Opening the map again can add missing options: `holdAll` opens maps without an
-   * encoding. `configure` applies the other options; if it throws, the map is unchanged.
+   * @internal Adds the missing options when the map is opened again, for example after `holdAll`
+   * has opened it without an encoding. `configure` applies the other options; if it throws, the map
+   * is unchanged.
    * @throws HearsayError `ERR_OPTION`
    * @deprecated Internal.
    */
@@ -493,7 +519,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * Makes a call after the earlier calls that wait for an asynchronous schema.
+   * Runs `call` after the earlier calls that are waiting for an asynchronous schema.
    * @throws HearsayError `ERR_STATE`
    */
   #inOrder<R>(options: AbortOptions, call: () => R | Promise<R>): R | Promise<R> {
@@ -541,7 +567,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     }
   }
 
-  /** Omits and reports the values that cannot be read. */
+  /** Returns the decoded values, and reports the values that could not be decoded. */
   #readable(key: string, outcomes: readonly Validated<V>[]): V[] {
     const values: V[] = [];
     for (const outcome of outcomes) {

@@ -3,8 +3,9 @@
  *
  *     node.map ──▶ OpenMaps ──▶ MapBackend ──▶ machine ──▶ events ──▶ OpenMaps ──▶ watchers
  *
- * A name has one kind. Opening it as another kind throws, and another node that uses it as another
- * kind causes a `trouble` event. cluster/maps/api/maps.ts adds the directory and snapshots.
+ * Each name has one kind. Opening the name as a different kind throws an error. If another node
+ * uses the name for a different kind, this node emits a `trouble` event. cluster/maps/api/maps.ts
+ * adds the directory and snapshots.
  * @module
  */
 import {
@@ -44,17 +45,17 @@ import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { MapReports } from "./map-reports.ts";
 
 /**
- * Open maps, sets and counters; the default of `maxStores`. More are refused with `ERR_QUEUE_FULL`,
- * and further maps of other nodes are not opened.
+ * Maps, sets and counters that are open on a node. This is the default of `maxStores`. Opening more
+ * is refused with `ERR_QUEUE_FULL`, and further maps of other nodes are not opened.
  */
 export const MAX_MAPS = 1024;
 
-/** The number of maps that a node can hold, which a small heap lowers. */
+/** The number of maps that a node can hold. The number is lower if the heap is small. */
 export function mapLimit(limits: ByteLimits): number {
   return Math.min(MAX_MAPS, mapsWithin(limits));
 }
 
-/** Appended to the error of a node that holds `limit` maps. */
+/** The advice that is appended to the error when a node already holds `limit` maps. */
 export function mapLimitAdvice(limit: number): string {
   return limit < MAX_MAPS
     ? `, or enlarge the heap (--max-old-space-size), which has room for only ${limit} maps`
@@ -67,14 +68,17 @@ type AnyShared = Pick<ReplicatedMap, "name" | "ready" | "view" | "deliver" | "en
 
 export interface OpenMap {
   readonly kind: KindNames;
-  /** The name in the cluster, which includes the kind. */
+  /** The store's cluster-wide name, which includes the kind. */
   readonly store: string;
   readonly shared: AnyShared;
   ready: Latch;
   backend: MapBackend;
   /** Rejects when the replica first refuses a value that is too large. */
   readonly blocked: Latch;
-  /** The replica's latest refusal of another node's rows, unless a backup has verified the replica since. */
+  /**
+   * The replica's latest refusal of another node's rows, unless a backup has verified the replica
+   * since.
+   */
   refusal?: Refusal | undefined;
 }
 
@@ -103,11 +107,13 @@ export interface OpenMapsDependencies extends Pick<SharedPorts, "onError" | "buf
 
 /** The points at which a node can extend its maps, for example with `holdAll` and backups. */
 export interface OpenMapsHooks {
-  /** `map` was called with valid options, and has not looked the name up yet. */
+  /** Called by `map` after it has validated the options, and before it looks up the name. */
   requested?(name: string, options: BackendOptions): void;
-  /** The application has asked for a store that is already open. */
+  /** Called when the application requests a store that is already open. */
   used?(store: string): void;
-  /** Returns whether another store may be opened, and may close an idle store to make room. */
+  /**
+   * Returns whether another store may be opened. The hook may close an idle store to free capacity.
+   */
   makeRoom?(): boolean;
   opened?(store: string): void;
   closed?(store: string): void;
@@ -118,7 +124,7 @@ export class OpenMaps {
   readonly #dependencies: OpenMapsDependencies;
   readonly #hooks: OpenMapsHooks;
   readonly #open = new LazyMap<string, OpenMap>();
-  /** Why no map can be opened any more: the node is stopping, or has stopped. */
+  /** The reason why no more maps can be opened: the node is stopping, or has stopped. */
   #ended: Error | undefined;
 
   constructor(dependencies: OpenMapsDependencies, hooks: OpenMapsHooks = {}) {
@@ -126,7 +132,7 @@ export class OpenMaps {
     this.#hooks = hooks;
   }
 
-  /** A live view of everything that is open, by its name in the cluster. */
+  /** A live view of all open maps, sets and counters, keyed by store name. */
   get stores(): ReadonlyMap<string, OpenMap> {
     return this.#open;
   }
@@ -224,7 +230,10 @@ export class OpenMaps {
     this.#open.get(store)?.backend.storeOpened?.(error);
   }
 
-  /** Moves an open map to a backend that has taken over its data. The map is loading until that backend is ready. */
+  /**
+   * Moves an open map to a backend that has taken over its data. The map is loading until that
+   * backend is ready.
+   */
   replaceBackend(open: OpenMap, backend: MapBackend, options: BackendOptions): void {
     open.backend = backend;
     if (open.ready.isSettled) open.ready = new Latch();
@@ -240,19 +249,23 @@ export class OpenMaps {
     return closed;
   }
 
-  /** The node is stopping. Maps that are opened from now on are closed from the start. */
+  /**
+   * Called when the node is stopping. Any map that is opened afterwards is returned already closed.
+   */
   refuse(): void {
     this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
   }
 
-  /** The node has stopped. Ends all iterators, and rejects the pending calls with `error`. */
+  /**
+   * Called when the node has stopped. Ends all iterators, and rejects pending calls with `error`.
+   */
   close(error: Error): void {
     this.#ended = error;
     for (const open of this.#open.values()) endMap(open, error);
     this.#dependencies.writes.close(error);
   }
 
-  /** Like `named`, for a call of the application. */
+  /** Looks up a name like `named`, and records that the application has used the store. */
   #used(name: string): OpenMap | undefined {
     const open = this.named(name);
     if (open !== undefined) this.#hooks.used?.(open.store);
@@ -333,7 +346,10 @@ export class OpenMaps {
     open.refusal = { at: host.now(), error, replicas };
   }
 
-  /** Each anti-entropy round finds the value again, so only the first refusal after a pause is reported. */
+  /**
+   * Every anti-entropy round finds the oversized value again, so a refusal is reported only if
+   * there was no such refusal within the last `REPORT_INTERVAL_MS`.
+   */
   #tooLarge(store: string, error: HearsayError): void {
     const open = this.#open.get(store);
     if (open === undefined) return;
@@ -371,7 +387,7 @@ export class OpenMaps {
       ready: (options) => open().ready.wait(options),
       tooLarge: () => {
         const { at = -Infinity, error } = open().refusal ?? {};
-        // Each round finds the value again.
+        // Every anti-entropy round finds an oversized value again, so an old refusal is obsolete.
         const isRecent = host.now() - at < CONVERGENCE_MS;
         return isRecent && error?.code === "ERR_MESSAGE_TOO_LARGE" ? error : undefined;
       },

@@ -50,20 +50,20 @@ export interface MapView {
   /** The names of the other live replicas. */
   readonly holders: readonly string[];
   /**
-   * The number of this node's writes since it opened the map. `changes` counts the changes by all
-   * nodes.
+   * The number of this node's writes since it opened the map. `changes` counts the changes made by
+   * all nodes.
    */
   readonly writes: number;
   readonly changes: number;
   readonly watchers: number;
   /** The number of changes that slow iterators have missed. */
   readonly missed: number;
-  /** Present only if the map is durable. */
+  /** Whether the map is durable. The property is absent for a map that is not. */
   readonly isDurable?: true;
   /**
    * Whether a durable map is still migrating, so that `add`, `update` and `latest` wait. A
-   * migration lasts while replicas without `durable` remain or their data is being imported.
-   * Present only if the map is durable.
+   * migration lasts while replicas without `durable` remain or their data is being imported. The
+   * property is present only if the map is durable.
    */
   readonly isMigrating?: boolean;
 }
@@ -78,7 +78,8 @@ export interface SharedPorts {
   /** @throws HearsayError `ERR_OPTION` */
   checkKey(key: string): void;
   /**
-   * For `latest` and `take`. In memory, an overlong key is simply missing, as it is for `get`.
+   * Validates the key for `latest` and `take`. In an in-memory map, a key that is too long counts
+   * as missing, as it does for `get`.
    * @throws HearsayError `ERR_OPTION`
    */
   checkLookupKey(key: string): void;
@@ -86,10 +87,10 @@ export interface SharedPorts {
   checkValue(bytes: Uint8Array): void;
   /**
    * Returns `undefined` if the write has already completed.
-   * @throws HearsayError if the machine refuses the write
+   * @throws HearsayError if the state machine refuses the write
    */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
-  /** @throws HearsayError `ERR_STATE` if the node has no requests */
+  /** @throws HearsayError `ERR_STATE` if the node has requests disabled */
   updates(): KeyUpdates;
   /**
    * Whether a quorum or the database stores each acknowledged update.
@@ -100,16 +101,22 @@ export interface SharedPorts {
   isPartial?(): boolean;
   /** @internal */
   trouble?(error: HearsayError): void;
-  /** @internal `undefined` unless the map is durable. */
+  /**
+   * @internal Reads a page of rows from the database. Returns `undefined` if the map is not
+   * durable.
+   */
   scan?(after: string | undefined): Promise<ScannedPage> | undefined;
   /** The rows of a durable map, which has no `store`. */
   table(): MapTable | undefined;
-  /** `undefined` unless the map is durable. */
+  /** Whether the map is migrating to the database, or `undefined` if the map is not durable. */
   isMigrating(): boolean | undefined;
   store(): MapStore | undefined;
   holders(): readonly string[];
   ready(options: AbortOptions): Promise<void>;
-  /** @internal The error, if the replica has refused a key or value as too large in the last seconds. */
+  /**
+   * @internal Returns the error if the replica has refused an oversized key or value in the last
+   * few seconds.
+   */
   tooLarge?(): HearsayError | undefined;
   /** @internal @deprecated Internal. */
   isLoading?(): boolean;
@@ -124,7 +131,10 @@ export interface SharedPorts {
   readonly buffer: EventBuffer;
 }
 
-/** Deletions of `clear` that are in flight at a time. They take a few ms, and are far fewer than `MAX_AWAITED`. */
+/**
+ * The number of deletions that `clear` has in flight at a time. They take a few milliseconds, and
+ * are far fewer than `MAX_AWAITED`.
+ */
 const CLEARED_AT_ONCE = 500;
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
@@ -133,9 +143,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   readonly name: string;
   protected readonly ports: SharedPorts;
   readonly #emitter: Emitter<C>;
-  /** The values of `type` that its changes can have. */
+  /** The values that the `type` of a change can have. */
   readonly #types: readonly C["type"][];
-  /** Encoded size of the change that is being delivered. */
+  /** The encoded size of the change that is being delivered. */
   #bytes = 0;
   /** For each running call of `clear`, the keys that were written since it began. */
   readonly #clearings = new Set<Set<string>>();
@@ -171,12 +181,19 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     }, options);
   }
 
-  /** @internal Whether only the database has all rows, as for durable sessions. @deprecated Internal. */
+  /**
+   * @internal Whether only the database has all rows, as for durable sessions.
+   * @deprecated Internal.
+   */
   get isPartial(): boolean {
     return this.#ended === undefined && this.ports.isPartial?.() === true;
   }
 
-  /** @internal Limits the memory for tombstones in a last-writer-wins map that is ready. The map may then lose old values. @deprecated Internal. */
+  /**
+   * @internal Limits the memory for tombstones in a last-writer-wins map that is ready. The map may
+   * then lose old values.
+   * @deprecated Internal.
+   */
   useAsCache(maxBytes: number): void {
     if (this.#ended === undefined) this.ports.useAsCache?.(maxBytes);
   }
@@ -277,13 +294,16 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     await this.ports.close(options);
   }
 
-  /** @internal Ends every iterator. Later writes are refused with the first reason. @deprecated Internal. */
+  /**
+   * @internal Ends every iterator. Later writes are refused with the `reason` of the first call.
+   * @deprecated Internal.
+   */
   end(reason: string): void {
     this.#ended ??= reason;
     this.#emitter.close();
   }
 
-  /** `undefined` while the node does not run, and after `close`. */
+  /** The local store, or `undefined` while the node is not running and after `close`. */
   protected get store(): MapStore | undefined {
     return this.#ended === undefined ? this.ports.store() : undefined;
   }
@@ -330,7 +350,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   /** @throws HearsayError `ERR_OPTION` */
   protected chosenKeys(options: KeyOptions): IterableIterator<string> {
     const { prefix } = KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED));
-    // An exception would end a loop over `node.maps()`, which also visits the maps of adapters.
+    // Report instead of throwing, because an exception would abort a loop over `node.maps()`, which
+    // also visits the maps of adapters.
     if (this.isPartial && !this.#hasReportedPartial) {
       this.#hasReportedPartial = true;
       const message = `iterating ${JSON.stringify(this.name)} yields only recently used sessions, because only the database has all sessions: use all() or clear() of the session store`;
@@ -339,10 +360,12 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.#keysWith(prefix);
   }
 
-  /** Deletes the local keys that the options select, except keys that are written during the call. */
+  /**
+   * Deletes the local keys that the options select, except keys that are written during the call.
+   */
   protected async deleteChosen(asked: ClearOptions): Promise<void> {
     const { prefix, ...options } = CLEAR_OPTIONS.resolve(asObject(asked, KEYS_EXPECTED));
-    // A prefix that a program has forgotten to fill must not delete everything.
+    // A prefix that is accidentally `undefined` must not delete all keys.
     if ("prefix" in asked && asked.prefix === undefined)
       throw optionError("prefix", "text", undefined);
     this.checkOpen();
@@ -365,7 +388,10 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     }
   }
 
-  /** Also deletes keys that change during the call, because in a partial map even a read counts as a change. */
+  /**
+   * Deletes the keys that a scan of the database finds. This includes keys that change during the
+   * call, because in a partial map even a read counts as a change.
+   */
   async #removeScanned(prefix: string, remove: (key: string) => Promise<unknown>): Promise<void> {
     let after: string | undefined;
     do {
@@ -387,7 +413,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     const tooLarge = complete ? this.ports.tooLarge?.() : undefined;
     if (tooLarge !== undefined) throw tooLarge;
     const gap = store?.search.gap;
-    // A full store completes its copy when it has room again.
+    // A store that was full completes its copy once it has free capacity again.
     if (!complete || gap === undefined || (gap === "full" && store?.isInStep === true)) return;
     throw partialError(this.name, gap);
   }

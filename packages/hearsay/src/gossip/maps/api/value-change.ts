@@ -1,12 +1,16 @@
 /**
  * Calls the function that the application passes to `map.update`, for in-memory and durable maps.
- * Only an asynchronous function gets a timer for its timeout, because most functions are synchronous.
+ * Only an asynchronous function gets a timer for its timeout, because most functions are
+ * synchronous.
  * @module
  */
 
 type Changed = Uint8Array | undefined;
 
-/** Computes the next value of a key. After concurrent writes it receives several values, latest first. */
+/**
+ * Computes the next value of a key. After concurrent writes, the function receives several values,
+ * with the latest value first.
+ */
 export type ChangeValues = (values: readonly Uint8Array[]) => Changed | Promise<Changed>;
 
 export type ChangeOutcome = { readonly value: Changed } | { readonly error: unknown };

@@ -26,7 +26,9 @@ export interface WriteOptions extends AbortOptions {
    */
   readonly copies?: number | "all";
   /**
-   * With `copies: "all"`, rejects with `ERR_TIMEOUT` if a replica has not confirmed the write. The write is not undone. @default false
+   * With `copies: "all"`, rejects with `ERR_TIMEOUT` if a replica has not confirmed the write. The
+   * write is not undone.
+   * @default false
    */
   readonly strict?: boolean;
   /**
@@ -125,11 +127,13 @@ export type CheckedUpdateOptions = Resolved<ReadOptions, "timeoutMs"> & {
   readonly isTake?: boolean;
 };
 
-/** The longest time to live of an entry, in ms: a year. A larger `ttlMs` is refused. */
+/**
+ * The longest time to live of an entry, in milliseconds (one year). A larger `ttlMs` is refused.
+ */
 const MAX_TTL_MS = 365 * DAY_MS;
 
 const signal = SIGNAL_OPTION;
-// The default outlasts the detection of a dead peer in a small cluster.
+// The default is longer than a small cluster needs to detect a dead peer.
 const timeoutMs = option.integer<number>(1, HOUR_MS, 2 * CONVERGENCE_MS);
 const ttlMs = option.integer<number | undefined>(1, MAX_TTL_MS, undefined);
 const prefix = option.rule<string>("text", (value) => typeof value === "string", "");

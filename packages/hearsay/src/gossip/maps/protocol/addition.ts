@@ -1,5 +1,5 @@
 /**
- * The arithmetic of `map.add`, on whole numbers in JSON.
+ * The arithmetic of `map.add`, which works on JSON-encoded integers.
  * @module
  */
 import { decodeUtf8 } from "../../../core/codec/index.ts";

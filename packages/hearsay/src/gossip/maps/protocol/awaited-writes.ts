@@ -1,7 +1,8 @@
 /**
- * Local writes that wait for replication, and the nodes that have acknowledged each write.
+ * Tracks the local writes that wait for replication, and the nodes that have acknowledged each
+ * write.
  *
- *     ticket 7   2 copies   confirmed by bob     by bob and cee: done
+ *     ticket 7 needs 2 copies ──▶ bob confirms ──▶ cee confirms ──▶ done
  *
  * Writes that are sent together form a group, which has its own number and is acknowledged as a
  * whole.
@@ -17,20 +18,20 @@ interface Waiting extends Awaited {
 
 /**
  * Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. The limit
- * equals that of a node's commands.
+ * equals the limit on a node's commands.
  */
 const MAX_AWAITED = 65_536;
-/** Greater than any ticket. */
+/** Group numbers start here, above every ticket. */
 const FIRST_GROUP = 0x80_0000_0000;
 /**
- * Stale groups are dropped when there are so many more groups than twice the waiting writes. It
- * makes the search for them rare.
+ * Stale groups are dropped only when the number of groups exceeds twice the number of waiting
+ * writes by this margin. The margin makes the scan for stale groups rare.
  */
 const EXTRA_GROUPS = 1024;
 
 export class AwaitedWrites {
   private readonly waiting = new LazyMap<number, Waiting>();
-  /** Tickets that were sent together, by the number of their group. */
+  /** The tickets that were sent together, keyed by their group number. */
   private readonly groups = new Map<number, readonly number[]>();
 
   get tickets(): number[] {
@@ -56,7 +57,7 @@ export class AwaitedWrites {
     return group?.some((ticket) => this.waiting.has(ticket)) ?? this.waiting.has(number);
   }
 
-  /** The keys that wait under the number of a write or a group. */
+  /** The keys of the waiting writes that a ticket or a group number refers to. */
   keysOf(number: number): ReadonlySet<string> {
     return new Set(this.ticketsOf(number).flatMap((ticket) => this.waiting.get(ticket)?.key ?? []));
   }
@@ -71,8 +72,8 @@ export class AwaitedWrites {
   }
 
   /**
-   * Groups writes that are sent together. Returns what their receivers must do, or `undefined` if
-   * none of the writes is still waiting.
+   * Groups writes that are sent together. Returns the confirmations that the group needs, or
+   * `undefined` if none of the writes is still waiting.
    */
   group(tickets: readonly number[]): Awaited | undefined {
     const waiting = [...new Set(tickets)].flatMap((ticket) => this.waiting.get(ticket) ?? []);
@@ -86,7 +87,10 @@ export class AwaitedWrites {
     return { ticket: number, copies, isForAll: waiting.some((one) => one.isForAll) };
   }
 
-  /** A replica has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
+  /**
+   * Records that a replica has confirmed a write or a group. Returns the tickets that have reached
+   * enough copies.
+   */
   confirmed(number: number, node: string): number[] {
     const done: number[] = [];
     for (const ticket of this.ticketsOf(number)) {
@@ -103,8 +107,8 @@ export class AwaitedWrites {
   }
 
   /**
-   * Records that more replicas have a write or a group. Returns the tickets that now have enough
-   * copies.
+   * Records that `further` additional replicas have a write or a group. Returns the tickets that
+   * have reached enough copies.
    */
   settle(number: number, further: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => {
@@ -115,7 +119,10 @@ export class AwaitedWrites {
     return done;
   }
 
-  /** All replicas have a write, or a group. Returns the tickets that have waited for that. */
+  /**
+   * Records that all replicas have a write or a group. Returns the tickets that were waiting for
+   * all replicas.
+   */
   everywhere(number: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => this.waiting.get(ticket)?.isForAll);
     for (const ticket of done) this.delete(ticket);

@@ -1,14 +1,18 @@
 /**
- * Drops expired rows that need no tombstone, so that the memory of a map follows its live keys.
+ * Drops expired rows that need no tombstone, so that the memory use of a map is proportional to its
+ * live keys.
  *
  *     written ── value ── expires ── tombstone, for a minute ── dropped without a trace
  *
- * Only a row with `isDisposable` is dropped: every older value that it hides has expired too. The mark travels with the row, so
- * all replicas drop the same rows. A replica that knows of a longer-lived value removes the mark, and so does a node of 0.6. The
- * other replicas then fetch the row again, and keep it for `forgetAfterMs` like any other tombstone.
+ * A row is dropped only if it has the flag `isDisposable`, which means that every older value that
+ * the row hides has expired too. The flag is replicated with the row, so all replicas drop the same
+ * rows. A replica that knows of a longer-lived value clears the flag, and so does a node of version
+ * 0.6. The other replicas then fetch the row again, and keep it for `forgetAfterMs` like any other
+ * tombstone.
  *
- * A writer cannot know of an older value beyond a partition, so in a last-writer-wins map it marks
- * rows only when the map has no room for their tombstones (`MapRoom.canKeepExpiry`).
+ * A writer cannot know of an older value on the other side of a partition. In a last-writer-wins
+ * map, it therefore sets the flag only if the map has no capacity for the row's tombstone
+ * (`MapRoom.canKeepExpiry`).
  * @see docs/protocols/maps.md#expired-keys
  * @module
  */
@@ -19,19 +23,28 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { dueAt } from "./expiries.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
 
-/** The rows of this period are dropped together, so that the replicas' fingerprints are equal in between. */
+/**
+ * Rows that expire within the same period of this length are dropped together, so that the
+ * replicas' fingerprints are equal between the drops.
+ */
 const PERIOD_MS = 10_000;
-/** A step takes a few ms. */
+/** A step that drops this many rows takes a few milliseconds. */
 const STEP_ROWS = 1024;
 
 export class Disposal {
   readonly #packed: PackedRows | undefined;
-  /** The disposable tombstones by their expiry: packed rows by slot, and other rows as objects. */
+  /**
+   * The disposable tombstones, ordered by expiry. `#slots` holds packed rows, and `#rows` holds
+   * rows that are objects.
+   */
   #slots: SlotDeadlines | undefined;
   #rows: Deadlines<Row<unknown>> | undefined;
-  /** At least the tolerated difference between clocks, so that a row has expired on all replicas before one drops it. */
+  /**
+   * The delay between expiry and removal. It is at least the tolerated clock skew, so that a row
+   * has expired on all replicas before any replica drops it.
+   */
   readonly #graceMs: number;
-  /** Disposable rows that expired until this time are dropped. */
+  /** Disposable rows that expired at or before this time are dropped. */
   private untilMs = 0;
   /** The latest expiry of a dropped row. */
   private droppedMs = 0;
@@ -50,12 +63,15 @@ export class Disposal {
     return (this.#slots ?? this.#rows)?.next ?? Infinity;
   }
 
-  /** Whether all replicas drop this row by now. */
+  /** Whether this row is due to be dropped, on this replica as on all others. */
   isDue({ isDisposable, expires = Infinity }: Row<unknown>): boolean {
     return isDisposable === true && expires <= this.untilMs;
   }
 
-  /** Whether this replica may lack a row because it has dropped it. The row can be alive if the clock was wrong then. */
+  /**
+   * Whether this replica may lack a row because it has dropped the row. Such a row can still be
+   * live if the clock was wrong at that time.
+   */
   mayHaveDropped({ expires = Infinity }: Row<unknown>): boolean {
     return expires <= this.droppedMs;
   }
@@ -75,14 +91,16 @@ export class Disposal {
   }
 
   /**
-   * Drops the next rows that are due at the cluster time `nowMs`. `peerMs` is the time of a replica that is about to compare its
-   * rows. If that replica is ahead, it would otherwise get the rows that it has dropped again in each round.
+   * Drops the next rows that are due at the cluster time `nowMs`. `peerMs` is the time of a replica
+   * that is about to compare its rows. That time is used if it is later, because otherwise the
+   * replica would receive the rows that it has already dropped again in each round.
    */
   advance(map: SharedCrdt, nowMs: number, peerMs = 0): void {
     const isPeerAhead = peerMs > nowMs && peerMs <= nowMs + this.#graceMs;
     const dueMs = (isPeerAhead ? peerMs : nowMs) - this.#graceMs;
     this.untilMs = Math.min(nowMs, Math.max(this.untilMs, dueMs - (dueMs % PERIOD_MS)));
-    // Equal deadlines share a step, because a restored map has lost their order.
+    // Rows with equal deadlines are dropped in the same step, because a restored map has lost their
+    // order.
     for (let count = 0, last = 0; this.isOn && (count++ < STEP_ROWS || this.#next === last);) {
       last = this.#next;
       const row = this.#takeNext();

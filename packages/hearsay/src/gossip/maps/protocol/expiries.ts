@@ -16,9 +16,9 @@ import { Deadlines } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
 
-/** A step takes a few ms. */
+/** A step that handles this many keys takes a few milliseconds. */
 const STEP_KEYS = 512;
-/** The fractions of a millisecond that a double can add to a time since 1970. */
+/** The number of fractions of a millisecond that a double can represent in a Unix timestamp. */
 const FRACTIONS = 4096;
 /** Replicas expire a value within about this time of each other, even if their clocks are right. */
 const EARLY_MS = 1000;
@@ -26,7 +26,10 @@ const EARLY_MS = 1000;
 export abstract class Expiries {
   /** The shortest time to live among the rows that the map has had. */
   shortestLifeMs: number = Infinity;
-  /** No tombstone expires later, except those that `#review` has yet to reach. */
+  /**
+   * No tombstone has a later expiry time than this, except those that `#review` has not reached
+   * yet.
+   */
   #latestExpiredMs = 0;
   #review: Iterator<readonly Row<unknown>[]> | undefined;
 
@@ -34,7 +37,7 @@ export abstract class Expiries {
     return this.#review !== undefined;
   }
 
-  /** The earliest result of `dueAt`. */
+  /** The time at which the next value is due, as `dueAt` computes it. */
   abstract get next(): number;
 
   /** Called when a row is added to the map. */
@@ -44,12 +47,14 @@ export abstract class Expiries {
     this.schedule(row, hasValue ? dueAt(row) : undefined);
     if (expires === undefined) return;
     if (!hasValue) this.#latestExpiredMs = Math.max(this.#latestExpiredMs, expires);
-    // With `arrived`, the stamp does not show when the row was written.
+    // If `arrived` is set, the stamp does not show when the row was written.
     if (arrived === undefined)
       this.shortestLifeMs = Math.min(this.shortestLifeMs, expires - stampMs(order));
   }
 
-  /** Returns a received row as it must be stored: see the module's comment. */
+  /**
+   * Removes the expiry time from a tombstone that has expired too early. See the module comment.
+   */
   withoutEarlyExpiry(row: Row<unknown>, nowMs: number): Row<unknown> {
     const { key, replica, number, order, value, expires = 0 } = row;
     if (expires <= nowMs + EARLY_MS || this.hasValue(row)) return row;
@@ -57,7 +62,7 @@ export abstract class Expiries {
     return { key, replica, number, order, value, arrived: expires };
   }
 
-  /** If the time has gone back, applies `withoutEarlyExpiry` to the next keys of the map. */
+  /** If the clock has been set back, applies `withoutEarlyExpiry` to the next keys of the map. */
   review(map: SharedCrdt, nowMs: number): void {
     if (this.#latestExpiredMs > nowMs + EARLY_MS) {
       this.#latestExpiredMs = nowMs + EARLY_MS;
@@ -76,7 +81,10 @@ export abstract class Expiries {
   /** Called when a tombstone is garbage-collected. */
   forgot(_row: Row<unknown>, _map: SharedCrdt): void {}
 
-  /** Deletes the next values that have expired. The returned keys do not depend on the order of the writes, which a restored map has lost. */
+  /**
+   * Deletes the next values that have expired, and returns their keys. The result does not depend
+   * on the order of the writes, because a restored map has lost that order.
+   */
   expire(map: SharedCrdt, nowMs: number): string[] {
     const keys: string[] = [];
     let [count, last] = [0, -Infinity];
@@ -93,11 +101,11 @@ export abstract class Expiries {
   /** `at` is `undefined` if the row has no value that expires. */
   protected abstract schedule(row: Row<unknown>, at: number | undefined): void;
 
-  /** Returns the key, if it has lost a value. */
+  /** Expires the next due value. Returns its key if the key has lost a value. */
   protected abstract expireNext(map: SharedCrdt, nowMs: number): string | undefined;
 }
 
-/** For packed rows, of which a key has only one. */
+/** The expiries of packed rows, where each key has only one row. */
 export class SlotExpiries extends Expiries {
   readonly #rows: PackedRows;
   readonly #due = new SlotDeadlines();
@@ -125,9 +133,9 @@ export class SlotExpiries extends Expiries {
   }
 }
 
-/** For the rows of observed-remove maps. */
+/** The expiries of the rows of observed-remove maps. */
 export class KeyExpiries extends Expiries {
-  /** By key: when the first of its values expires. */
+  /** For each key, the time at which the first of its values expires. */
   readonly #due = new Deadlines<string>();
 
   protected hasValue({ value }: Row<unknown>): boolean {
@@ -138,7 +146,10 @@ export class KeyExpiries extends Expiries {
     if (at !== undefined && at < this.#due.get(row.key)) this.#due.set(row.key, at as Instant);
   }
 
-  /** Removes the key now, instead of at the expiry time of a value that no longer exists. */
+  /**
+   * Removes the key's deadline immediately, instead of keeping it until the expiry time of a value
+   * that no longer exists.
+   */
   override forgot(row: Row<unknown>, map: SharedCrdt): void {
     const isAwaited = (other: Row<unknown>): boolean =>
       other !== row && other.expires !== undefined;
@@ -161,7 +172,10 @@ export function hasExpired({ expires = Infinity }: Row<unknown>, nowMs: number):
   return expires <= nowMs;
 }
 
-/** Spreads the rows of one millisecond over its fractions, so that a step can end between them. */
+/**
+ * Returns the deadline of a row. Rows that expire in the same millisecond are spread over its
+ * fractions, so that a step can end between them.
+ */
 export function dueAt({ expires, number }: Row<unknown>): number | undefined {
   return expires === undefined ? undefined : expires - (number % FRACTIONS) / FRACTIONS;
 }

@@ -1,16 +1,17 @@
 /**
- * Garbage collection of tombstones: which deletions a map still remembers, and how keys stay deleted afterwards.
+ * The garbage collection of tombstones: which deletions a map still remembers, and how keys stay
+ * deleted afterwards.
  *
- *     ───────────────────────┬──────────────────────────────▶ time of the cluster
- *       forgotten            │ remembered: forgetAfterMs
- *       a row that was seen, │
- *       and is gone: deleted └ the same moment on all nodes
+ *     ──────────────────────────┬──────────────────────────────▶ cluster time
+ *       tombstones are removed: │ tombstones are kept for forgetAfterMs
+ *       a row that was seen but │
+ *       is missing was deleted  └ the horizon, which is the same on all nodes
  *
  * After a tombstone is removed, the only evidence of the deletion is that this node has seen the
  * row and no longer stores it. Each node therefore also fetches the set of writes that its peers
- * have seen (their context): in its first comparison, then once in each step of the horizon, and
- * sooner if it has missed rows. A context takes effect only when this node has all rows that its
- * sender had.
+ * have seen (their causal context): in its first comparison, then each time the horizon advances by
+ * a step, and sooner if it has missed rows. A context takes effect only when this node has all rows
+ * that its sender had.
  * @see docs/protocols/maps.md#deletions
  * @module
  */
@@ -19,24 +20,24 @@ import type { Delta, DotRuns, Row } from "../../crdt/index.ts";
 import { HOUR_MS } from "../../../core/kernel/index.ts";
 
 /**
- * Deletions of up to an hour are forgotten together, at the same time on all nodes. Each step costs
- * one exchange of contexts.
+ * The horizon advances in steps of up to an hour, so all nodes remove the tombstones of a step at
+ * the same time. Each step costs one exchange of contexts.
  */
 const LONGEST_STEP_MS = HOUR_MS;
-/**
- * A deletion is remembered at least this long: until all running nodes have seen it. Ten rounds.
- */
+/** A tombstone is kept for at least ten rounds, so that all running nodes can see it. */
 const MIN_REMEMBERED_MS = 10_000;
 /**
- * Steps in the time for which a deletion is remembered. It is remembered at most a sixteenth
- * longer.
+ * The number of steps within `forgetAfterMs`. A tombstone is thus kept at most a sixteenth longer.
  */
 const STEPS = 16;
-/** A node that has missed rows asks what others have seen at most so often in a step: about once a minute. */
+/**
+ * A node that has missed rows requests a peer's context at most this many times per step, which is
+ * about once a minute.
+ */
 const TICKS = 64;
 
 interface PeerContext {
-  /** The comparison that has brought the context. */
+  /** The comparison that delivered the context. */
   readonly comparisonId: number;
   readonly context: DotRuns;
 }
@@ -44,21 +45,23 @@ interface PeerContext {
 export class Forgetting {
   readonly #afterMs: number;
   readonly #stepMs: number;
-  /** Deletions from before this time, in ms since 1970, are forgotten. */
+  /** Tombstones from before this time, in milliseconds since 1970, are garbage-collected. */
   beforeMs = 0;
-  /** Deletions from before this time are forgotten early, because there were too many. */
+  /** Tombstones from before this time are garbage-collected early, because there were too many. */
   earlyMs = 0;
-  /** All deletions that were forgotten have stamps from before this time. */
+  /** All garbage-collected tombstones have stamps from before this time. */
   private forgottenMs = 0;
   private step = 0;
-  /** The step in which this node has last learnt what another one has seen. */
+  /** The step in which this node last adopted a peer's context. */
   private learntAt = -1;
   private tick = 0;
   private learntTick = -1;
   private hasMissed = false;
   private peerContext: PeerContext | undefined;
   /**
-   * @internal The loaded snapshot's context, if it lacks tombstones. Only a cache needs it, and says so after loading.
+   * @internal The context of the loaded snapshot, if tombstones had been removed from that
+   * snapshot. Only a cache needs the context, but a map is declared to be a cache only after
+   * loading.
    */
   snapshot: { readonly context: DotRuns; readonly forgottenMs: number } | undefined;
 
@@ -67,12 +70,18 @@ export class Forgetting {
     this.#stepMs = Math.min(LONGEST_STEP_MS, Math.ceil(forgetAfterMs / STEPS));
   }
 
-  /** Rows from before this time may have had a deletion that is forgotten. It is later than `beforeMs` if clocks were set back. */
+  /**
+   * Rows from before this time may have been deleted by a tombstone that has been
+   * garbage-collected. The time is later than `beforeMs` if clocks were set back.
+   */
   get horizonMs(): number {
     return Math.max(this.beforeMs, this.forgottenMs);
   }
 
-  /** @internal Rows from before this time may have had a deletion that this node, or a node whose rows it has, has forgotten early. */
+  /**
+   * @internal Rows from before this time may have been deleted by a tombstone that was
+   * garbage-collected early, either on this node or on a node whose rows this node has copied.
+   */
   get earlyHorizonMs(): number {
     return Math.min(this.earlyMs, this.forgottenMs);
   }
@@ -87,12 +96,15 @@ export class Forgetting {
     if (floor > 0) this.snapshot = { context, forgottenMs: stampMs(floor) + 1 };
   }
 
-  /** A deletion was forgotten. */
+  /** Called when a tombstone is garbage-collected. */
   forgot({ order }: Row<unknown>): void {
     this.forgottenMs = Math.max(this.forgottenMs, stampMs(order) + 1);
   }
 
-  /** @internal This node has all rows of a peer, and so also lacks the deletions that the peer has forgotten before `earlyMs`. */
+  /**
+   * @internal Called when this node has all rows of a peer. It then also lacks the tombstones from
+   * before `earlyMs`, which the peer has garbage-collected.
+   */
   inherit(earlyMs: number): void {
     this.forgottenMs = Math.max(this.forgottenMs, Math.min(earlyMs, this.earlyMs));
   }
@@ -108,8 +120,8 @@ export class Forgetting {
   }
 
   /**
-   * Called when a comparison has fetched rows. This node has not seen the rows that they replaced,
-   * and the nodes that have seen them may exit soon.
+   * Called when a comparison has fetched rows. This node has not seen the older rows that the
+   * fetched rows replaced, and the nodes that have seen the older rows may exit soon.
    */
   missed(): void {
     this.hasMissed = true;
@@ -129,8 +141,8 @@ export class Forgetting {
   }
 
   /**
-   * Called when this node or a peer has too many tombstones. All nodes then remove those from
-   * before this time.
+   * Called when this node or a peer has too many tombstones. All nodes then remove the tombstones
+   * from before `beforeMs`.
    */
   forgetEarly(beforeMs: number, clusterMs: number): void {
     this.earlyMs = Math.max(this.earlyMs, Math.min(beforeMs, clusterMs - MIN_REMEMBERED_MS));
@@ -142,8 +154,8 @@ export class Forgetting {
   }
 
   /**
-   * Called when rows of peers were refused for lack of room. Their contexts must then not take
-   * effect.
+   * Called when a peer's rows were refused for lack of capacity. The peer's context must then not
+   * take effect.
    */
   refused(): void {
     this.peerContext = undefined;
@@ -155,8 +167,8 @@ export class Forgetting {
   }
 
   /**
-   * Called when a comparison has ended and all of the peer's rows are here. The context that the
-   * peer sent earlier now takes effect.
+   * Called when a comparison has ended and this node has all of the peer's rows. Returns the
+   * context that the peer sent earlier, which can then take effect.
    */
   seenBefore(comparisonId: number): DotRuns {
     const peerHasSeen = this.peerContext;

@@ -1,10 +1,10 @@
 /**
  * Manages the maps of a running node, both on real sockets and in the simulator.
  *
- *     start ───▶ every map is opened             see HostedMap
- *        └─────▶ every few seconds               the machine gets the time
- *     changed ─▶ a snapshot                      soon after the first change, then at most once in an interval
- *     end ─────▶ the last snapshots
+ *     start ───▶ opens every map (see HostedMap)
+ *        └─────▶ sends the time to the state machine every few seconds
+ *     changed ─▶ writes a snapshot soon after the first change, then at most once per interval
+ *     end ─────▶ writes the final snapshots
  * @module
  */
 import { later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
@@ -20,9 +20,9 @@ import type { ReplicaReference } from "./replica.ts";
 
 /** @internal */
 export interface HostedMapsOptions extends HostedMapOptions {
-  /** Ms between two snapshots of a map that changes. */
+  /** The interval between snapshots of a map that is changing, in milliseconds. */
   readonly everyMs: number;
-  /** Whether the node knows its cluster. Call `joined` when that changes. @default it does */
+  /** Whether the node knows its cluster. Call `joined` when the result changes. @default true */
   readonly isNodeReady?: () => boolean;
   /**
    * Milliseconds after the start at which maps stop waiting for the node to be ready, unless the
@@ -30,18 +30,28 @@ export interface HostedMapsOptions extends HostedMapOptions {
    * @default no limit
    */
   readonly maxJoinMs?: number;
-  /** Whether the node has stopped waiting for its cluster. An overloaded node may just not have read the answer yet. @default false */
+  /**
+   * Whether the node has stopped waiting for its cluster. An overloaded node may give up only
+   * because it has not read the answer yet.
+   * @default false
+   */
   readonly hasNodeGivenUp?: () => boolean;
-  /** Whether the node will never be ready, so that `maxJoinMs` does not apply. @default false @internal */
+  /**
+   * Whether the node will never be ready, so that `maxJoinMs` does not apply.
+   * @default false
+   * @internal
+   */
   readonly isStartHalted?: () => boolean;
 }
 
 /**
- * The machine gets the time as often, at least. It notices a step of the wall clock soon, and an
- * idle node wakes rarely.
+ * The state machine receives the time at least this often. With this interval, it notices a jump of
+ * the wall clock soon, and an idle node still wakes rarely.
  */
 const CLOCK_MS = 5000;
-/** From a first change to the snapshot: changes that come together are written together. */
+/**
+ * The delay from the first change to the snapshot, so that a burst of changes is written together.
+ */
 const SOON_MS = 100;
 
 /** A replica, with the callbacks of the latest call of `open`. */
@@ -56,9 +66,15 @@ export class HostedMaps {
   readonly #options: HostedMapsOptions;
   /** The latest replica of each store, until it is closed. */
   readonly #entries = new LazyMap<string, Entry>();
-  /** Replicas without a reference. One that writes its last snapshot may already have a successor in `#entries`. */
+  /**
+   * The replicas that have no reference. A replica that is writing its final snapshot may already
+   * have a successor in `#entries`.
+   */
   readonly #closing = new LazySet<HostedMap>();
-  /** Stores that wait for the next step of their snapshots. All of them share one step in each event-loop iteration. */
+  /**
+   * The stores that wait to merge the next part of their snapshots. Each event-loop iteration
+   * merges one part of one store.
+   */
   readonly #loading: string[] = [];
   readonly #lag: LoopLag;
   #isRunning = false;
@@ -66,7 +82,7 @@ export class HostedMaps {
   #aloneAt: Instant = NEVER;
   #hasWaited = false;
   #stopClock: (() => void) | undefined;
-  /** When the next snapshots are written. */
+  /** The time at which the next snapshots are written. */
   #nextSave: Instant = NEVER;
   #cancelSave: () => void = () => {};
 
@@ -82,8 +98,9 @@ export class HostedMaps {
   }
 
   /**
-   * Adds a map, and opens it as soon as the node runs. If the map is being closed, it keeps its store. `onReady` is called once, with the
-   * error if opening fails, unless the map is closed before. The search waits for `maySearch`.
+   * Adds a map, and opens it as soon as the node is running. A map that is being closed keeps its
+   * store. Unless the map is closed first, `onReady` is called once, with the error if opening
+   * fails. The search for replicas waits until `maySearch` returns true.
    */
   open(
     name: string,
@@ -119,7 +136,10 @@ export class HostedMaps {
     this.#lag.watch();
   }
 
-  /** Whether the node has joined its cluster, or is alone. Before that, it would find no replica. */
+  /**
+   * Whether the node has joined its cluster, or is alone. Until then, a search would find no
+   * replica.
+   */
   get knowsMembers(): boolean {
     if (this.#options.isStartHalted?.() === true) return false;
     const isLate = this.#host.now() >= this.#aloneAt || this.#options.hasNodeGivenUp?.() === true;
@@ -127,7 +147,7 @@ export class HostedMaps {
     return this.#hasWaited || this.#options.isNodeReady?.() !== false;
   }
 
-  /** The node has become ready. */
+  /** Called when the node has become ready. */
   joined(): void {
     for (const map of this.all) map.hurry();
   }
@@ -140,7 +160,11 @@ export class HostedMaps {
     this.#close(store, (map) => map.close(isKept, () => {}), done);
   }
 
-  /** Like `close`, after a hand-over. Also calls back when a new reference cancels the closing. @internal */
+  /**
+   * Works like `close`, but hands the data over first. It also calls back if a new reference
+   * cancels the close.
+   * @internal
+   */
   release(
     store: string,
     keepsSnapshot: boolean | undefined,
@@ -150,7 +174,7 @@ export class HostedMaps {
     this.#close(store, (map) => map.release(keepsSnapshot, drain), done);
   }
 
-  /** The replica that has the store of this name. @internal */
+  /** Returns the replica that owns the store with this name. @internal */
   get(store: string): HostedMap | undefined {
     const map = this.#entries.get(store)?.map;
     return map === undefined || isReplicaDetached(map.state) ? undefined : map;
@@ -161,7 +185,7 @@ export class HostedMaps {
     return [...this.#entries.keys()].flatMap((store) => this.get(store) ?? []);
   }
 
-  /** A store has emitted `mapLoading`. */
+  /** Called when a store has emitted `mapLoading`. */
   loading(store: string): void {
     if (this.#loading.push(store) === 1) this.#loadNext();
   }
@@ -181,14 +205,17 @@ export class HostedMaps {
     return this.get(store)?.savedChanges ?? 0;
   }
 
-  /** A store has changed, or has merged its snapshot. With `isUrgent`, its snapshot does not wait for the interval. */
+  /**
+   * Called when a store has changed or has merged its snapshot. With `isUrgent`, the next snapshot
+   * does not wait for the interval.
+   */
   changed(store: string, isUrgent = false): void {
     const map = this.get(store);
     if (isUrgent) map?.saveSoon();
     if (map !== undefined) this.#saveAt(map.saveAt(this.#options.everyMs));
   }
 
-  /** The node is about to stop. Calls back when the last snapshots are written. */
+  /** Called when the node is about to stop. Calls back when the final snapshots are written. */
   end(done: () => void): void {
     this.#isRunning = false;
     this.#stopClock?.();

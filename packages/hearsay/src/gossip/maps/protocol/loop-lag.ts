@@ -8,9 +8,9 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import type { MapHost } from "./map-host.ts";
 
 /**
- * Time between two samples, the lag from which a node is overloaded, and for how long it then
- * counts so. The driver takes the same lag for a pause of the process, and five good samples end
- * the state.
+ * The sampling interval, the lag above which a node is overloaded, and how long the node then
+ * counts as overloaded. The driver treats the same lag as a pause of the process. Five samples
+ * without lag end the overloaded state.
  */
 const LAG = { everyMs: 1000, busyFromMs: 250, busyForMs: 5000 } as const;
 
@@ -18,7 +18,10 @@ export class LoopLag {
   readonly #host: MapHost;
   readonly #isNeeded: () => boolean;
   readonly #onBusy: (forMs: number) => void;
-  /** When the timer is due, and when the one was due whose sample waits behind the input. */
+  /**
+   * `#timerAt` is the time at which the timer is due. `#queuedAt` is the due time of an earlier
+   * timer whose sample is still queued behind pending input.
+   */
   #timerAt: Instant = NEVER;
   #queuedAt: Instant = NEVER;
   #busyUntil = 0 as Instant;
@@ -64,7 +67,7 @@ export class LoopLag {
   #judge(): void {
     const lagMs = this.#lagMs;
     if (lagMs <= LAG.busyFromMs) return;
-    // Under a long lag, the next sample is late too.
+    // Extend the period by the lag, because a long lag also delays the next sample.
     const forMs = LAG.busyForMs + Math.min(lagMs, LAG.busyForMs);
     this.#busyUntil = later(this.#host.now(), forMs);
     this.#onBusy(forMs);

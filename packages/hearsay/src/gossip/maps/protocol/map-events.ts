@@ -1,5 +1,6 @@
 /**
- * Mutations that go to the store of a map, and events that come from it: plain data, so that recordings can hold them.
+ * The mutations that a map's store accepts, and the events that it emits. Both are plain data, so
+ * that they can be recorded.
  *
  *     ReplicatedMap ── mutation ──▶ MapStore ── event ──▶ Maps ──▶ ReplicatedMap
  *
@@ -9,7 +10,7 @@ import type { SearchGap } from "../../anti-entropy/index.ts";
 import type { Delta, SnapshotPage } from "../../crdt/index.ts";
 import type { Shortage } from "./shortage.ts";
 
-/** A write of the application. */
+/** A write made by the application. */
 export type MapWrite = (
   | {
       readonly type: "set";
@@ -23,10 +24,10 @@ export type MapWrite = (
   | { readonly type: "add"; readonly amount: number; readonly awaited: AwaitedCopies | undefined }
 ) & {
   /**
-   * How the write is sent to other nodes. `gathered`: batched until the next `spread`. `frequent`:
-   * immediately, and receivers forward it only if this node does not reach the whole network
-   * itself.
-   * @default immediately, and receivers forward it
+   * How the write is sent to other nodes. A `gathered` write is batched until the next `spread`. A
+   * `frequent` write is sent immediately, and receivers forward it only if this node does not reach
+   * the whole network itself.
+   * @default the write is sent immediately, and receivers forward it
    */
   readonly pace?: "frequent" | "gathered" | undefined;
 };
@@ -36,28 +37,31 @@ export const OWN_SUMS = "";
 
 /** Mutations that the replicas of a map have committed by consensus: see `MapStore`. */
 export type AgreedMutation =
-  /** Committed rows. */
+  /** Merges rows that have been committed. */
   | { readonly type: "agreed"; readonly records: readonly Uint8Array[] }
-  /** The store has all rows that were committed before this checkpoint. */
+  /** Records that the store has all rows that were committed before this checkpoint. */
   | { readonly type: "checkpoint"; readonly checkpoint: string }
-  /** From now on, this node's writes have this name, which no other node uses. */
+  /** Sets the writer name for this node's future writes. No other node may use the name. */
   | { readonly type: "writeAs"; readonly writer: string }
-  /** The next comparison also brings the checkpoints of the other node. */
+  /** Makes the next comparison also fetch the peer's checkpoints. */
   | { readonly type: "askSeen" };
 
-/** A row of a durable map, for replicas without the option. `order` is above the stamp of the key in the store. */
+/**
+ * A row of a durable map, for replicas that have opened the map without `durable`. `order` is
+ * greater than the key's stamp in the store.
+ */
 export interface CommittedRow {
   readonly key: string;
   readonly order: number;
-  /** `undefined` for a deletion. */
+  /** The encoded value, or `undefined` for a deletion. */
   readonly value: Uint8Array | undefined;
-  /** Ms since 1970. */
+  /** The expiry time, in milliseconds since 1970. */
   readonly expires: number | undefined;
 }
 
 /** The contents of a snapshot. A store merges `encoded` rows in steps: see `SnapshotLoading`. */
 export interface SavedContents extends Delta<unknown> {
-  /** Further rows, with their number and the memory that they will take. */
+  /** Further rows that are still encoded, with their count and the memory that they will use. */
   readonly encoded?: {
     readonly pages: readonly SnapshotPage[];
     readonly rowCount: number;
@@ -72,42 +76,63 @@ export type MapMutation =
   /** Writes rows that the database has committed, and sends them. */
   | { readonly type: "committed"; readonly rows: readonly CommittedRow[] }
   /**
-   * The rows of a snapshot. The store merges them after a comparison with another node, so that it
-   * knows which rows were deleted meanwhile, or after `patienceMs` without a comparison.
+   * Loads the rows of a snapshot. The store merges them after a comparison with another node, so
+   * that it knows which rows were deleted in the meantime. If there is no comparison, it merges
+   * them after `patienceMs`.
    */
   | { readonly type: "load"; readonly saved: SavedContents; readonly patienceMs: number }
-  /** The map is a cache of this size: it forgets tombstones early, and drops the values that they might have deleted. */
+  /**
+   * Declares the map to be a cache of this size. A cache garbage-collects tombstones early, and
+   * drops the values that those tombstones might have deleted.
+   */
   | { readonly type: "cache"; readonly maxBytes: number }
-  /** There is no snapshot, or it cannot be read. */
+  /** Reports that there is no snapshot, or that the snapshot cannot be read. */
   | { readonly type: "noSnapshot" }
   /**
-   * Merges the loaded snapshot now, without waiting for a comparison. It ends the search, unless
-   * `keepsSearching` is set. With `isNextStep`, it only answers `mapLoading`.
+   * Merges the loaded snapshot immediately, without waiting for a comparison. This ends the search,
+   * unless `keepsSearching` is set. With `isNextStep`, the mutation only runs the next step, in
+   * response to `mapLoading`.
    */
   | { readonly type: "takeUp"; readonly keepsSearching?: boolean; readonly isNextStep?: boolean }
   /** Sends the batched writes. `isMany` is set if there are many, possibly in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
   /**
-   * Marks the store as ending, and starts its hand-over. `mapHandedOn` follows. The fields are not read.
+   * Marks the store as ending, and starts its hand-over. `mapHandedOn` follows. The fields are not
+   * read.
    * @deprecated Use the mutation `ending`, then the command `handOver`.
    */
   | { readonly type: "handOn"; readonly needsHolder: boolean; readonly isSliced?: boolean }
-  /** The present rows of a key wait for copies, and are sent with the next `offer`. @deprecated Use the command `handOver`. */
+  /**
+   * Makes the current rows of a key wait for copies. They are sent with the next `offer`.
+   * @deprecated Use the command `handOver`.
+   */
   | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
-  /** Sends these writes once more; `peers` is not read. @deprecated The machine asks further members by itself. */
+  /**
+   * Resends these writes. `peers` is ignored.
+   * @deprecated The state machine asks further members automatically.
+   */
   | { readonly type: "offer"; readonly tickets: readonly number[]; readonly peers?: number }
-  /** The application no longer waits for `mapHandedOn`. @deprecated The command `handOver` has a time limit. */
+  /**
+   * Reports that the application no longer waits for `mapHandedOn`.
+   * @deprecated The command `handOver` has a time limit.
+   */
   | { readonly type: "giveUp" }
-  /** Whether the store is about to close. */
+  /** Sets whether the store is about to close. */
   | { readonly type: "ending"; readonly isEnding: boolean }
-  /** The application no longer waits for the copies of this write. */
+  /** Reports that the application no longer waits for the copies of this write. */
   | { readonly type: "unawait"; readonly ticket: number };
 
-/** How many other nodes must confirm a write before the event `mapKept` with this ticket. */
+/**
+ * The number of other nodes that must confirm a write before the store emits `mapKept` with this
+ * ticket.
+ */
 export interface AwaitedCopies {
   readonly ticket: number;
   readonly copies: number;
-  /** Whether it waits for all replicas instead. `copies` is 0 then. @default false */
+  /**
+   * Whether the write waits for all replicas instead. In that case, `copies` is 0.
+   * @default false
+   */
   readonly isForAll?: boolean;
 }
 
@@ -115,20 +140,23 @@ export interface AwaitedCopies {
 export interface HandedOn {
   /** Whether a replica that is not closing has confirmed that it has all rows. */
   readonly isComplete: boolean;
-  /** 1 if this node has made writes that no other node is known to have, otherwise 0. */
+  /** The value is 1 if this node has writes that no other node is known to have, and else 0. */
   readonly unconfirmed: number;
 }
 
 /** A changed key, with its encoded values. */
 export interface MapRowChange {
   readonly key: string;
-  /** None after a deletion; several after concurrent writes, the one that `get` returns first. */
+  /**
+   * The key's values. The list is empty after a deletion, and has several values after concurrent
+   * writes. The first value is the one that `get` returns.
+   */
   readonly values: readonly Uint8Array[];
 }
 
 /** What a store reports to its node. */
 export type MapEvent =
-  /** `map` is the name of the store in the cluster, here and in the other events. */
+  /** Keys have changed. In this and all other events, `map` is the cluster-wide store name. */
   | {
       readonly type: "mapChanged";
       readonly map: string;
@@ -136,7 +164,10 @@ export type MapEvent =
       /** Whether the write was made on this node. */
       readonly isLocal: boolean;
     }
-  /** A write that has waited for all replicas also has the number of its `copies`, and the names of the `unconfirmed` replicas. */
+  /**
+   * A write has been confirmed. If the write waited for all replicas, the event also has the number
+   * of `copies` and the names of the `unconfirmed` replicas.
+   */
   | {
       readonly type: "mapKept";
       readonly map: string;
@@ -156,9 +187,15 @@ export type MapEvent =
   | { readonly type: "mapInStep"; readonly map: string; readonly holder: string }
   /** A peer has no rows that this node lacks, but is also still in its initial sync. */
   | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
-  /** No other node has more of the map, or there is no room for it. */
+  /**
+   * The search has ended, because no other node has further rows or this node has no capacity for
+   * them.
+   */
   | { readonly type: "mapSearchEnded"; readonly map: string }
-  /** The search has ended with contents that may be incomplete. `lostRows` is 0 if the number is unknown. */
+  /**
+   * The search has ended with contents that may be incomplete. `lostRows` is 0 if the number is
+   * unknown.
+   */
   | {
       readonly type: "mapPartial";
       readonly map: string;
@@ -167,24 +204,27 @@ export type MapEvent =
     }
   /** The search has waited a minute for these members. */
   | { readonly type: "mapWaits"; readonly map: string; readonly members: readonly string[] }
-  /** The node knows the stores of all members that answer. */
+  /** This node has learned the stores of all members that respond. */
   | { readonly type: "storesListed" }
   /** This node's clock skew has exceeded the limit, or has returned within it. */
   | { readonly type: "mapClockOff"; readonly map: string; readonly offMs: number }
-  /** This node's clock is `offMs` ahead of that of `node`, which is too much for the life of the map's keys. */
+  /**
+   * This node's clock is `offMs` ahead of the clock of `node`, which is too much for the time to
+   * live of the map's keys.
+   */
   | {
       readonly type: "mapClockSkewed";
       readonly map: string;
       readonly node: string;
       readonly offMs: number;
     }
-  /** Another node has opened, or sent a message about, a store that is not open here. */
+  /** Another node has opened, or sent a message about, a store that is not open on this node. */
   | { readonly type: "storeUnknown"; readonly store: string }
   /** Another node searches for a store of which this node has only a snapshot. */
   | { readonly type: "storeSought"; readonly store: string }
   /**
-   * The map has started or stopped refusing rows from other nodes, because it has twice its limit
-   * of keys, or twice the bytes of `shortage`.
+   * The map has started or stopped refusing rows from other nodes. It refuses rows when it has
+   * reached twice its key limit, or twice the memory limit that `shortage` names.
    */
   | {
       readonly type: "mapFull";
@@ -193,11 +233,15 @@ export type MapEvent =
       readonly shortage?: Shortage;
     }
   /**
-   * Other nodes have folded the sums of a counter while this node, or its snapshot, was separated from them. `addedAgain` is what this
-   * node had added since.
+   * Other nodes have folded the sums of a counter while this node, or its snapshot, was partitioned
+   * from them. `addedAgain` is the amount that this node added during the partition and has
+   * reapplied.
    */
   | { readonly type: "mapSeparated"; readonly map: string; readonly addedAgain: number }
-  /** Another node has sent a key or a value that exceeds this node's limits. `detail` has the size and the limit. */
+  /**
+   * Another node has sent a key or a value that exceeds this node's limits. `detail` has the size
+   * and the limit.
+   */
   | { readonly type: "mapTooLarge"; readonly map: string; readonly detail: string }
   /** The store has merged rows whose stamps are further ahead than the allowed clock skew. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };

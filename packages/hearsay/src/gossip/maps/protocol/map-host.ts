@@ -5,7 +5,7 @@
  *         │  └───── after, wallMs ──▶ clocks
  *         └──────── read, write ────▶ snapshots
  *
- * It uses callbacks instead of promises, because scenarios run synchronously.
+ * The interface uses callbacks instead of promises, because simulation scenarios run synchronously.
  * @module
  */
 import type { AntiEntropyCommand } from "../../anti-entropy/index.ts";
@@ -17,28 +17,35 @@ import type { ReplicaAction, ReplicaFacts, ReplicaInput, ReplicaState } from "./
 export interface MapHost {
   /** The current time on a monotonic clock. */
   now(): Instant;
-  /** Ms since 1970, by the wall clock, which may be set. */
+  /** The wall-clock time in milliseconds since 1970. It can jump when the clock is set. */
   wallMs(): number;
-  /** Calls back once, after `ms`; the returned function cancels that. */
+  /** Calls back once, after `ms`. The returned function cancels the timer. */
   after(ms: number, callback: () => void): () => void;
   /**
    * Calls back after pending I/O has been processed.
    * @default the node never counts as overloaded
    */
   nextTurn?(callback: () => void): void;
-  /** Hands a command to the node's anti-entropy. `done` gets the error of a command that is refused. */
+  /**
+   * Sends a command to the node's anti-entropy. `done` receives the error if the command is
+   * refused.
+   */
   command(command: MapCommand, done?: (error?: Error) => void): void;
-  /** The store of this name; none while the node does not run. */
+  /** Returns the store with this name, or `undefined` while the node is not running. */
   store(name: string): MapStore | undefined;
   /** Whether there is no other node to wait for. */
   readonly isAlone: boolean;
-  /** How many other members have maps. @default unknown */
+  /** The number of other members that have maps. @default unknown */
   readonly others?: number | undefined;
   /** Whether the first attempt to join is in progress. @default false */
   readonly isJoining?: boolean;
-  /** @default maps do not outlive the process */
+  /** The storage for snapshots. @default maps do not outlive the process */
   readonly snapshots?: MapSnapshots | undefined;
-  /** Runs a new replica's state machine inside the node's machine. @default it runs outside, unrecorded @internal */
+  /**
+   * Runs a new replica's state machine inside the node's state machine.
+   * @default the replica's state machine runs separately, and is not recorded
+   * @internal
+   */
   record?(
     store: string,
     state: ReplicaState,
@@ -53,7 +60,7 @@ export interface RecordedReplica {
   send(input: ReplicaInput, facts: ReplicaFacts): boolean;
 }
 
-/** A command of anti-entropy. The host numbers those that have an outcome. */
+/** An anti-entropy command without its id. The host adds an id to commands that have an outcome. */
 export type MapCommand = Unnumbered<AntiEntropyCommand>;
 type Unnumbered<C> = C extends { readonly id: number } ? Omit<C, "id"> : C;
 
@@ -69,22 +76,32 @@ export function numbered(command: Unnumbered<NumberedCommand>, id: number): Numb
   return { type, id, ...rest } as NumberedCommand;
 }
 
-/** The rows of a map's snapshot; `none`; or `unreadable`, when it is there and may be read later. */
+/**
+ * The result of reading a map's snapshot: its rows, `none` if there is no snapshot, or `unreadable`
+ * if the snapshot exists and may become readable later.
+ */
 export type SnapshotRead = SavedContents | "none" | "unreadable";
 
 /** The snapshots of a node's maps. */
 export interface MapSnapshots {
-  /** Whether no other node uses these snapshots, so that this node offers them to the others. @default false */
+  /**
+   * Whether no other node uses these snapshots. If so, this node offers their contents to other
+   * nodes.
+   * @default false
+   */
   readonly isExclusive?: boolean;
   /** Calls back with the contents of the map's snapshot. */
   read(store: MapStore, done: (read: SnapshotRead) => void): void;
-  /** Calls back with whether the snapshot was written. @default the host writes snapshots by itself */
+  /**
+   * Writes a snapshot, and calls back with whether that succeeded.
+   * @default the host writes snapshots on its own schedule
+   */
   write?(store: MapStore, done: (isWritten: boolean) => void): void;
-  /** Deletes the snapshot of a map that is closed. @default it stays */
+  /** Deletes the snapshot of a map that is closed. @default the snapshot is kept */
   delete?(store: MapStore, done: () => void): void;
 }
 
-/** The command that changes a map. */
+/** Creates the command that applies a mutation to a map. */
 export function mutationOf(host: MapHost, store: string, mutation: MapMutation): MapCommand {
   return { type: "mutate", store, mutation, wallMs: host.wallMs() };
 }

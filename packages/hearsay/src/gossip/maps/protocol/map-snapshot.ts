@@ -1,5 +1,6 @@
 /**
- * A map as a snapshot: the same bytes in a file, in a store of the user's and in the simulator.
+ * Encodes and decodes the snapshot of a map. The bytes are the same in a file, in an application's
+ * own snapshot store and in the simulator.
  * @see gossip/crdt/snapshot-records.ts for the format
  * @module
  */
@@ -15,19 +16,21 @@ import {
 import type { Row, Snapshot, SnapshotForm, SnapshotIndex } from "../../crdt/index.ts";
 import type { MapStore } from "./map-store.ts";
 
-/** A map with at most this many keys is captured at once. */
+/** The rows of a map with at most this many keys are captured atomically. */
 const CAPTURED_KEYS = 1024;
 
 /**
- * The bytes of a snapshot, made piece by piece. A large map may change meanwhile: each key then has its rows from the time of the call, or
- * newer rows. `crc32` may be a faster one than that in JavaScript.
+ * Encodes a snapshot incrementally. A large map may change during the iteration; the snapshot then
+ * has, for each key, the rows from the time of the call or newer rows. Pass `crc32` to use a faster
+ * implementation than the one in JavaScript.
  */
 export function writeMapSnapshot(
   store: MapStore,
   writtenAtMs: number,
   crc32?: Crc32,
 ): Iterable<Uint8Array> {
-  // The rows of a counter depend on each other, and its size is 0.
+  // The rows of a counter depend on each other and must be captured atomically. A counter passes
+  // this check because its `size` is 0.
   const rows =
     store.size <= CAPTURED_KEYS && store.map.tombstones <= CAPTURED_KEYS
       ? [...rowsOf(store)]
@@ -35,7 +38,10 @@ export function writeMapSnapshot(
   return basePieces(rows, seenBy(store), { of: store.name, writtenAtMs }, formOf(store, crc32));
 }
 
-/** The bytes that bring a snapshot up to date, if only these keys have changed since it was written. Not for counters. */
+/**
+ * Encodes a segment that brings a snapshot up to date, if only these keys have changed since the
+ * snapshot was written. Do not use it for counters.
+ */
 export function writeMapSegment(
   store: MapStore,
   keys: Iterable<string>,
@@ -45,7 +51,8 @@ export function writeMapSegment(
 }
 
 /**
- * The intact part of a snapshot of this map. `keeps` sees each row, and decides whether it stays in memory.
+ * Reads the intact part of a snapshot of this map. `keeps` is called for each row, and decides
+ * whether the row stays in memory.
  * @throws DecodeError `unsupported` for a format that is newer than this program
  */
 export function readMapSnapshot(
@@ -57,7 +64,10 @@ export function readMapSnapshot(
   return readSnapshot(bytes, { ...formOf(store, crc32), keeps });
 }
 
-/** Like `readMapSnapshot`, but it yields after each step, and leaves the rows encoded. `keeps` may only weigh a row. */
+/**
+ * Works like `readMapSnapshot`, but yields after each step and leaves the rows encoded. `keeps` may
+ * use a row only to estimate its size.
+ */
 export function indexMapSnapshot(
   store: MapStore,
   bytes: Uint8Array,
@@ -73,7 +83,9 @@ function* rowsOf({ map }: MapStore): Iterable<Row<unknown>> {
   for (let next = keys.next(); next.done !== true; next = keys.next()) yield* next.value;
 }
 
-/** The floor of a cache also covers the deletions that its predecessors have forgotten. */
+/**
+ * In a cache, the floor also covers the tombstones that earlier replicas have garbage-collected.
+ */
 function seenBy({ map, room, forgetting }: MapStore): Parameters<typeof basePieces>[1] {
   const inherited = room.cacheBytes === undefined ? 0 : stampOf(forgetting.earlyHorizonMs - 1);
   return { context: map.context(), floor: Math.max(map.forgottenOrder, Math.floor(inherited)) };

@@ -1,6 +1,6 @@
 /**
- * The host of a node's maps, on sockets and in a scenario: it numbers their commands, and reads their stores and replicas from the
- * node's anti-entropy.
+ * The host of a node's maps, both on real sockets and in a simulation scenario. It assigns ids to
+ * the maps' commands, and looks up their stores and replicas in the node's anti-entropy.
  * @module
  */
 import type { AntiEntropy, AntiEntropyCommand } from "../../anti-entropy/index.ts";
@@ -18,17 +18,19 @@ import type { MapStore } from "./map-store.ts";
 import type { ReplicaCommand, ReplicaEvent, ReplicaProtocol } from "./replica-protocol.ts";
 import type { ReplicaAction, ReplicaState } from "./replica.ts";
 
-/** The process around the machine. */
+/** The process that runs the state machine. */
 export interface MapNode extends Required<Pick<MapHost, "now" | "wallMs" | "after" | "nextTurn">> {
-  /** `undefined` while the node does not run. */
+  /** Returns the state machine, or `undefined` while the node is not running. */
   machine(): AntiEntropy | undefined;
   directory?(): DirectoryView | undefined;
   send(command: AntiEntropyCommand): void;
   /** Sends a command under a new id, and calls back with its outcome. */
   ask(command: (id: number) => NumberedCommand, done: (error?: Error) => void): void;
-  /** Returns the protocol that has handled the command; `undefined` while the node does not run. */
+  /**
+   * Returns the protocol that handled the command, or `undefined` while the node is not running.
+   */
   sendLifecycle?(command: ReplicaCommand): ReplicaProtocol | undefined;
-  /** Only a node that closes its maps needs these two. */
+  /** Only a node that closes its maps needs `isAlone` and `isJoining`. */
   isAlone?(): boolean;
   isJoining?(): boolean;
 }
@@ -64,14 +66,14 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     return this.#node.machine()?.partners;
   }
 
-  /** The stores that other members have open, as far as the directory lists them. */
+  /** The stores that other members have open, according to the directory. */
   get listedStores(): Iterable<string> {
     return this.#node.machine()?.listedStores ?? [];
   }
 
   /**
-   * The other live members that have a store open. Without a directory, those that have sent a
-   * message about it.
+   * The other live members that have a store open. A member without a directory counts if it has
+   * sent a message about the store.
    */
   replicasOf(store: string): string[] {
     const machine = this.#node.machine();

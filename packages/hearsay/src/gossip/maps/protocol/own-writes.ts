@@ -41,27 +41,27 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly room: MapRoom;
   /** Whether the map has caught up with another replica at least once. */
   isInStep(): boolean;
-  /** The time of the cluster, in whole ms since 1970. */
+  /** The cluster time, in whole milliseconds since 1970. */
   clusterMs(turn: StoreTurn): number;
   /** Reports changed keys, if there are any, and counts the change. */
   changed(keys: readonly string[], turn: StoreTurn): void;
 }
 
-/** All mutations but those of caches, snapshots and agreement. */
+/** All mutations except those for caches, snapshots and consensus. */
 export type OwnMutation = Exclude<
   MapMutation,
   AgreedMutation | { readonly type: "cache" | "load" | "noSnapshot" | "takeUp" }
 >;
 
-/** Bytes of a change beside its rows, at most: half of them are for the name of the map. From the wire format. */
+/** The maximum size of a change on the wire without its rows. The map's name takes half of it. */
 const HEAD_BYTES = 144;
-/** Bytes that each further writer adds to the context of a change, at most. From the wire format. */
+/** The maximum bytes on the wire that each further writer adds to the context of a change. */
 const WRITER_BYTES = 12;
 
-/** The gathered writes that fit into one packet. */
+/** The batched writes that fit into one packet. */
 interface Part {
   readonly rows: Row<unknown>[];
-  /** Of the writes that wait for copies. */
+  /** The tickets of the writes that wait for copies. */
   readonly tickets: number[];
 }
 
@@ -69,13 +69,13 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   wanted: StoreCopies["wanted"];
   isEnding = false;
   readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites();
-  /** Whether the deprecated mutation `handOn` waits for `mapHandedOn`. */
+  /** Whether a caller of the deprecated mutation `handOn` is waiting for `mapHandedOn`. */
   isHandingOn = false;
   readonly offering: StoreOffering = this;
   readonly #store: WrittenMap<C>;
   readonly #self: string;
   private readonly awaited = new AwaitedWrites();
-  /** By gathered key: the tickets of its writes that wait for copies. */
+  /** For each batched key, the tickets of its writes that wait for copies. */
   private readonly gathered = new Map<string, number[] | undefined>();
 
   /** `self` is the name of this node. */
@@ -85,8 +85,8 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   }
 
   /**
-   * Returns the delta for other nodes, if there is one.
-   * @throws HearsayError `ERR_QUEUE_FULL`, or `ERR_OPTION` for another type
+   * Applies a mutation, and returns the delta for other nodes if there is one.
+   * @throws HearsayError `ERR_QUEUE_FULL`, or `ERR_OPTION` for an unknown type of mutation
    */
   mutate(asked: OwnMutation, turn: StoreTurn): Uint8Array | undefined {
     this.wanted = undefined;
@@ -138,7 +138,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     const { codec, map } = this.#store;
     const { rows } = codec.readDelta(delta);
     if (!rows.every((row) => map.covers(row))) return undefined;
-    // An offer without rows brings nothing, so only a complete replica can vouch for the write.
+    // An offer without rows carries no data, so only a complete replica can confirm the write.
     if (rows.length === 0 && !this.#store.isInStep()) return undefined;
     if (!this.isEnding) this.unreplicated.accept(now);
     return this.#self;
@@ -193,7 +193,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     this.#offer(this.awaited.tickets, turn);
   }
 
-  /** The hand-over has ended, with or without a successor. */
+  /** Called when the hand-over has ended, with or without a successor. */
   handedOver(turn: StoreTurn): void {
     if (!this.isHandingOn) return;
     this.isHandingOn = false;
@@ -212,7 +212,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
     const [row] = delta.rows;
     if (row === undefined && awaited?.isForAll === true) {
-      // The program may be repeating a deletion that some replicas have not confirmed.
+      // The application may be retrying a deletion that some replicas have not confirmed.
       const offered = asked.type === "add" ? OWN_SUMS : asked.key;
       this.awaited.add(awaited, offered);
       this.wanted = awaited;
@@ -223,7 +223,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
       return undefined;
     }
     const { key } = row;
-    // An addition may be in another sum of this node by the time it is offered again.
+    // By the time an addition is resent, it may have moved to a different sum of this node.
     const offered = asked.type === "add" ? OWN_SUMS : key;
     if (awaited !== undefined) this.awaited.add(awaited, offered);
     this.unreplicated.wrote(turn.now);
@@ -262,7 +262,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     if (asked.type === "set") {
       room.checkWrite(asked.key, asked.value.length, asked.ttlMs !== undefined, known);
     } else if (kind.label === "last-writer-wins") {
-      // Only this kind remembers the deletion of a key that it does not have.
+      // Only a last-writer-wins map creates a tombstone for a key that it does not have.
       room.checkWrite(asked.key, undefined, false, known);
     }
   }
@@ -281,7 +281,9 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     else tickets.push(ticket);
   }
 
-  /** All gathered writes, in parts that fit into a packet if their rows do. */
+  /**
+   * Takes all batched writes, split into parts that fit into a packet unless one key is too large.
+   */
   #takeGathered(packetBytes: number): readonly Part[] {
     const { map, codec } = this.#store;
     const parts: Part[] = [];
@@ -316,7 +318,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     }
   }
 
-  /** What the receivers of a change must confirm. */
+  /** Returns the confirmations to request from the receivers of a change. */
   #toConfirm(awaited: AwaitedCopies | undefined): AwaitedCopies | undefined {
     return this.#store.folding?.sending(awaited) ?? awaited;
   }

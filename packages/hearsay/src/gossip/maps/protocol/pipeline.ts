@@ -1,16 +1,19 @@
 /**
- * One side of a comparison that has several messages in flight. It starts when an answer on a connection does not fit one message.
+ * One side of a comparison that has several messages in flight. A pipeline starts when an answer on
+ * a connection does not fit in one message.
  *
- *     1 ──▶  2 ──▶                   messages about ranges are numbered
- *            ◀── received 1          every message acknowledges; one without ranges does nothing else
- *     3 ──▶  4, idle ──▶             while the window has room
- *            ◀── received 4, idle    no question is open on either side: the comparison is complete
+ *     1 ──▶  2 ──▶                   messages that contain ranges are numbered
+ *            ◀── received 1          every message carries an acknowledgement
+ *     3 ──▶  4, idle ──▶             a side keeps sending while the window has capacity
+ *            ◀── received 4, idle    no request is unanswered: the comparison is complete
  *
- * The window is `MAX_IN_FLIGHT_BYTES`, but shrinks while acknowledgements are late. On a slow link, a full window would delay probes
- * and the other messages of the session by seconds.
+ * A message without ranges is only an acknowledgement.
  *
- * A node sends only in reply to a message, so a pipeline needs no timer. Nothing is retransmitted: a gap in the numbers ends the
- * pipeline, and the next comparison finds the remaining differences.
+ * The window is `MAX_IN_FLIGHT_BYTES`, but shrinks while acknowledgements are late. On a slow link,
+ * a full window would delay probes and the other messages of the session by seconds.
+ *
+ * A node sends only in reply to a message, so a pipeline needs no timer. Nothing is retransmitted:
+ * a gap in the numbers ends the pipeline, and the next comparison finds the remaining differences.
  * @module
  */
 import { MAX_IN_FLIGHT_BYTES } from "../../anti-entropy/index.ts";
@@ -20,13 +23,16 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { ROW_HEAD_BYTES } from "./wire.ts";
 import type { PipelineHead } from "./wire.ts";
 
-/** An acknowledgement is late after twice the shortest round trip plus this time, which allows for garbage collections. */
+/**
+ * An acknowledgement is late after twice the shortest round trip plus this time, which allows for
+ * garbage collections.
+ */
 const SLACK_MS = 100;
 
 interface SentMessage {
   readonly bytes: number;
   readonly at: Instant;
-  /** The bytes in flight when the message was sent, including its own. */
+  /** The bytes that were in flight when the message was sent, including the message itself. */
   readonly inFlightBytes: number;
 }
 
@@ -41,7 +47,7 @@ export class Pipeline {
   heardAt = 0 as Instant;
   private sent = 0;
   private received = 0;
-  /** The unacknowledged messages, the oldest first. */
+  /** The unacknowledged messages, in the order in which they were sent. */
   private readonly inFlight: SentMessage[] = [];
   private inFlightBytes = 0;
   private windowBytes = MAX_IN_FLIGHT_BYTES;
@@ -53,12 +59,12 @@ export class Pipeline {
     this.backlog = backlog;
   }
 
-  /** Whether a message about ranges is due, and the window has room for it. */
+  /** Whether there are ranges to send, and the window has capacity for them. */
   get maySend(): boolean {
     return !this.backlog.isEmpty && this.inFlightBytes < this.windowBytes;
   }
 
-  /** Whether both sides have answered all questions, and all answers have arrived. */
+  /** Whether both sides have answered all requests, and all answers have arrived. */
   get isComplete(): boolean {
     return this.isPeerIdle && this.inFlight.length === 0 && this.backlog.isEmpty;
   }
@@ -74,7 +80,7 @@ export class Pipeline {
     return true;
   }
 
-  /** Counts a message, and returns its head. */
+  /** Records an outgoing message, and returns its pipeline header. */
   send(ranges: Uint8Array | undefined, now: Instant): PipelineHead {
     if (ranges !== undefined) {
       invariant(this.inFlightBytes < MAX_IN_FLIGHT_BYTES, "a pipeline exceeds its window");
@@ -86,7 +92,10 @@ export class Pipeline {
     return { id: this.id, sent: this.sent, received: this.received, isIdle: this.backlog.isEmpty };
   }
 
-  /** After a late acknowledgement, the window is what the link would have delivered in time. */
+  /**
+   * After a late acknowledgement, shrinks the window to the bytes that the link would have
+   * delivered in time.
+   */
   private acknowledge({ bytes, at, inFlightBytes }: SentMessage, now: Instant): void {
     const ms = now - at;
     this.inFlightBytes -= bytes;

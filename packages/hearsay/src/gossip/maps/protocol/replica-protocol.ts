@@ -1,5 +1,6 @@
 /**
- * Runs the lifecycles of replicas inside a node's machine, so that recordings have their inputs, states and actions.
+ * Runs the lifecycles of replicas inside a node's state machine, so that recordings include their
+ * inputs, states and actions.
  * @module
  */
 import { invariant, LazyMap, NEVER } from "../../../core/kernel/index.ts";
@@ -9,7 +10,10 @@ import type { DirectoryEffects, TenantInput, TenantWire } from "../../../core/ke
 import { stepReplica } from "./replica.ts";
 import type { ReplicaAction, ReplicaFacts, ReplicaInput, ReplicaState } from "./replica.ts";
 
-/** Replicas have numbers, because a map can be opened again while its last snapshot is being written. */
+/**
+ * Commands identify a replica by number instead of by store name, because a map can be opened again
+ * while its final snapshot is being written.
+ */
 type LifecycleCommand = { readonly replica: number; readonly store: string } & (
   | { readonly type: "add"; readonly state: ReplicaState }
   | { readonly type: "step"; readonly input: ReplicaInput; readonly facts: ReplicaFacts }

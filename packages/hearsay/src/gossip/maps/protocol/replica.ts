@@ -5,26 +5,33 @@
  *     use:    referenced ─▶ released ─▶ draining ─▶ drained ─▶ closing ─▶ saving ─▶ closed
  *                  ▲───────────┴───────────┴───────────┴──────────┘ a new reference
  *
- * The two advance independently, because a program can write to a map and close it before it is ready. A step returns at most one
- * action, so an action is never outdated by the callbacks of an earlier action.
+ * `phase` and `use` advance independently, because an application can write to a map and close it
+ * before it is ready. A step returns at most one action, so the callbacks of an earlier action
+ * never make an action obsolete.
  * @see docs/protocols/replica-lifecycle.md
  * @module
  */
 import { assertNever, invariant, later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 
-/** Who keeps a replica open. A `peer` needs this node's snapshot. */
+/** The reason why a replica is kept open. `peer` means that a peer needs this node's snapshot. */
 export type ReplicaReference = "program" | "holdAll" | "peer" | "migration";
 
 export interface ReplicaState {
-  /** Without a search, the replica is ready when its snapshot is read. */
+  /**
+   * Whether the replica searches for other replicas. If not, it is ready as soon as its snapshot
+   * has been read.
+   */
   readonly searches: boolean;
   phase: "new" | "reading" | "joining" | "syncing" | "ready" | "abandoned" | "failed";
   use: "referenced" | "released" | "draining" | "drained" | "closing" | "saving" | "closed";
   reference: ReplicaReference | undefined;
   /** Identifies the latest hand-over, because a cancelled hand-over can end late. */
   ticket: number;
-  /** What closing does with the snapshot. `undefined`: keeps it unless a successor has confirmed. */
+  /**
+   * Whether the snapshot is kept when the replica closes. With `undefined`, it is kept unless a
+   * successor has confirmed the hand-over.
+   */
   keepsSnapshot: boolean | undefined;
   /** A snapshot that is `unread` may have rows that the store lacks, so it must stay unchanged. */
   snapshot: "unread" | "read" | "deleted";
@@ -35,7 +42,10 @@ export interface ReplicaState {
     | undefined;
   /** The number of the store's changes that are on disk. */
   savedChanges: number;
-  /** When the latest save began; `undefined` if the next save need not wait for the interval. */
+  /**
+   * The time at which the latest save began, or `undefined` if the next save need not wait for the
+   * interval.
+   */
   savedAt: Instant | undefined;
   isSaveWanted: boolean;
   /** Whether a command to the store is in flight. */
@@ -45,26 +55,35 @@ export interface ReplicaState {
 
 /** What the host observes at the time of an input. */
 export interface ReplicaFacts {
-  /** `undefined` before the store is created, and after the node has stopped. */
+  /**
+   * The state of the store, or `undefined` before the store is created and after the node has
+   * stopped.
+   */
   readonly store: StoreFacts | undefined;
   readonly disk: "none" | "readOnly" | "writable";
   readonly maySearch: boolean;
-  /** Whether a released replica can have a successor. It is `unknown` while discovery looks for one. */
+  /**
+   * Whether a released replica can have a successor. The value is `unknown` while discovery is
+   * looking for peers.
+   */
   readonly peers: "none" | "unknown" | "possible";
 }
 
 export interface StoreFacts {
   readonly changes: number;
   readonly isSearching: boolean;
-  /** The rows of a snapshot wait for a first comparison, and are then merged in steps. */
+  /**
+   * The state of a loaded snapshot, whose rows wait for a first comparison and are then merged in
+   * steps.
+   */
   readonly loaded: "none" | "waiting" | "merging";
   readonly hasSuccessor: boolean;
 }
 
 export type ReplicaInput =
-  /** The facts may have changed, or the host has begun an action. */
+  /** Reports that the facts may have changed, or that the host has begun an action. */
   | { readonly type: "review" }
-  /** Replaces the current reference, or cancels the closing. */
+  /** Replaces the current reference, or cancels a close that is in progress. */
   | { readonly type: "acquire"; readonly reference: ReplicaReference }
   | { readonly type: "release"; readonly keepsSnapshot: boolean | undefined }
   /** Closes the replica without a hand-over. */
@@ -75,12 +94,15 @@ export type ReplicaInput =
   | { readonly type: "written"; readonly isWritten: boolean }
   | { readonly type: "handedOver"; readonly ticket: number };
 
-/** The host answers each with `storeDone` or `storeFailed`. */
+/** An action on the store. The host answers each one with `storeDone` or `storeFailed`. */
 type StoreAction =
   | { readonly type: "create" | "noSnapshot" | "merge" }
   | { readonly type: "load"; readonly patienceMs: number }
   | { readonly type: "search"; readonly isUnread: boolean }
-  /** `isOffered`: whether the searches of other nodes must now wait for this node's snapshot; `undefined` for no change. */
+  /**
+   * `isOffered` sets whether the searches of other nodes must wait for this node's snapshot.
+   * `undefined` leaves the setting unchanged.
+   */
   | { readonly type: "close"; readonly isOffered: boolean | undefined };
 
 export type ReplicaAction =
@@ -91,7 +113,9 @@ export type ReplicaAction =
 
 type Next = ReplicaAction | undefined;
 
-/** Without a search, how long a snapshot waits for a first comparison. Three rounds. */
+/**
+ * The time for which a snapshot waits for a first comparison if there is no search (three rounds).
+ */
 const SNAPSHOT_WAIT_MS = 3000;
 
 export function newReplicaState(reference: ReplicaReference, searches: boolean): ReplicaState {
@@ -121,7 +145,10 @@ export function isReplicaDetached({ use }: ReplicaState): boolean {
   return use === "saving" || use === "closed";
 }
 
-/** When the snapshot should be written, or read again; `NEVER` if it lacks nothing. */
+/**
+ * Returns the time at which the snapshot should be written or read again, or `NEVER` if the
+ * snapshot is up to date.
+ */
 export function replicaSaveAt(
   state: ReplicaState,
   store: { readonly changes: number; readonly isLoading: boolean },
@@ -133,7 +160,10 @@ export function replicaSaveAt(
   return state.savedAt === undefined ? (0 as Instant) : later(state.savedAt, everyMs);
 }
 
-/** Changes `state`. The host begins the returned action, and then sends `review`. */
+/**
+ * Applies an input to `state` in place. The host begins the returned action, and then sends
+ * `review`.
+ */
 export function stepReplica(
   state: ReplicaState,
   input: ReplicaInput,
@@ -249,12 +279,13 @@ function drain(state: ReplicaState, facts: ReplicaFacts): Next {
       state.use = "draining";
       return { type: "handOver", ticket: ++state.ticket };
     }
-    // A peer may still appear. Otherwise the snapshot is the only place for the writes.
+    // Wait, because a peer may still appear. If none does, only the snapshot can keep the writes.
     if (disk !== "none" && isReplicaOpening(state)) return undefined;
     state.use = "drained";
   }
   if (state.use !== "drained" || store?.loaded === "merging") return undefined;
-  // Writes that no successor has can only be saved together with the old snapshot.
+  // Writes that no successor has must be saved together with the old snapshot, so wait until that
+  // snapshot has been read.
   const hasOnlyCopy = store !== undefined && store.changes > 0 && !store.hasSuccessor;
   if (hasOnlyCopy && state.phase === "reading") return undefined;
   state.keepsSnapshot ??= store?.hasSuccessor !== true;
@@ -301,7 +332,7 @@ function save(state: ReplicaState, { store, disk }: ReplicaFacts, now: Instant):
   return callDisk(state, { call: "write", changes: store.changes });
 }
 
-/** Begins to merge the loaded rows, or waits for the last step. */
+/** Starts merging the loaded rows, or waits for a merge in progress to finish. */
 function merge(state: ReplicaState, { loaded }: StoreFacts): Next {
   return loaded === "waiting" ? command(state, { type: "merge" }) : undefined;
 }

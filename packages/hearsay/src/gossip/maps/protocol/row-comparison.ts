@@ -2,15 +2,16 @@
  * Finds the differences between two replicas of a map, by comparing the fingerprints of their rows
  * range by range.
  *
- *     fingerprint of all ──▶                         the same: over
- *     ◀── fingerprints of the parts                  of those that differ: which rows there are
- *     rows, which rows ──▶  ◀── rows                 in pieces, each complete in itself
+ *     fingerprint of all rows ──▶                if it matches, the comparison ends
+ *     ◀── fingerprints of subranges              or, for a small range, its list of row versions
+ *     rows, version lists ──▶  ◀── rows          in pieces that can be merged independently
  *
- * The nodes take turns until an answer on a connection exceeds one message. They then continue in a `Pipeline`.
+ * The nodes alternate until an answer on a connection exceeds one message. They then continue in a
+ * `Pipeline`.
  *
- * Nothing depends on the number or the names of writers. Every message names its sender and shows
- * the sender's clocks. From time to time a node asks which writes its peer has seen, to recognise
- * deletions: see `Forgetting`.
+ * The comparison does not depend on the number or the names of the writers. Every message names its
+ * sender and carries the sender's clock readings. From time to time, a node asks which writes its
+ * peer has seen, in order to recognize deletions: see `Forgetting`.
  * @see gossip/anti-entropy/range-comparison.ts
  * @module
  */
@@ -37,35 +38,41 @@ import { ROW_HEAD_BYTES } from "./wire.ts";
 import type { PipelineHead, RowMessage } from "./wire.ts";
 import { RowRanges } from "./row-ranges.ts";
 
-/** 16 sums, or 32 versions, take 256 bytes and fit a packet. */
+/** Sixteen fingerprints, or 32 versions, take 256 bytes and fit in a packet. */
 const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
 
 /**
- * Bytes of a row beside its key and its value: what its writer had seen of the key among them. Room
- * for about 140 replaced writes.
+ * The bytes that a row may need in addition to its key and value, including the list of writes that
+ * it replaces. The margin fits about 140 replaced writes.
  */
 const ROW_MARGIN_BYTES = 4096;
 /**
- * Bytes of unanswered questions in one comparison. With more, the comparison ends (`tooLarge`), and
- * the next one continues. The limit is about the size of the versions of a million rows.
+ * Bytes of unanswered requests in one comparison. With more, the comparison ends (`tooLarge`), and
+ * the next comparison continues the work. The limit is about the size of the versions of a million
+ * rows.
  */
 const MAX_BACKLOG_BYTES = 8 << 20;
 /**
- * The first rows of a process take ten times as long as later rows, because V8 has not compiled the code yet. So the first copy of a
- * large map begins with small messages. The number of messages doubles regardless, so that costs almost no time.
+ * A process handles its first rows ten times more slowly than later rows, because V8 has not
+ * compiled the code yet. The initial copy of a large map therefore begins with small messages. This
+ * costs almost no time, because the number of messages in flight doubles regardless of their size.
  */
 const LARGE_COPY = { firstRows: 40, rowsPerStep: 16 } as const;
 const TWO_32 = 0x1_0000_0000;
-/** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
+/**
+ * Pulls have comparison ids below this value, so that they take precedence over other comparisons:
+ * see `Transfer`.
+ */
 const PULL_IDS = 0x1_0000;
 
 /** The comparison that a message belongs to. */
 interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId" | "pipeline"> {
-  /** Whether the sender takes rows. */
+  /** Whether the sender accepts rows. */
   readonly takes: boolean;
   /**
-   * Whether this is the first message, about all rows. Only the answer to it covers all that the other node has when it reports what
-   * it has seen. Later messages are about parts, and rows elsewhere may have come to that node in the meantime.
+   * Whether this is the first message, which covers all rows. Only the answer to this message
+   * covers all rows that the peer has at the moment when it reports its context. Later messages
+   * cover subranges, and the peer may have received rows in other ranges in the meantime.
    */
   readonly isFirst?: boolean;
   /** Whether the sender awaits the end of the comparison. */
@@ -102,17 +109,23 @@ export class RowComparison implements Comparison {
     );
   }
 
-  /** Sends nothing while another node sends its rows, because a second node would send the same. */
+  /**
+   * Starts no comparison while another node is sending its rows, because a second node would send
+   * the same rows.
+   */
   beginWith(_peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined {
     const store = this.#store;
     return store.transfer.isUnderWay(turn.now) || store.rests(turn) ? undefined : this.begin(turn);
   }
 
-  /** Begins a one-way comparison that fetches the rows of a closing replica, or begins it again. */
+  /**
+   * Starts or restarts a one-way comparison (a _pull_) that fetches the rows of a closing replica.
+   */
   pull(holder: string, turn: StoreTurn): Uint8Array {
     const { transfer } = this.#store;
     const earlier = transfer.pulls.get(holder);
-    // An incomplete comparison never ends, even after the withheld row was deleted.
+    // Do not resume an incomplete comparison: it never ends, even after the withheld row is
+    // deleted.
     const canResume = earlier !== undefined && !transfer.isIncomplete(earlier);
     const comparisonId = canResume ? earlier : turn.rng.below(PULL_IDS);
     transfer.pulls.set(holder, comparisonId);
@@ -141,12 +154,13 @@ export class RowComparison implements Comparison {
       this.#store.reportTooLarge(error, turn);
       throw error;
     } finally {
-      // An answer that was not sent must not mark the next message.
+      // Clear the flag, so that a row withheld from an unsent answer does not mark the next
+      // message.
       this.#rows.takeWithheld();
     }
   }
 
-  /** `count` is the number of allowed answers on a connection. */
+  /** `count` is the number of answers that may be sent on a connection. */
   #answer(
     payload: Uint8Array,
     turn: StoreTurn,
@@ -164,7 +178,7 @@ export class RowComparison implements Comparison {
       store.forgetting.peerHasSeen(heard.comparisonId, heard.context);
     if (heard.hasWithheld === true) store.lacksLargeRow(heard.comparisonId, turn);
     this.#rows.peerLimits = heard.sizeLimits;
-    // The pull of another node brings no rows, so a full store can answer it.
+    // Another node's pull delivers no rows to this node, so even a full store can answer it.
     const isPulled = heard.comparisonId < PULL_IDS && !this.#isPull(heard);
     if (!isPulled && store.rests(turn)) return undefined;
     const isLarge = payload.length > turn.packetBytes;
@@ -182,7 +196,7 @@ export class RowComparison implements Comparison {
     const takes = this.#takesRows();
     const room = this.#roomForAnswer(heard, turn, contextBytes);
     const { changes } = store;
-    // A context renumbers the comparison, so no other message may be in flight with it.
+    // A context changes the comparison id, so no other message may be in flight at the same time.
     const backlog = count === undefined || asksContext ? undefined : new RangeBacklog();
     const reply = this.#ranges.replyCompactly(ranges, room, takes, backlog);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
@@ -192,7 +206,8 @@ export class RowComparison implements Comparison {
       const first = this.#pipelined(heard, pipeline, reply.words, turn);
       return [first, ...this.#proceed(heard, pipeline, turn, count - 1)];
     }
-    // A message without ranges tells the other node that it lacks nothing, which is unknown if it has asked for no rows.
+    // A message without ranges tells the peer that it lacks no rows. This node cannot know that if
+    // the peer has requested no rows.
     const isOver = reply.words === undefined && !(asks && reply.gives) && !asksContext;
     const head = { to: heard.replica, comparisonId: heard.comparisonId, takes };
     const isPull = this.#isPull(heard);
@@ -210,7 +225,7 @@ export class RowComparison implements Comparison {
     const { sender, ranges } = heard;
     const known = transfer.takePipeline(sender, head.id);
     if (known === undefined && ranges === undefined) return undefined;
-    // A new pipeline accepts only the first message of the side that has started it.
+    // A new pipeline accepts only the first message of the side that started it.
     const pipeline = known ?? new Pipeline(head.id, new RangeBacklog());
     if (!pipeline.receive(head, ranges !== undefined, turn.now))
       return void turn.drop("talkInterrupted");
@@ -250,14 +265,16 @@ export class RowComparison implements Comparison {
     return this.#message(turn, head, ranges);
   }
 
-  /** A full map takes no rows, so the peer's context must not count either. */
+  /** A full map accepts no rows, so it must not adopt the peer's context either. */
   #takesRows(): boolean {
     const { map, forgetting } = this.#store;
     if (map.isFull) forgetting.refused();
     return !map.isFull;
   }
 
-  /** Records the progress of an unfinished comparison. Returns false if the comparison is redundant. */
+  /**
+   * Records the progress of an unfinished comparison. Returns false if the comparison is redundant.
+   */
   #continues(
     heard: RowMessage,
     hasManyRows: boolean,
@@ -266,7 +283,8 @@ export class RowComparison implements Comparison {
   ): boolean {
     const { search, changes, transfer } = this.#store;
     if (this.#isRedundant(heard, turn)) return false;
-    // A newcomer returns outdated rows of busy keys. Its source must not take them for a transfer, and stop serving others.
+    // A new replica sends back outdated rows of frequently written keys. Its source must not
+    // mistake those rows for a bulk transfer, because it would then stop serving other nodes.
     if (hasManyRows && (search.isOn || changes !== changesBefore)) {
       transfer.goesOn(heard.sender, heard.comparisonId, turn.now);
     } else transfer.answers(heard.sender, heard.comparisonId, turn.now);
@@ -281,14 +299,16 @@ export class RowComparison implements Comparison {
     return { ...room, maxRows: Math.min(maxRows, rows) };
   }
 
-  /** Up to half of a message, and always room for the largest row beside it. */
+  /** A context may use up to half of a message, and must leave space for the largest row. */
   #roomForContext({ maxBytes }: StoreTurn): number {
     const { maxKeyBytes, maxValueBytes } = this.#store.map.limits;
     const largestRow = maxKeyBytes + maxValueBytes + ROW_MARGIN_BYTES;
     return Math.max(0, Math.min(maxBytes >> 1, maxBytes - ROW_HEAD_BYTES - largestRow));
   }
 
-  /** If this node's context is too large for a message, the peer's context may have been truncated. */
+  /**
+   * If this node's context is too large for a message, the peer's context may have been truncated.
+   */
   #contextFits(turn: StoreTurn): boolean {
     const { map } = this.#store;
     return map.seenWithin(this.#roomForContext(turn)).length === map.seenWithin(Infinity).length;
@@ -299,8 +319,9 @@ export class RowComparison implements Comparison {
   }
 
   /**
-   * Whether this node has just begun a comparison with a peer that it sends a first copy. The peer might prefer the new comparison,
-   * which would have to search for the remaining rows.
+   * Whether this node has just begun a comparison with a peer to which it is sending an initial
+   * copy. The peer might prefer the new comparison, which would have to search for the remaining
+   * rows.
    */
   #wouldReplaceCopy(heard: RowMessage, { step, now }: StoreTurn): boolean {
     return (
@@ -308,15 +329,19 @@ export class RowComparison implements Comparison {
     );
   }
 
-  /** Whether the same rows arrive in another comparison. A closing store answers anyway, because its successor waits. */
+  /**
+   * Whether the same rows are arriving in another comparison. A closing store answers anyway,
+   * because its successor is waiting.
+   */
   #isRedundant({ sender, comparisonId }: RowMessage, { now }: StoreTurn): boolean {
     const { copies, transfer } = this.#store;
     return !copies.isEnding && transfer.isElsewhere(sender, comparisonId, now);
   }
 
   /**
-   * A message with a context begins a comparison of its own. A first packet that arrives twice is answered twice, with two contexts,
-   * and the end of one comparison proves nothing about the context of the other.
+   * Gives a message with a context a new comparison id. If the first packet of a comparison is
+   * duplicated, it is answered twice, with two contexts, and the end of one comparison proves
+   * nothing about the context of the other comparison.
    */
   #renumbered(heard: RowMessage, turn: StoreTurn): RowMessage {
     if (heard.context === undefined) return heard;
@@ -331,7 +356,7 @@ export class RowComparison implements Comparison {
     const { sender, comparisonId, asks } = heard;
     store.transfer.ends(sender);
     if (store.transfer.isIncomplete(comparisonId)) {
-      // Like a full replica, this replica has all that it can get.
+      // End the search as a full replica does, because this replica has all rows that it can get.
       if (store.search.isOn && !asks && comparisonId >= PULL_IDS) this.search.end(turn, 0, "full");
       return;
     }
@@ -345,15 +370,17 @@ export class RowComparison implements Comparison {
       store.transfer.pulls.delete(sender);
       store.search.hasInherited ||= !asks && store.room.shortage === undefined;
     }
-    // A pull sends no rows, and can run before the replicas know each other. So it does not put the two stores in step.
+    // A pull sends no rows to the peer, and can run before the replicas know each other, so it does
+    // not synchronize the two stores.
     if (comparisonId < PULL_IDS) return;
     if (!asks) store.copies.unreplicated.compared(sender, false, turn.now);
     store.nothingMissing(sender, turn, asks, hasContext);
   }
 
   /**
-   * Without `ranges`, it says that the other node lacks nothing, and with `asks` that this node lacks something itself. Only a
-   * node that takes rows may ask whether it lacks nothing.
+   * Encodes a message. A message without `ranges` says that the peer lacks no rows, and `asks` says
+   * that this node may lack rows. Only a node that accepts rows may ask for confirmation that it
+   * has all rows.
    */
   #message(
     turn: StoreTurn,
@@ -362,11 +389,11 @@ export class RowComparison implements Comparison {
     context?: DotRuns,
   ): Uint8Array {
     const { search, isInStep, isLoading, transfer, forgetting, folding, codec, map } = this.#store;
-    // Both sides of a pipeline learn of its end without asking.
+    // A pipeline needs no `asks`, because both sides detect its end anyway.
     const mayAsk = takes && ranges !== undefined && pipeline === undefined;
     const lacks = isPull || transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isOn || (mayAsk && lacks);
-    // An earlier context may have come from another new replica, which has seen nothing.
+    // An earlier context may have come from another new replica, which has seen no writes.
     const wantsContext = forgetting.wantsContext || search.isOn || isLoading;
     const isCachePull = isPull && this.#store.room.cacheBytes !== undefined;
     const asksContext = mayAsk && isFirst && (wantsContext || isCachePull);
@@ -413,7 +440,7 @@ function summaryOf(store: MapStore): StoreSummary {
     agreed(holder, wallMs, turn) {
       store.heard(holder, wallMs, turn);
       store.copies.unreplicated.compared(holder, true, turn.now);
-      // The fingerprints cover `earlyMs`.
+      // The fingerprints include `earlyMs`, so the peer has the same value.
       store.forgetting.inherit(store.forgetting.earlyMs);
       store.nothingMissing(holder, turn, false, false);
     },
@@ -436,7 +463,8 @@ function searchOf(store: MapStore): StoreSearch {
     end(turn, lostRows = 0, gap) {
       store.search.gap = gap;
       store.mutate({ type: "takeUp" } satisfies MapMutation, turn);
-      // A store that has reported `mapFull` or `mapTooLarge` has said so already.
+      // A store that has emitted `mapFull` or `mapTooLarge` has already reported that it is
+      // incomplete.
       if (
         gap !== undefined &&
         (gap !== "full" || !(store.isReportedFull || store.hasRefusedLargeRow))

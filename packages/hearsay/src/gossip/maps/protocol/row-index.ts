@@ -1,19 +1,26 @@
 /**
- * The rows of a map in a tree of fingerprints, so that two replicas find out quickly where they differ.
+ * Indexes the rows of a map in a tree of fingerprints, so that two replicas can quickly find where
+ * they differ.
  *
  *     row ──▶ position: hash of its key          fingerprint: hash of key, replica and number
  *
- * Two nodes have the same map if all of its rows have the same fingerprints. Deleted keys that are remembered have rows, too.
+ * Two replicas are equal if all of their rows have the same fingerprints. Tombstones count as rows.
  * @module
  */
 import { FingerprintTree, HASHER, NO_SLOT } from "../../anti-entropy/index.ts";
 import type { Fingerprint } from "../../anti-entropy/index.ts";
 import type { PackedRows, Row, RowObserver } from "../../crdt/index.ts";
 
-/** A million rows at eight to a leaf. Adding another level would block the event loop for more than 20 ms. */
+/**
+ * This depth holds a million rows with eight rows per leaf. Adding another level would block the
+ * event loop for more than 20 ms.
+ */
 const DEEPEST_LEVEL = 17;
 
-/** Rows enter the tree in batches, which take a few µs, so that a single write does not wait for the tree. */
+/**
+ * Rows are added to the tree in batches of this size, so that a single write does not wait for the
+ * tree. A batch takes a few microseconds.
+ */
 const BATCH_ROWS = 32;
 const NO_ROWS = /* @__PURE__ */ new Uint32Array(0);
 
@@ -23,7 +30,10 @@ export class RowIndex implements RowObserver {
   #added = NO_ROWS;
   #addedCount = 0;
   readonly #replaced: (readonly [slot: number, row: Row<unknown>])[] = [];
-  /** Packed rows have slots, and the tree uses the same slots. Other rows get their slots here. */
+  /**
+   * Packed rows have slots, and the tree uses the same slots. This class assigns slots to other
+   * rows.
+   */
   readonly #packed: PackedRows | undefined;
   readonly #rows: (Row<unknown> | undefined)[] = [];
   readonly #free: number[] = [];
@@ -33,7 +43,7 @@ export class RowIndex implements RowObserver {
     this.#packed = packed;
   }
 
-  /** Valid until the next change of the map. */
+  /** The tree with all pending rows added. It is up to date until the map changes again. */
   get tree(): FingerprintTree {
     this.#catchUp();
     return this.#tree;
@@ -89,7 +99,7 @@ export class RowIndex implements RowObserver {
     }
   }
 
-  /** Of the row that has just been removed or replaced. */
+  /** Returns the slot of the row that has just been removed or replaced. */
   #slotOf(row: Row<unknown>): number {
     if (this.#packed !== undefined) return this.#packed.changedSlot;
     this.#addBatch();
@@ -108,7 +118,7 @@ export function rowVersion(row: Row<unknown>): Fingerprint {
   return withWrite(hashOfKey(row), row).end();
 }
 
-/** Its `high` is the row's position. */
+/** Hashes a row's key. The `high` word of the hash is the row's position. */
 function hashOfKey({ key }: Row<unknown>): typeof HASHER {
   return HASHER.begin(3).text(key);
 }

@@ -1,5 +1,6 @@
 /**
- * A map as a range comparison sees it: rows in a fingerprint tree, without those that the current peer would refuse.
+ * Adapts a map for a range comparison: it exposes the rows in a fingerprint tree, and withholds
+ * rows that the current peer would refuse.
  * @module
  */
 import type { FingerprintTree, RangeStore, StoreTurn } from "../../anti-entropy/index.ts";
@@ -15,7 +16,10 @@ export class RowRanges implements RangeStore<Row<unknown>> {
   readonly order: MapStore["table"];
   readonly field: Field<readonly Row<unknown>[]>;
   readonly compactField: Field<readonly Row<unknown>[]>;
-  /** The limits in the message that is being answered. A larger row would make the peer drop the whole answer. */
+  /**
+   * The size limits that the peer sent in the message being answered. A larger row would make the
+   * peer drop the whole answer.
+   */
   peerLimits: SizeLimits | undefined;
   readonly #store: MapStore;
   #hasWithheld = false;

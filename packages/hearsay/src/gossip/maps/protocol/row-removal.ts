@@ -1,8 +1,9 @@
 /**
  * The removal of rows from one map, and the filters that keep removed rows from returning.
  *
- *     value ── `Expiries`, or a deletion ──▶ tombstone ─┬─ `Disposal`: after a minute, if disposable
- *                                                       └─ the sweep: behind `Forgetting`'s horizon
+ *     value ── `Expiries`, or a deletion ──▶ tombstone
+ *     tombstone ─┬─ `Disposal` drops it after a minute, if it is disposable
+ *                └─ the sweep removes it once it is older than the horizon of `Forgetting`
  *
  * The map reports each change with `added`, `removed` or `forgot`, and `advance` runs the next step
  * of each stage. Steps are short, so that many rows do not block the event loop.
@@ -17,7 +18,7 @@ import type { Forgetting } from "./forgetting.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapRoom } from "./map-room.ts";
 
-/** A step of the sweep takes a few ms. */
+/** A step of the sweep that examines this many keys takes a few milliseconds. */
 const SWEEP_STEP_KEYS = 1024;
 
 export class RowRemoval {
@@ -46,7 +47,7 @@ export class RowRemoval {
     return expiringMs !== undefined || keysToSweep > 0 || disposal.isOn || expiries.isReviewing;
   }
 
-  /** Sets the time at which a new row expires, or is dropped. */
+  /** Schedules the expiry or the disposal of a new row. */
   added(row: Row<unknown>): void {
     this.expiries.added(row);
     if (this.#room.lengthOf(row) === undefined) this.disposal.added(row);
@@ -96,7 +97,9 @@ export class RowRemoval {
     if (isSynchronized) map.tidySeen();
   }
 
-  /** Removes the old tombstones of the first keys in the map's queue. A short queue takes one step. */
+  /**
+   * Removes the old tombstones of the first keys in the map's queue. A short queue takes one step.
+   */
   #sweep(nowMs: number): void {
     const queue = this.#map.tombstoneKeys;
     if (queue === undefined || queue.size <= SWEEP_STEP_KEYS) {
@@ -110,7 +113,7 @@ export class RowRemoval {
     this.requeue(keys);
   }
 
-  /** Moves those of the keys that have tombstones to the end of the sweep's queue. */
+  /** Moves the given keys to the end of the sweep's queue, if they still have tombstones. */
   requeue(keys: readonly string[]): void {
     const queue = this.#map.tombstoneKeys;
     for (const key of keys) if (queue?.delete(key) === true) queue.add(key);
@@ -131,7 +134,7 @@ export class RowRemoval {
     for (const key of keys) if (!this.isExpiring(key)) yield key;
   }
 
-  /** Turns the rows whose time to live is over into tombstones. */
+  /** Turns the expired rows into tombstones. */
   withoutExpired(rows: readonly Row<unknown>[], nowMs: number): readonly Row<unknown>[] {
     const isExpired = (row: Row<unknown>): boolean => hasExpired(row, nowMs);
     if (!rows.some(isExpired)) return rows;
@@ -139,14 +142,15 @@ export class RowRemoval {
   }
 
   /**
-   * Deletes again the received rows that were deleted here, so that their sender deletes them too.
-   * Returns the other rows.
+   * Creates new tombstones for received rows that this replica has already deleted, so that their
+   * sender deletes them too. Returns the remaining rows.
    */
   withoutDeleted(rows: readonly Row<unknown>[], nowMs: number, expiryMs: number): Row<unknown>[] {
     const map = this.#map;
     const { beforeMs, horizonMs } = this.#forgetting;
     return this.withoutExpired(rows, expiryMs).filter((row) => {
-      // If the clocks differ by more than `forgetAfterMs`, a new deletion can look forgotten.
+      // If the clocks differ by more than `forgetAfterMs`, a new tombstone can look old enough to
+      // be garbage-collected.
       if (map.isForgotten(row, beforeMs, nowMs)) return map.replaces(row);
       if (this.disposal.isDue(row)) return map.replacedBy(row).length > 0;
       const wasDeleted =
@@ -158,8 +162,8 @@ export class RowRemoval {
   }
 
   /**
-   * A forgotten deletion may have covered a value that this node never saw. A cache prefers a miss
-   * to a stale value.
+   * A garbage-collected tombstone may have deleted a value that this node never saw. A cache drops
+   * such a value, because a miss is better than a stale value.
    */
   #mayBeInvalidated(row: Row<unknown>): boolean {
     if (this.#room.cacheBytes === undefined || row.value === undefined) return false;

@@ -1,14 +1,16 @@
 /**
- * How much memory the rows of a map take: the same estimate in every engine, so that recordings replay.
+ * Estimates the memory use ("weight") of a map's rows. The estimate is the same in every JavaScript
+ * engine, so that recordings can be replayed.
  *
- * The constants are those of V8 with pointers of 64 bits, rounded up. `node/platform/map-memory.slow.test.ts` compares them with a process.
+ * The constants are the sizes in V8 with 64-bit pointers, rounded up.
+ * `node/platform/map-memory.slow.test.ts` compares them with the memory use of a real process.
  * @module
  */
 import { packedWeight } from "../../crdt/index.ts";
 import type { Row, Sibling } from "../../crdt/index.ts";
 import type { KindLabel } from "./kinds/map-kind.ts";
 
-/** Bytes in memory, for one kind of map. */
+/** The memory use in bytes of the rows of one kind of map. */
 export interface RowWeights {
   /**
    * The bytes of a row, including its key, a value of this length if any, and its entries in the
@@ -17,25 +19,25 @@ export interface RowWeights {
   bytesOf(key: string, length: number | undefined): number;
   /** The bytes of a row's expiry time and its entry in the expiry queue. */
   readonly expiryBytes: number;
-  /** Bytes of the encoded value; `undefined` for a deletion. */
+  /** The size of the encoded value, or `undefined` for a tombstone. */
   lengthOf(row: Row<unknown>): number | undefined;
   /** The number of replaced writes that a row lists. */
   namedBy(row: Row<unknown>): number;
 }
 
-// All weights in this file are our estimates of V8's objects.
-/** An array of bytes and its buffer, without the bytes. */
+// All weights in this file are estimates of the sizes of V8's objects.
+/** The overhead of a `Uint8Array` and its buffer, without the contents. */
 const ARRAY_BYTES = 208;
 const [EXPIRY_BYTES, PACKED_EXPIRY_BYTES] = [384, 32];
-/** An earlier write that a row names. */
+/** The size of a row's reference to one earlier write. */
 const NAMED_BYTES = 192;
 
-/** The stamp and the number of a packed row, and its place in the tree of fingerprints. */
+/** The size of a packed row's stamp, its sequence number and its entry in the fingerprint tree. */
 const PACKED_ROW_BYTES = 56;
-/** The place of a packed deletion in the queue of deleted keys. */
+/** The size of a packed tombstone's entry in the queue of deleted keys. */
 const DELETED_KEY_BYTES = 16;
 
-/** No row of any kind weighs less. */
+/** The minimum weight of a row of any kind. */
 export const LEAST_ROW_BYTES: number = PACKED_ROW_BYTES + /* @__PURE__ */ packedWeight("", 0);
 
 const SIBLINGS: RowWeights = {
@@ -80,7 +82,10 @@ export function plainWeight(
   return weights.bytesOf(key, length) + (expires ? weights.expiryBytes : 0);
 }
 
-/** A key as a string, whose characters take up to two bytes, and a value as an array of its own. */
+/**
+ * The weight of a key that is stored as a string with up to two bytes per character, and of a value
+ * that is stored in its own array.
+ */
 function objectWeight(key: string, length: number | undefined): number {
   return 2 * key.length + (length === undefined ? 0 : ARRAY_BYTES + length);
 }

@@ -1,12 +1,12 @@
 /**
  * Tracks the initial sync ("search") of a map: whether this node is still looking for the map's
- * contents, and which peers are too.
+ * contents, and which peers are also still looking.
  *
  *     dan ── ranges, asks ──▶ cee    is also searching, and may lack rows: dan keeps searching
  *     dan ── ranges, asks ──▶ ann    has the map: dan copies all of ann's rows, and is ready
  *
- * Otherwise, two nodes that start together would find their empty replicas equal and become ready,
- * although a third node has the contents.
+ * Without this state, two nodes that start together would find their empty replicas equal and
+ * become ready, although a third node has the contents.
  * @module
  */
 
@@ -16,11 +16,11 @@ export class Search {
   /** Whether the application waits for the contents at all. */
   readonly isWanted: boolean;
   isOn: boolean;
-  /** Why the first copy may be incomplete. */
+  /** The reason why the initial copy may be incomplete. */
   gap: SearchGap | undefined = undefined;
   /** See `StoreSearch.hasInherited`. */
   hasInherited = false;
-  /** Nodes that search too, and had nothing more than this one. */
+  /** The peers that are also searching, and had no rows that this node lacked. */
   private readonly searching = new Set<string>();
 
   constructor(isWanted: boolean) {
@@ -36,14 +36,17 @@ export class Search {
     return this.searching.size;
   }
 
-  /** Records that a peer is also searching. Returns whether this was unknown. */
+  /** Records that a peer is also searching. Returns whether that is new information. */
   met(node: string): boolean {
     const known = this.searching.size;
     this.searching.add(node);
     return this.searching.size > known;
   }
 
-  /** This node has got new rows. The other searching nodes may have got some too, so their answers no longer count. */
+  /**
+   * Called when this node has received new rows. The other searching nodes may have received rows
+   * too, so their earlier answers no longer count.
+   */
   gained(): void {
     if (this.searching.size > 0) this.searching.clear();
   }

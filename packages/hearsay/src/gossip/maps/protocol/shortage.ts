@@ -7,11 +7,11 @@
 export interface Shortage {
   readonly option: "maps.maxBytes" | "maps.maxMapBytes";
   readonly limit: number;
-  /** Bytes that are taken. */
+  /** The bytes that are in use. */
   readonly used: number;
 }
 
-/** What a program can do about a limit. */
+/** Returns advice on what the application can do about a limit that it has reached. */
 export function adviceFor({ option }: Pick<Shortage, "option">): string {
   return option === "maps.maxBytes"
     ? "Delete keys, use fewer maps, or raise maps.maxBytes; its default is a quarter of the heap (--max-old-space-size). To keep one map from filling it, set maps.maxMapBytes"

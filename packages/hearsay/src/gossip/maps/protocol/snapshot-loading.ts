@@ -1,11 +1,13 @@
 /**
  * Loads a snapshot into a map.
  *
- *     the host reads ──▶ load ──▶ waits for a first comparison ──▶ merge the rows ──▶ delete revived rows ──▶ `mapLoaded`
+ *     the host reads ──▶ load ──▶ wait for a first comparison ──▶ merge the rows
+ *                    ──▶ delete resurrected rows ──▶ `mapLoaded`
  *
- * A large snapshot takes many steps. After each step but the last, the store emits `mapLoading`, and the host asks for the next step in a
- * later event-loop iteration. The snapshot's context is merged, and the search ends, only with the last rows: until then, no node may take
- * this copy for complete, or a missing row for deleted.
+ * A large snapshot takes many steps. After each step but the last, the store emits `mapLoading`,
+ * and the host requests the next step in a later event-loop iteration. Only the step with the last
+ * rows merges the snapshot's context and ends the search. Otherwise, a node could mistake this copy
+ * for complete, or a missing row for deleted.
  * @module
  */
 import type { StoreTurn } from "../../anti-entropy/index.ts";
@@ -51,47 +53,62 @@ export interface LoadingStore {
   changed(keys: readonly string[], turn: StoreTurn): void;
 }
 
-/** A set of dots that are added in any order: by replica, words of `WORD_BITS` bits. */
+/**
+ * A set of dots that can be added in any order. Each replica has a sparse bitmap, which consists of
+ * words of `WORD_BITS` bits.
+ */
 type DotBits = Map<string, Map<number, number>>;
 
 interface Loaded {
   phase: "waiting" | "merging" | "checking";
   readonly until: Instant;
   readonly context: DotRuns;
-  /** The writes that the snapshot has seen and no longer has. */
+  /** The number of writes that the snapshot has seen but no longer contains. */
   readonly gone: number;
-  /** Whether the host asks for steps. */
+  /** Whether the snapshot is merged in steps that the host requests. */
   readonly isStepped: boolean;
-  /** What is not merged yet, the next page last. */
+  /**
+   * The rows and pages that have not been merged yet. The next page to merge is the last in
+   * `pages`.
+   */
   rows: readonly Row<unknown>[];
   readonly pages: SnapshotPage[];
   steps: number;
   rowCount: number;
   weight: number;
-  /** The dots of the rows that are merged or pruned. */
+  /** The dots of the rows that have been merged or pruned. */
   readonly dots: DotBits;
-  /** Where `prune` continues, and the store's changes when it last found nothing. */
+  /**
+   * `prunedPage` is the page at which `prune` continues. `prunedAt` is the store's change count
+   * when `prune` last found nothing.
+   */
   prunedPage: number;
   prunedAt: number;
-  /** Keys that were checked for revived rows. */
+  /** The number of keys that have been checked for resurrected rows. */
   checked: number;
-  /** The store's changes that came from this snapshot. */
+  /** The number of the store's changes that came from this snapshot. */
   ownChanges: number;
   endsSearch: boolean;
   hasRefused: boolean;
 }
 
-/** A step merges one page, or checks so many keys. Each takes a few ms. */
+/** A step merges one page, or checks this many keys. Either takes a few milliseconds. */
 const STEP_KEYS = 2048;
-/** A large snapshot begins in a step of its own, and with only a part of a page, because V8 has not compiled the code yet. */
+/**
+ * Merging a large snapshot begins in a separate step, and with only a part of a page, because V8
+ * has not compiled the code yet.
+ */
 const [LARGE_PAGES, FIRST_STEP_ROWS] = [16, 32];
-/** The bits of a small integer in V8. */
+/** The number of bits that fit in a small integer (Smi) in V8. */
 const WORD_BITS = 30;
 
 export class SnapshotLoading {
   readonly #store: LoadingStore;
   #delta: Field<Delta<unknown>> | undefined;
-  /** The keys that are left to check. An iterator cannot be saved, so a restored machine recreates it. */
+  /**
+   * The keys that are left to check. An iterator cannot be saved, so a restored machine recreates
+   * it.
+   */
   #unchecked: Iterator<readonly Row<unknown>[]> | undefined;
   private loaded: Loaded | undefined = undefined;
   /** Whether the host is still reading the snapshot. */
@@ -110,12 +127,12 @@ export class SnapshotLoading {
     return this.isReading || this.isOn;
   }
 
-  /** Whether steps have begun, and are not finished. */
+  /** Whether the stepwise merge has begun and has not finished. */
   get isStepping(): boolean {
     return this.loaded !== undefined && this.loaded.phase !== "waiting";
   }
 
-  /** Rows that are not merged yet. */
+  /** The number of rows that have not been merged yet. */
   get rows(): number {
     return this.loaded?.rowCount ?? 0;
   }
@@ -150,7 +167,7 @@ export class SnapshotLoading {
     this.reserve();
   }
 
-  /** Counts the rows that are not merged yet against the limits of memory. */
+  /** Counts the rows that have not been merged yet against the memory limits. */
   reserve(): void {
     this.#store.hold(this.loaded?.weight ?? 0);
   }
@@ -182,7 +199,10 @@ export class SnapshotLoading {
     turn.notify<MapEvent>({ type: isDone ? "mapLoaded" : "mapLoading", map: this.#store.name });
   }
 
-  /** Frees the room of some rows that other nodes have sent or replaced meanwhile. Returns whether there were any. */
+  /**
+   * Frees the memory of some unmerged rows that other nodes have sent or replaced in the meantime.
+   * Returns whether there were any such rows.
+   */
   prune(): boolean {
     const { loaded } = this;
     const { map } = this.#store;
@@ -236,8 +256,9 @@ export class SnapshotLoading {
   }
 
   /**
-   * Deletes rows that the snapshot has seen and no longer has. They come from an older snapshot, which another replica has merged first.
-   * Returns whether all rows are checked.
+   * Deletes resurrected rows, which the snapshot has seen but no longer contains. Such rows come
+   * from an older snapshot that another replica merged first. Returns whether all rows have been
+   * checked.
    */
   #deleteRevived(loaded: Loaded, turn: StoreTurn): boolean {
     const store = this.#store;
@@ -275,7 +296,7 @@ export class SnapshotLoading {
     return rows;
   }
 
-  /** These rows no longer wait. */
+  /** Accounts for rows that no longer wait to be merged. */
   #release(loaded: Loaded, rows: readonly Row<unknown>[]): void {
     addDots(loaded.dots, rows);
     loaded.rowCount -= rows.length;
@@ -285,7 +306,8 @@ export class SnapshotLoading {
 
   #rowsOf(page: SnapshotPage): readonly Row<unknown>[] {
     this.#delta ??= deltaField(loadedValue(this.#store.kind), this.#store.map.limits);
-    // Values may be views, and a row that is retained must not retain the whole file.
+    // Copy the page, because values may be views, and a retained row must not retain the whole
+    // file.
     return rowsOfPage({ ...page, bytes: new Uint8Array(page.bytes) }, this.#delta);
   }
 
@@ -296,7 +318,10 @@ export class SnapshotLoading {
   }
 }
 
-/** Decodes the values of a snapshot. A last-writer-wins map copies its values, so they need no buffers of their own. */
+/**
+ * Decodes the values of a snapshot. A last-writer-wins map copies its values, so they need no
+ * buffers of their own.
+ */
 function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<unknown> {
   return label === "last-writer-wins" ? viewedBytes : value;
 }
@@ -305,7 +330,7 @@ function isLarge({ isStepped, pages }: Loaded): boolean {
   return isStepped && pages.length > LARGE_PAGES;
 }
 
-/** Neighbouring dots often share a word, which is then stored once. */
+/** Adds dots to a bitmap. Consecutive dots often share a word, which is then written only once. */
 function addDots(dots: DotBits, added: readonly Dot[]): void {
   let bits = 0;
   for (let i = 0; i < added.length; i++) {

@@ -13,32 +13,44 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import type { Pipeline } from "./pipeline.ts";
 
 /**
- * After this time without a message, the other node counts as silent. A stream that waits for the
- * next round is silent for 1 s.
+ * After this time without a message, the peer counts as silent. A stream that waits for the next
+ * round is silent for only 1 s.
  */
 const SILENCE_MS = 1500;
-/** Pipelined comparisons of one map. Beyond the limit, the comparison that has been silent longest ends. */
+/**
+ * Pipelined comparisons of one map. Beyond the limit, the comparison that has been silent longest
+ * ends.
+ */
 const MAX_PIPELINES = 64;
-/** Comparisons of one map that are remembered as incomplete: several times as many as can be in flight. */
+/**
+ * Comparisons of one map that are remembered as incomplete. Beyond the limit, the oldest is
+ * forgotten. The limit is several times the number that can be in flight.
+ */
 const MAX_INCOMPLETE = 4 * MAX_PIPELINES;
 
 export class Transfer {
-  /** The comparisons whose end this node awaits, by the name of the other node. */
+  /** The ids of the pulls whose end this node awaits, keyed by the peer's name. */
   readonly pulls: Map<string, number> = new Map();
   private from = "";
-  /** The number of the comparison. */
+  /** The id of the comparison that carries the transfer. */
   private comparisonId = 0;
   private until: Instant = 0 as Instant;
-  /** When a stream was last heard of; `undefined` if none carries a comparison. */
+  /**
+   * The time of the last activity on a stream, or `undefined` if no stream carries a comparison.
+   */
   private streamedAt: Instant | undefined;
 
-  /** By peer and id, the most recently active last. */
+  /** The pipelines, keyed by id and peer, and ordered from least to most recently active. */
   private readonly pipelines = new LazyMap<string, Pipeline>();
 
-  /** The comparisons in which the peer has withheld a row, the latest last. */
+  /** The comparisons in which the peer has withheld a row, from oldest to newest. */
   private incomplete: number[] | undefined = undefined;
 
-  /** Called when the peer has withheld a row, so that the end of this comparison proves no complete copy. @internal */
+  /**
+   * Called when the peer has withheld a row. The end of this comparison then does not prove that
+   * the copy is complete.
+   * @internal
+   */
   markIncomplete(comparisonId: number): void {
     if (this.isIncomplete(comparisonId)) return;
     if ((this.incomplete ??= []).push(comparisonId) > MAX_INCOMPLETE) this.incomplete.shift();
@@ -49,7 +61,10 @@ export class Transfer {
     return this.incomplete?.includes(comparisonId) === true;
   }
 
-  /** Removes a pipeline while its message is handled, so that any failure ends the pipeline. @internal */
+  /**
+   * Removes a pipeline while its message is handled, so that any failure ends the pipeline.
+   * @internal
+   */
   takePipeline(peer: string, id: number): Pipeline | undefined {
     const key = `${id} ${peer}`;
     const pipeline = this.pipelines.get(key);
@@ -98,8 +113,8 @@ export class Transfer {
   }
 
   /**
-   * Called when a stream continues, or the last stream has ended. `hasCome`: a piece of the next
-   * part has arrived.
+   * Called when a stream continues, or the last stream has ended. `hasCome` means that a chunk of
+   * the next part has arrived.
    */
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
     this.streamedAt = isOpen ? now : undefined;
@@ -116,8 +131,8 @@ export class Transfer {
   }
 
   /**
-   * Whether the rest may still arrive, which can take long if either node is busy. The node closes
-   * a stream that stalls.
+   * Whether the rest of the transfer may still arrive, which can take long if either node is busy.
+   * The node closes a stream that stalls.
    */
   mayGoOn(now: Instant): boolean {
     return this.streamedAt !== undefined || this.isUnderWay(now);
@@ -129,7 +144,7 @@ export class Transfer {
 
   /**
    * Whether parts are arriving in a different comparison. Of two comparisons with the same peer,
-   * the lower number continues, so both nodes make the same choice.
+   * the comparison with the lower id continues, so both nodes make the same choice.
    */
   isElsewhere(from: string, comparisonId: number, now: Instant): boolean {
     return this.isUnderWay(now) && (from !== this.from || comparisonId > this.comparisonId);

@@ -1,22 +1,23 @@
 /**
- * Tracks whether this node may have unreplicated writes in a map, so that its hand-over knows when
- * to repeat and what to report.
+ * Tracks whether this node may have unreplicated writes in a map. This decides when a hand-over
+ * must be repeated, and what it reports.
  *
- * A node becomes responsible for rows when it writes them, confirms a copy, loads a snapshot, or succeeds a closing replica.
+ * A node becomes responsible for rows when it writes them, confirms a copy, loads a snapshot, or
+ * takes over from a closing replica.
  * @see gossip/anti-entropy/hand-overs.ts
  * @module
  */
 import type { Instant } from "../../../core/kernel/index.ts";
 
-/** Rows that are older than this have been part of several comparisons. Three rounds. */
+/** Rows that are older than this (three rounds) have been covered by several comparisons. */
 const SPREAD_MS = 3000;
 
 export class UnreplicatedWrites {
-  /** How often this node has become responsible for rows. */
+  /** The number of times that this node has become responsible for rows. */
   version = 0;
-  /** When this node last wrote a key, or applied a committed update. */
+  /** The time at which this node last wrote a key or applied a committed update. */
   wroteAt: number = -Infinity;
-  /** The replica that was last compared with this one, and was not copying the map. */
+  /** The latest replica that was compared with this replica and was not still copying the map. */
   partner: string | undefined;
   /** Whether `partner` had all rows for which this node is responsible. */
   isShared = false;
@@ -24,7 +25,7 @@ export class UnreplicatedWrites {
   successor: string | undefined;
   private acceptedAt = -Infinity;
 
-  /** This node may now have the only copy of some rows. */
+  /** Records that this node may have the only copy of some rows. */
   accept(now: Instant): void {
     this.version++;
     this.acceptedAt = now;
@@ -37,13 +38,19 @@ export class UnreplicatedWrites {
     this.wroteAt = now;
   }
 
-  /** Without `isEqual`, the comparison may have begun before the latest rows arrived here. */
+  /**
+   * Records a completed comparison. Unless `isEqual` is set, the comparison may have begun before
+   * the latest rows arrived on this node.
+   */
   compared(partner: string, isEqual: boolean, now: Instant): void {
     this.isShared ||= isEqual || now - this.acceptedAt > SPREAD_MS;
     this.partner = partner;
   }
 
-  /** Whether this node's latest write may not have spread. `heardAt` is when another replica last sent a message. */
+  /**
+   * Whether this node's latest write may not have been replicated. `heardAt` is the time of the
+   * last message from another replica.
+   */
   hasRecentWrite(heardAt: Instant): boolean {
     return !this.isShared && heardAt - this.wroteAt <= SPREAD_MS;
   }

@@ -1,8 +1,10 @@
 /**
- * The messages of a comparison of two replicas.
+ * The messages with which two replicas compare their rows.
  *
- *     rows       02 · [sender, time, replica, to, id, forgotten, asks, asks context, context or nil, total, can pipeline, pipeline,
- *                      age of the time, own clock, size limits, has withheld] · message about ranges, or nothing
+ *     rows       02 · head · range message, or nothing
+ *     head       [sender, time, replica, to, id, early horizon, asks, asks context,
+ *                 context or nil, total, can pipeline, pipeline, age of the time, own clock,
+ *                 size limits, has withheld]
  *     pipeline   [id, sent, received, is idle]
  *     limits     [bytes of a key, bytes of a value]
  *
@@ -30,42 +32,62 @@ import { MAX_NAME_BYTES } from "../../swim/index.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
 import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
 
-/** Messages about the rows of a map. */
+/** A comparison message about the rows of a map. */
 export interface RowMessage extends RowHead {
-  /** A message of a `RangeComparison`; none if nothing differs. */
+  /** A message of a `RangeComparison`, or `undefined` if nothing differs. */
   readonly ranges: Uint8Array | undefined;
 }
 
 interface RowHead {
-  /** The sender. */
+  /** The name of the sending node. */
   readonly sender: string;
-  /** Its cluster time, in ms since 1970. */
+  /** The sender's cluster time, in milliseconds since 1970. */
   readonly wallMs: number;
   /** @internal See `ClockReading`. */
   readonly ageMs?: number | undefined;
   /** @internal */
   readonly ownMs?: number | undefined;
-  /** The name of the sender's replica. */
+  /** The sender's replica id. */
   readonly replica: string;
-  /** The replica that is answered; "" in the first message. An answer to an earlier run of a node says nothing about this one. */
+  /**
+   * The id of the replica that this message answers, or "" in the first message. The receiver
+   * ignores an answer that is addressed to an earlier process of its node.
+   */
   readonly to: string;
-  /** Chosen at random by the node that begins the comparison. */
+  /** A random id, chosen by the node that begins the comparison. */
   readonly comparisonId: number;
-  /** Deletions from before this time are forgotten early, because there were too many; 0 if there never were. */
+  /**
+   * Tombstones from before this time are garbage-collected early, because there were too many. The
+   * value is 0 if that has never happened.
+   */
   readonly earlyMs: number;
-  /** Whether it waits for an answer also if nothing differs. */
+  /** Whether the sender expects an answer even if nothing differs. */
   readonly asks: boolean;
-  /** Whether the answer is to say what the receiver has seen. */
+  /**
+   * Whether the sender requests the receiver's context, which is the set of writes that the
+   * receiver has seen.
+   */
   readonly asksContext: boolean;
-  /** The writes that the sender has seen, if it was asked. */
+  /** The writes that the sender has seen, if the receiver has requested them. */
   readonly context: DotRuns | undefined;
-  /** The name of the sums that a counter has folded. The receiver folds them, too, before it compares any row. */
+  /**
+   * The name of the total into which a counter has folded its old sums. The receiver folds the same
+   * sums before it compares any row.
+   */
   readonly total?: string | undefined;
-  /** Always true. Without it, a node of 0.6 would use neither pipelines nor the compact encoding of ranges. @internal */
+  /**
+   * This field is always true. Without it, a node of version 0.6 would use neither pipelines nor
+   * the compact encoding of ranges.
+   * @internal
+   */
   readonly canPipeline?: boolean | undefined;
   /** @internal */
   readonly pipeline?: PipelineHead | undefined;
-  /** The largest rows that the sender accepts, once it has refused a larger row. @internal */
+  /**
+   * The largest rows that the sender accepts. The sender includes the limits once it has refused a
+   * larger row.
+   * @internal
+   */
   readonly sizeLimits?: SizeLimits | undefined;
   /** Whether this message omits a row that exceeds the receiver's `sizeLimits`. @internal */
   readonly hasWithheld?: boolean | undefined;
@@ -74,31 +96,37 @@ interface RowHead {
 /** @internal */
 export type SizeLimits = Pick<CrdtLimits, "maxKeyBytes" | "maxValueBytes">;
 
-/** The place of a message in a `Pipeline`. @internal */
+/** The position of a message in a `Pipeline`. @internal */
 export interface PipelineHead {
-  /** Chosen at random by the side that starts the pipeline. */
+  /** A random id, chosen by the side that starts the pipeline. */
   readonly id: number;
-  /** The messages with ranges that the sender has sent, including this message. */
+  /** The number of messages with ranges that the sender has sent, including this message. */
   readonly sent: number;
-  /** The messages with ranges that the sender has merged. */
+  /** The number of messages with ranges that the sender has merged. */
   readonly received: number;
-  /** Whether the sender has answered all questions of those messages. */
+  /** Whether the sender has answered all requests in the messages that it has merged. */
   readonly isIdle: boolean;
 }
 
 /** The first byte of a message about rows. */
 const ROW_TAG = 2;
 
-/** Bytes of a replica's name. Nodes generate names of up to eleven bytes. */
+/**
+ * Bytes of a replica id. A longer id is invalid (`tooLarge`). Nodes generate ids of up to eleven
+ * bytes.
+ */
 const MAX_REPLICA_BYTES = 64;
-/** Bytes before the message about ranges, at most. */
+/** The maximum size of the tag and the head that precede the range message. */
 export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 84;
 
-/** More than a packet has. */
+/** The largest delta that is cached after decoding. The value exceeds the size of a packet. */
 const LATEST_BYTES = 2048;
 const DELTAS = /* @__PURE__ */ new Slab();
 
-/** The codecs of one node. Maps of the same kind and limits share a codec, which is several times as large as an empty map. */
+/**
+ * The codecs of one node. Maps of the same kind and limits share a codec, which is several times as
+ * large as an empty map.
+ */
 export class MapCodecs {
   readonly #known = new Map<string, MapCodec<unknown>>();
 
@@ -116,16 +144,19 @@ export class MapCodecs {
 
 /** Encodes and decodes messages and deltas. */
 export class MapCodec<V> {
-  /** Rows that travel without a context. */
+  /** The encoding of rows that are sent without a context. */
   readonly rows: Field<readonly Row<V>[]>;
-  /** The same, but the values may be views of the message. @internal */
+  /** The same encoding as `rows`, but decoded values may be views of the message. @internal */
   readonly viewedRows: Field<readonly Row<V>[]>;
-  /** Like `viewedRows`, in the compact encoding. @internal */
+  /** The compact encoding of rows. As with `viewedRows`, decoded values may be views. @internal */
   readonly compactRows: Field<readonly Row<V>[]>;
   readonly delta: Field<Delta<V>>;
   readonly context: Field<DotRuns>;
   readonly #head: Field<RowHead>;
-  /** The latest delta that was read, if it is small: an offer is merged, and then confirmed. */
+  /**
+   * The latest decoded delta, if it is small. It is cached because an offer is decoded twice: once
+   * to merge it, and once to confirm it.
+   */
   #latest: { readonly bytes: Uint8Array; readonly delta: Delta<V> } | undefined;
 
   /** @param viewed decodes values without a copy, for a map that copies them itself */

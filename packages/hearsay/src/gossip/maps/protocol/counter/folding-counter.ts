@@ -5,11 +5,12 @@
  *     ──────────────────┬───────────────────────────────┬─────────────────▶ when each sum began
  *           folded      │             final             │      open
  *
- * Only the sums of the last 256 processes are open, and take additions. The sums of the last 1,024 are never folded.
+ * Only the sums of the last 256 processes are open, which means that they accept additions. The
+ * sums of the last 1,024 processes are never folded.
  *
  * A process whose sum is final continues with a new sum. All nodes that fold up to the same time
- * therefore compute the same total, without consensus. If they knew different sums, the total with
- * more additions wins.
+ * therefore compute the same total, without consensus. If the nodes knew different sums, the total
+ * with more additions wins.
  * @see docs/protocols/maps.md#counters
  * @module
  */
@@ -36,18 +37,25 @@ import type { Total } from "./sum-names.ts";
 export const MAX_KEPT_SUMS = 1024;
 
 /**
- * Recent processes are not folded. Their number is limited to this multiple of the kept sums, because clocks can be wrong.
+ * The sums of recent processes are not folded. Because clocks can be wrong, their number is limited
+ * to this multiple of the kept sums.
  */
 const RECENT = 16;
 
-/** The number of a row that empties a sum is a multiple of this: half of `MAX_LEAP`. Snapshots and other nodes rely on it. */
+/**
+ * A row that empties a sum has a sequence number that is a multiple of this value, which is half of
+ * `MAX_LEAP`. Snapshots and other nodes rely on the value.
+ */
 const EMPTYING_STEP = 0x8000_0000;
 
 /** The effect of adopting a newer total. */
 export interface Replacement {
   /** Whether the total differs from the local sums that it replaces. */
   readonly differs: boolean;
-  /** Whether it has replaced this replica's open sum. Its latest additions are then missing. */
+  /**
+   * Whether the total has replaced this replica's open sum. In that case, the replica's latest
+   * additions are missing from the total.
+   */
   readonly hasEndedOwn: boolean;
 }
 
@@ -57,7 +65,7 @@ export class FoldingCounter extends PNCounter {
   readonly #startTimes = new StartTimes();
   #total = NO_TOTAL;
 
-  /** `kept` is a multiple of 8, and the same on all nodes. */
+  /** `kept` must be a multiple of 8, and the same on all nodes. */
   constructor(options: CrdtOptions, kept: number = MAX_KEPT_SUMS) {
     super(options);
     this.#kept = kept;
@@ -67,18 +75,18 @@ export class FoldingCounter extends PNCounter {
     return this.#total;
   }
 
-  /** An addition of the program. @throws HearsayError `ERR_STATE` */
+  /** Applies and records an addition made by the application. @throws HearsayError `ERR_STATE` */
   addOwn(amount: number, nowMs: number): Delta<number> {
     const delta = this.count(amount, nowMs);
     this.own.added = [this.own.added[0] + 1, this.own.added[1] + amount];
     return delta;
   }
 
-  /** Adds to this replica's open sum, or begins one. @throws HearsayError `ERR_STATE` */
+  /** Adds to this replica's open sum, or starts a new sum. @throws HearsayError `ERR_STATE` */
   count(amount: number, nowMs: number): Delta<number> {
     const [own] = this.own.sums;
     if (own !== undefined && this.#isOpen(own)) return this.addTo(own, amount);
-    // With a clock that is behind, the new sum must not be final at once.
+    // Even if this node's clock is behind, the new sum must not be final from the start.
     const earliest = Math.max(this.#total.before, this.#startTimes.ofLatest(this.#kept / 8) + 1);
     const began = Math.max(Math.floor(nowMs / 1000), earliest);
     const name = sumName(began, this.replica, own === undefined);
@@ -87,7 +95,10 @@ export class FoldingCounter extends PNCounter {
     return delta;
   }
 
-  /** The total that would replace the oldest sums, if too many processes began before this time. */
+  /**
+   * Returns the total that would replace the oldest sums, if too many processes started before
+   * `beforeMs`.
+   */
   dueTotal(beforeMs: number): Total | undefined {
     const time = Math.max(
       Math.floor(beforeMs / 1000),
@@ -99,8 +110,8 @@ export class FoldingCounter extends PNCounter {
   }
 
   /**
-   * Replaces old sums by a total. If its own final sums contain more additions, it uses their total instead. Returns `undefined`
-   * if it has a better total already.
+   * Replaces old sums with a total. If the counter's own final sums contain more additions, their
+   * total is used instead. Returns `undefined` if the counter already has an equal or better total.
    */
   fold(total: Total): Replacement | undefined {
     if (compareTotals(total, this.#total) <= 0) return undefined;
@@ -119,7 +130,7 @@ export class FoldingCounter extends PNCounter {
     return { differs: !isSame, hasEndedOwn: wasOpen && !this.#isOpen(own) };
   }
 
-  /** The best total among these rows. */
+  /** Returns the best total among these rows, according to `compareTotals`. */
   totalAmong(rows: readonly Row<number>[]): Total {
     let best = NO_TOTAL;
     for (const row of rows) {
@@ -129,7 +140,7 @@ export class FoldingCounter extends PNCounter {
     return best;
   }
 
-  /** An empty counter like this one. */
+  /** Creates an empty counter with the same options. */
   another(): FoldingCounter {
     return new FoldingCounter({ replica: this.replica, limits: this.limits }, this.#kept);
   }
@@ -149,12 +160,14 @@ export class FoldingCounter extends PNCounter {
     return (key === OWN_SUMS ? this.own.sums : [key]).flatMap((name) => super.rowsAt(name));
   }
 
-  /** A total need not contain the latest additions to a sum that it has replaced. */
+  /**
+   * A folded sum does not count as covered, because the total may lack the latest additions to it.
+   */
   override covers(row: Row<number>): boolean {
     return super.covers(row) && (isEmptied(row) || !this.isFolded(row.key));
   }
 
-  /** Also true for an emptied sum that has lost its time, so that it gets a new time. */
+  /** Also returns true for an emptied sum without a timestamp, so that it gets a new timestamp. */
   override wasDeleted(row: Row<number>): boolean {
     if (this.isFolded(row.key)) return row.arrived === undefined || !isEmptied(row);
     return beganAt(row.key) === undefined && super.wasDeleted(row);
@@ -178,7 +191,10 @@ export class FoldingCounter extends PNCounter {
     if (began !== undefined && began >= this.#total.before) this.#startTimes.add(began);
   }
 
-  /** A total is never changed, and only a row that empties it has a time. */
+  /**
+   * Also refuses ill-formed rows: a total never changes, and only a row that empties a sum or a
+   * total has an `arrived` timestamp.
+   */
   protected override refusal(row: Row<number>): RefusalReason | undefined {
     const isTotal = totalNamed(row.key) !== undefined;
     if (!isTotal && beganAt(row.key) === undefined) return super.refusal(row);
@@ -201,7 +217,10 @@ export class FoldingCounter extends PNCounter {
     return (beganAt(name) ?? Infinity) < this.#total.before;
   }
 
-  /** The present total and the sums that began before `until`; `undefined` if that is no safe integer. */
+  /**
+   * Adds the sums that began before `until` to the current total. Returns `undefined` if the result
+   * is not a safe integer.
+   */
   #totalOf(before: number, until: number): Total | undefined {
     let { additions } = this.#total;
     let sum = BigInt(this.#total.value);
@@ -220,7 +239,10 @@ function totalOfRow({ key, number, value }: Row<number>): Total | undefined {
   return number === 1 && total?.value === value ? total : undefined;
 }
 
-/** The row that empties a sum; `undefined` if its numbers are used up. */
+/**
+ * Creates the row that empties a sum. Returns `undefined` if the sum's sequence numbers are used
+ * up.
+ */
 function emptyingRow(row: Row<number>, nowMs: number): Row<number> | undefined {
   const least = isEmptied(row) ? row.number : row.number + 1;
   const number = Math.ceil(least / EMPTYING_STEP) * EMPTYING_STEP;
@@ -228,7 +250,10 @@ function emptyingRow(row: Row<number>, nowMs: number): Row<number> | undefined {
   return emptiedRow({ replica: row.key, number, arrived: nowMs });
 }
 
-/** 0.1 stripped the times from the rows that it relayed, so the number shows it too. */
+/**
+ * Version 0.1 stripped the timestamps from the rows that it relayed, so the sequence number also
+ * marks a row as emptied.
+ */
 function isEmptied({ value, arrived, number }: Row<number>): boolean {
   return value === 0 && (arrived !== undefined || number % EMPTYING_STEP === 0);
 }

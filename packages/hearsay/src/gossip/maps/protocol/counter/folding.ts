@@ -1,11 +1,13 @@
 /**
- * Decides when this node folds the old sums of a counter into one total. It also repairs the counter
- * if other nodes have folded those sums while this node was away.
+ * Decides when this node folds the old sums of a counter into one total. It also repairs the
+ * counter if other nodes have folded those sums while this node was unreachable.
  *
- *     too many old sums ───────────┐           ┌─ the same as its own sums: nothing else happens
+ *     too many old sums ───────────┐           ┌─ the total equals the local sums: done
  *     another node has a total ────┼─▶ fold ───┤
- *     a snapshot has a total ──────┘           └─ it differs: the node was separated for long. It adds again
- *                                                 what it has added since then, and reports `mapSeparated`
+ *     a snapshot has a total ──────┘           └─ the total differs: repair
+ *
+ * The total differs after a long partition. The node then reapplies the additions that it has made
+ * since the partition began, and reports `mapSeparated`.
  *
  * @see docs/protocols/maps.md#counters
  * @module
@@ -22,9 +24,9 @@ import type { Total } from "./sum-names.ts";
 export interface FoldedStore {
   readonly name: string;
   readonly forgetAfterMs: number;
-  /** Whether it has received only a part of what another node has. */
+  /** Whether the store has received only a part of another node's rows. */
   isPartial(turn: StoreTurn): boolean;
-  /** The time of the cluster, in whole ms since 1970. */
+  /** The cluster time, in whole milliseconds since 1970. */
   clusterMs(turn: StoreTurn): number;
   /** Reports changed keys, if there are any, and counts the change. */
   changed(keys: readonly string[], turn: StoreTurn): void;
@@ -33,8 +35,8 @@ export interface FoldedStore {
 }
 
 /**
- * The first ticket of this class. A ticket is the number by which receivers confirm a write. Above
- * the tickets of the application, and below those of `AwaitedWrites`.
+ * The first ticket that this class uses. A ticket is the number by which receivers confirm a write.
+ * The value is above the application's tickets, and below the group numbers of `AwaitedWrites`.
  */
 const OWN_TICKETS = 0x20_0000_0000;
 
@@ -44,7 +46,9 @@ export class CounterFolding {
   readonly #lostAfterMs: number;
   private readonly own: OwnAdditions;
 
-  /** Processes count as former ones `forgetAfterMs` after their first addition. */
+  /**
+   * A process counts as a former process once `forgetAfterMs` has passed since its first addition.
+   */
   constructor(counter: FoldingCounter, store: FoldedStore) {
     this.#counter = counter;
     this.#store = store;
@@ -52,15 +56,17 @@ export class CounterFolding {
     this.own = counter.own;
   }
 
-  /** The name of the total, for other nodes; `undefined` if nothing is folded. */
+  /**
+   * The name of the total, which is sent to other nodes, or `undefined` if nothing has been folded.
+   */
   get totalName(): string | undefined {
     const { total } = this.#counter;
     return total === NO_TOTAL ? undefined : totalName(total);
   }
 
   /**
-   * Called when this node sends its sum. Returns the acknowledgements to wait for: one, if the
-   * application asks for none.
+   * Called when this node sends its sum. Returns the acknowledgements to wait for. If the
+   * application has requested none, the node still waits for one acknowledgement.
    */
   sending(awaited: AwaitedCopies | undefined): AwaitedCopies {
     const wanted = awaited ?? {
@@ -103,7 +109,10 @@ export class CounterFolding {
     this.#fold(totalNamed(name) ?? NO_TOTAL, turn);
   }
 
-  /** Treats a snapshot like a node that returns from a separation: either side may have folded sums that the other still has. */
+  /**
+   * Treats a snapshot like a node that returns after a partition, because either side may have
+   * folded sums that the other side still has.
+   */
   #load(rows: readonly Row<number>[], turn: StoreTurn): readonly Row<number>[] {
     const kept = this.#counter.another();
     kept.fold(kept.totalAmong(rows));
@@ -127,7 +136,7 @@ export class CounterFolding {
     const again = Number.isSafeInteger(missing) ? missing : 0;
     if (again !== 0) {
       counter.count(again, this.#store.clusterMs(turn));
-      // The other replicas have declined these additions while they were in the folded sum.
+      // The other replicas declined these additions while they were part of the folded sum.
       this.#store.offerAgain(turn);
     }
     if (replacement.differs && !this.#store.isPartial(turn)) this.#notifySeparated(again, turn);

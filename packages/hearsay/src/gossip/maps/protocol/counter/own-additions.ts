@@ -1,10 +1,12 @@
 /**
- * What this process has added to a counter, and how much of it other nodes had received at their last contact.
+ * Tracks what this process has added to a counter, and how much of that each other node had
+ * received at its last contact.
  *
  *     added  0 ──── 7 ───────────────── 12
- *                   └ bob, long ago     └ cee, just now        bob's side of a separation lacks 5
+ *                   └ bob, long ago     └ cee, just now        bob's side of a partition lacks 5
  *
- * A process needs this after a partition, if the other nodes have folded its sum meanwhile.
+ * A process needs this information after a partition, if the other nodes have folded its sum in the
+ * meantime.
  * @module
  */
 
@@ -13,39 +15,45 @@
  * node that has been silent longest counts as lost.
  */
 const MAX_RECEIVERS = 4096;
-/** Several lost nodes are remembered, because the last one may come back. */
+/** Several lost nodes are remembered, because the most recently lost node may come back. */
 const LOST_NODES = 16;
 
-/** Changes that may still be confirmed. A later confirmation covers the earlier ones. */
+/**
+ * The number of tickets that are kept for confirmations. Older tickets can be dropped, because a
+ * later confirmation covers the earlier additions.
+ */
 const UNCONFIRMED = 64;
 
-/** The additions up to some moment: how many, and their sum. */
+/** The count and the sum of the additions up to some moment. */
 type Added = readonly [count: number, sum: number];
 type Received = readonly [added: number, atMs: number];
 
 export class OwnAdditions {
-  /** The names of this replica's last two sums, the latest first. */
+  /** The names of this replica's last two sums, with the latest sum first. */
   sums: readonly string[] = [];
-  /** What the program has added here. */
+  /** The additions that the application has made in this process. */
   added: Added = [0, 0];
-  /** The most that any other node is known to have. */
+  /** The furthest point in the additions that any other node is known to have received. */
   private shared: Added = [0, 0];
-  /** By ticket. */
+  /** For each ticket, the additions that had been made when the ticket was sent. */
   private readonly tickets = new Map<number, Added>();
-  /** In both, the node with the latest contact is the last. */
+  /** `receivers` and `lost` are both ordered by last contact, with the most recent node last. */
   private readonly receivers = new Map<string, Received>();
   private readonly lost = new Map<string, number>();
-  /** What a node had received that was lost before those. */
+  /** The amount that had reached the node that was most recently evicted from `lost`. */
   private ofEarlier = 0;
 
-  /** All additions so far are sent to nodes that will confirm this ticket. */
+  /** Records that all additions so far are being sent to nodes that will confirm this ticket. */
   sent(ticket: number): void {
     this.tickets.set(ticket, this.added);
     const [oldest = ticket] = this.tickets.keys();
     if (this.tickets.size > UNCONFIRMED) this.tickets.delete(oldest);
   }
 
-  /** Another node has what was sent with a ticket; without a ticket, all additions so far. */
+  /**
+   * Records that a node has the additions that were sent with `ticket`, or all additions so far if
+   * there is no ticket.
+   */
   received(node: string, wallMs: number, lostAfterMs: number, ticket?: number): void {
     const added = ticket === undefined ? this.added : this.tickets.get(ticket);
     if (added === undefined || added[0] === 0) return;
@@ -65,7 +73,7 @@ export class OwnAdditions {
     return this.added[1] - ([...this.lost.values()].at(-1) ?? this.ofEarlier);
   }
 
-  /** A node that has received nothing for `lostAfterMs` is lost. */
+  /** Marks the nodes that have received nothing for `lostAfterMs` as lost. */
   #noteLost(wallMs: number, lostAfterMs: number): void {
     for (const [node, [added, atMs]] of this.receivers) {
       if (wallMs - atMs < lostAfterMs && this.receivers.size <= MAX_RECEIVERS) break;

@@ -5,7 +5,7 @@
  */
 
 export class StartTimes {
-  /** Ascending. */
+  /** The start times, in ascending order. */
   readonly #times: number[] = [];
 
   add(began: number): void {
@@ -17,8 +17,8 @@ export class StartTimes {
   }
 
   /**
-   * The earliest start time of the latest `count` processes that started before `until`; 0 if there
-   * are fewer.
+   * Returns the earliest start time of the latest `count` processes that started before `until`, or
+   * 0 if there are fewer such processes.
    */
   ofLatest(count: number, until: number = Infinity): number {
     const end = until === Infinity ? this.#times.length : this.countBefore(until);

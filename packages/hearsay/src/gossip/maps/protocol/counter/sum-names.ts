@@ -1,20 +1,22 @@
 /**
- * The names of the rows of a shared counter. A name says when its sum began, so that all nodes agree on which sums are old.
+ * The names of the rows of a shared counter. A name contains the time at which its sum began, so
+ * that all nodes agree on which sums are old.
  *
- *     @0t7xk2mq3f9a     the first sum of a process: the second in which it began, and the replica
- *     +0t80a1cq3f9a     a later sum of that process
- *     =0t7w000,2n9,-5   the total of all sums that began before that second: how many additions, and their value
- *     q3f9a             a sum of 0.1: it is never folded
+ *     @0t7xk2mq3f9a     the first sum of a process: its start time in seconds, and the replica id
+ *     +0t80a1cq3f9a     a later sum of the same process
+ *     =0t7w000,2n9,-5   the total of all sums that began before a time: that time, the number
+ *                       of additions, and their value
+ *     q3f9a             a sum of version 0.1, which is never folded
  *
- * Numbers have base 36.
+ * All numbers are in base 36.
  * @module
  */
 
-/** All sums that began before a time, folded into one. */
+/** The result of folding all sums that began before a given time. */
 export interface Total {
-  /** Seconds since 1970. */
+  /** The time before which the sums began, in seconds since 1970. */
   readonly before: number;
-  /** How many additions it contains. */
+  /** The number of additions that the total contains. */
   readonly additions: number;
   readonly value: number;
 }
@@ -23,12 +25,12 @@ export interface Total {
 export const NO_TOTAL: Total = { before: 0, additions: 0, value: 0 };
 
 /**
- * The maximum bytes of the name of a sum or a total that a node creates. The longest total needs
- * 33.
+ * The maximum size in bytes of a sum's or total's name that a node creates. The longest name of a
+ * total needs 33 bytes.
  */
 export const SUM_NAME_BYTES = 64;
 
-/** In base 36, enough for the seconds of 2,400 years. */
+/** Seven digits in base 36 can count the seconds of 2,400 years. */
 const TIME_DIGITS = 7;
 const SUM_NAME = /^[@+][\da-z]{7}/u;
 
@@ -36,7 +38,7 @@ export function sumName(began: number, replica: string, isFirst: boolean): strin
   return `${isFirst ? "@" : "+"}${timeText(began)}${replica}`;
 }
 
-/** When a sum began, in seconds since 1970; `undefined` for other names. */
+/** Returns the start time of a sum in seconds since 1970, or `undefined` for any other name. */
 export function beganAt(name: string): number | undefined {
   return SUM_NAME.test(name) ? Number.parseInt(name.slice(1, 1 + TIME_DIGITS), 36) : undefined;
 }
@@ -55,7 +57,7 @@ export function totalName({ before, additions, value }: Total): string {
   return `=${timeText(before)},${additions.toString(36)},${value.toString(36)}`;
 }
 
-/** The total that a name describes; `undefined` for other names. */
+/** Parses the name of a total. Returns `undefined` for any other name. */
 export function totalNamed(name: string): Total | undefined {
   if (!name.startsWith("=")) return undefined;
   const numbers = name.slice(1).split(",", 3);
@@ -65,7 +67,10 @@ export function totalNamed(name: string): Total | undefined {
   return isValid && before > 0 && totalName(total) === name ? total : undefined;
 }
 
-/** Positive if `a` replaces `b`, because it covers a later time or contains more additions. */
+/**
+ * Returns a positive number if `a` replaces `b`, because `a` covers a later time or contains more
+ * additions.
+ */
 export function compareTotals(a: Total, b: Total): number {
   return a.before - b.before || a.additions - b.additions || a.value - b.value;
 }

@@ -30,17 +30,23 @@ import type { MapRowChange, MapWrite } from "../map-events.ts";
 export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly limits: CrdtLimits;
   readonly refusals: Refusals;
-  /** @internal The name in the dots of this replica's next writes. */
+  /** @internal The replica id that this replica uses in the dots of its next writes. */
   writer: string;
   /** The number of tombstones. */
   readonly tombstones: number;
   /** @internal The highest `order` that was garbage-collected. */
   readonly forgottenOrder: number;
-  /** @internal The rows of each key, deletions included. Iterates like a `Map`, also while the map changes. */
+  /**
+   * @internal Iterates over the rows of each key, including tombstones. As with a `Map`, the
+   * iteration stays valid while the map changes.
+   */
   scan(): IterableIterator<readonly Row<V>[]>;
-  /** @internal Where the rows are, if there is one for each key. */
+  /** @internal The table that stores the rows, if the CRDT has exactly one row per key. */
   readonly table?: object;
-  /** @internal The keys with a value and a prefix, from an index. @default all keys are scanned */
+  /**
+   * @internal Uses an index to list the keys that have a value and start with `prefix`.
+   * @default all keys are scanned
+   */
   keysWith?(prefix: string): Iterable<string>;
   /**
    * Merges individual rows. `context` has the writes that the sender has seen, if it sends them.
@@ -54,9 +60,12 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   replaces(row: Row<V>): boolean;
   /** The rows that a row would replace. */
   replacedBy(row: Row<V>): readonly Row<V>[];
-  /** Merges the context of another replica, whose rows for these writes must already be here. */
+  /**
+   * Merges the context of another replica. This replica must already have all rows that the other
+   * replica has for these writes.
+   */
   noteSeen(context: DotRuns): void;
-  /** Whether a write was seen here. */
+  /** Whether this replica has seen a write. */
   hasSeen(replica: string, number: number): boolean;
   /**
    * Returns the row that a write to a map would create, without changing the map.
@@ -69,33 +78,48 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
     expires?: number,
     forgottenMs?: number,
   ): Row<V>;
-  /** The seen writes of the most recent writers, up to the given encoded size in bytes. */
+  /** Returns the seen writes of the most recent writers, up to an encoded size of `maxBytes`. */
   seenWithin(maxBytes: number): DotRuns;
-  /** Keeps the memory of seen writes within its limits. */
+  /** Trims the record of seen writes to its limits. */
   tidySeen(): void;
-  /** Whether it refuses new keys from other nodes. */
+  /** Whether the CRDT refuses new keys from other nodes. */
   readonly isFull: boolean;
   /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number;
-  /** @internal The keys that `forget` examines. Callers may reorder them. @default there are few */
+  /**
+   * @internal The keys that `forget` examines. Callers may reorder them.
+   * @default the CRDT has only a few tombstones
+   */
   readonly tombstoneKeys?: DeletedKeys;
-  /** Removes tombstones from before this time, only among `keys` if given. Returns their number. */
+  /**
+   * Removes the tombstones from before `beforeMs`, only among `keys` if given. Returns their
+   * number.
+   */
   forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number;
-  /** Whether a row is a deletion from before this time. */
+  /** Whether a row is a tombstone from before `beforeMs`. */
   isForgotten(row: Row<V>, beforeMs: number, nowMs: number): boolean;
-  /** Turns an expired row into a deletion. Returns whether the row had a value. */
+  /** Turns an expired row into a tombstone. Returns whether the row had a value. */
   expire(row: Row<V>): boolean;
-  /** @internal Removes a row of this map as if it had never been here, except that its write stays seen. */
+  /** @internal Removes a row without leaving a tombstone. Its write still counts as seen. */
   discard(row: Row<V>): void;
-  /** @internal Replaces a stored tombstone with a copy that has other times. */
+  /** @internal Replaces a stored tombstone with a copy that has different timestamps. */
   reviseTombstone(known: Row<V>, row: Row<V>): void;
   /** Returns the row as it is after its value has expired. */
   asExpired(row: Row<V>): Row<V>;
-  /** Whether a row was deleted here before this time, and its tombstone was garbage-collected. */
+  /**
+   * Whether this replica deleted the row before `beforeMs`, and has garbage-collected its
+   * tombstone.
+   */
   wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean;
-  /** Creates a new tombstone for such a row, for nodes that still have the row. */
+  /**
+   * Creates a new tombstone for a row that `wasDeleted` reports, because other nodes still have the
+   * row.
+   */
   deleteAgain(row: Row<V>, nowMs: number): void;
-  /** These rows of another node, and those that must be merged together with them. @default only these */
+  /**
+   * Returns these rows of another node, plus the rows that must be merged together with them.
+   * @default only the given rows
+   */
   withImplied?(rows: readonly Row<V>[]): readonly Row<V>[];
 }
 
@@ -113,40 +137,43 @@ export interface KindNames {
   readonly name: string;
   readonly label: KindLabel;
   /**
-   * The prefix of its store names, in the cluster and in snapshots. Two kinds therefore never share
-   * a store, and no store merges a delta of another kind.
+   * The prefix of the kind's store names, in the cluster and in snapshots. Because of the prefix,
+   * two kinds never share a store, and no store merges a delta of another kind.
    */
   readonly prefix: string;
 }
 
 export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> extends KindNames {
-  /** Values on the wire and in snapshots. */
+  /** The encoding of values on the wire and in snapshots. */
   readonly value: ValueField<V>;
-  /** Makes an empty replica. */
+  /** Creates an empty replica. */
   make(options: KindOptions): C;
-  /** @default its rows are never folded */
+  /** Creates the object that folds a counter's old sums. @default rows are never folded */
   folding?(crdt: C, store: FoldedStore): CounterFolding;
   /**
-   * Changes the replicated type and returns the delta, which has no rows if nothing changes. `writeMs` is the time of the
-   * cluster. Deletions from before `forgottenMs` are forgotten.
+   * Applies a write to the CRDT and returns the delta, which has no rows if nothing changes.
+   * `writeMs` is the cluster time. Tombstones from before `forgottenMs` count as garbage-collected.
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   write(crdt: C, asked: MapWrite, writeMs: number, forgottenMs?: number): Delta<V>;
   /** The approximate size of a row's value, in bytes. */
   sizeOf(value: V | undefined): number;
-  /** The changes for the application when these keys of the replicated type have changed. */
+  /** Converts changed keys of the CRDT into the changes that the application sees. */
   changes(crdt: C, keys: readonly string[]): MapRowChange[];
-  /** Keys that have a value. */
+  /** The keys that have a value. */
   keys(crdt: C): Iterable<string>;
   /** The number of keys or elements. */
   countOf(crdt: C): number;
-  /** The values of a key as the application has encoded them; the one that `get` returns is the first. */
+  /** The encoded values of a key. The first value is the one that `get` returns. */
   values(crdt: C, key: string): readonly Uint8Array[];
-  /** Keys that may have several values. */
+  /** The keys that may have several values. */
   contested(crdt: C): Iterable<string>;
 }
 
-/** When the value of a write expires, in ms since 1970; `undefined` if it does not expire. */
+/**
+ * Returns the expiry time of a write's value in milliseconds since 1970, or `undefined` if the
+ * value does not expire.
+ */
 export function expiresAt(
   { ttlMs }: Extract<MapWrite, { readonly type: "set" }>,
   writeMs: number,
@@ -154,7 +181,9 @@ export function expiresAt(
   return ttlMs === undefined ? undefined : Math.floor(writeMs) + ttlMs;
 }
 
-/** A value is the bytes that the application has encoded. */
+/**
+ * The wire field of a map's value, which consists of the bytes that the application has encoded.
+ */
 export const mapValue = (maxBytes: number): Field<Uint8Array> => {
   return bytes(maxBytes) as Field<Uint8Array>;
 };

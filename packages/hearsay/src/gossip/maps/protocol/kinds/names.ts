@@ -22,12 +22,15 @@ export const KIND_NAMES: Readonly<Record<KindLabel, KindNames>> = {
 /** The first character of a kind's prefix. A name cannot begin with it. */
 const MARK = "~";
 
-/** The name in the cluster of a store of this kind. */
+/** Returns the cluster-wide store name for a name of this kind. */
 export function storeNameOf(kind: KindNames, name: string): string {
   return `${kind.prefix}${name}`;
 }
 
-/** The kind and the name of a store; `undefined` if no program of this version gives a store this name. */
+/**
+ * Splits a store name into its kind and name. Returns `undefined` if this version would never
+ * create such a store name.
+ */
 export function readStoreName(store: string): { kind: KindNames; name: string } | undefined {
   const kind = store.startsWith(MARK)
     ? Object.values(KIND_NAMES).find(({ prefix }) => prefix !== "" && store.startsWith(prefix))

@@ -12,7 +12,10 @@ import type { KindOptions, MapKind } from "./map-kind.ts";
 
 export type ObservedRemoveMap = ORMap<Uint8Array>;
 
-/** Approximate size of one earlier write that a value refers to. A short name, two numbers and their headers. */
+/**
+ * The approximate size of a value's reference to one earlier write, which consists of a short name,
+ * two numbers and their headers.
+ */
 const SEEN_BYTES = 28;
 
 /** Maps that keep all values of concurrent writes. */
@@ -47,11 +50,11 @@ export const OBSERVED_REMOVE: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = 
 export const SHARED_SET: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = {
   ...OBSERVED_REMOVE,
   ...KIND_NAMES.set,
-  // All nodes that add an element set the same value.
+  // A set has no conflicts, because all nodes that add an element write the same value.
   contested: () => [],
 };
 
-/** Two nodes that set the same value make no conflict. */
+/** Removes duplicates, because two nodes that set the same value do not cause a conflict. */
 function valuesOf(map: ObservedRemoveMap, key: string): readonly Uint8Array[] {
   const values = map.values(key);
   return values.length < 2 ? values : distinct(values);

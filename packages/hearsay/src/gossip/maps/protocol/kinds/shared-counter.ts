@@ -1,5 +1,6 @@
 /**
- * The counter: one row for each recent process that has counted, and one for all earlier ones.
+ * The counter kind. It has one row for each recent process that has added to the counter, and one
+ * row for all earlier processes.
  * @module
  */
 import { encodeUtf8, int } from "../../../../core/codec/index.ts";
@@ -14,7 +15,7 @@ import type { KindOptions, MapKind } from "./map-kind.ts";
 import { KIND_NAMES } from "./names.ts";
 
 const SUM: ValueField<number> = () => int(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-/** The longest integer of msgpack. */
+/** The size of the longest MessagePack integer. */
 const SUM_BYTES = 9;
 export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
   ...KIND_NAMES.counter,
@@ -36,7 +37,10 @@ export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
   contested: () => [],
 };
 
-/** Limits that are meant for the keys of maps must leave room for the sums. */
+/**
+ * Raises the limits if necessary, because limits that were chosen for the keys of maps may be too
+ * low for a counter's sums.
+ */
 function limitsOf({ limits = {} }: KindOptions): Partial<CrdtLimits> {
   const { maxEntries = 0, maxKeyBytes = CRDT_DEFAULTS.maxKeyBytes } = limits;
   return {
@@ -46,7 +50,7 @@ function limitsOf({ limits = {} }: KindOptions): Partial<CrdtLimits> {
   };
 }
 
-/** As text: values are bytes. */
+/** Encodes the counter's value as a decimal string, because the values of every kind are bytes. */
 function valuesOf(counter: FoldingCounter): readonly Uint8Array[] {
   return [encodeUtf8(String(counter.value()))];
 }
