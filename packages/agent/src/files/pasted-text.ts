@@ -57,15 +57,15 @@ function fenceError(file: string, text: string, offset: number): UsageError {
  */
 function invisibleCause(text: string, isFixed: (changed: string) => boolean): number | undefined {
   const offsets = Array.from(text.matchAll(INVISIBLE), ({ index }) => index);
-  const cures = (count: number): boolean => {
+  const fixes = (count: number): boolean => {
     const end = offsets[count] ?? text.length;
     return isFixed(withoutInvisible(text.slice(0, end)) + text.slice(end));
   };
   let [tooFew, enough] = [0, offsets.length];
-  if (enough === 0 || !cures(enough)) return undefined;
+  if (enough === 0 || !fixes(enough)) return undefined;
   while (enough - tooFew > 1) {
     const middle = (tooFew + enough) >> 1;
-    if (cures(middle)) enough = middle;
+    if (fixes(middle)) enough = middle;
     else tooFew = middle;
   }
   return offsets[tooFew];

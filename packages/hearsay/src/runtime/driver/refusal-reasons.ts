@@ -8,7 +8,7 @@ export interface RefusalDescription {
   readonly code: "label-differs" | "key-differs";
   /** The reason, as the second half of a sentence, such as `it has no label`. */
   readonly why: string;
-  readonly cure: string;
+  readonly remedy: string;
 }
 
 const LABEL_REMEDY =
@@ -36,10 +36,10 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 export function describeRefusal(reason: string): RefusalDescription | undefined {
   const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
   if (why === undefined) return undefined;
-  if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_REMEDY };
+  if (reason.endsWith("Label")) return { code: "label-differs", why, remedy: LABEL_REMEDY };
   return {
     code: "key-differs",
     why,
-    cure: reason === "noHandshake" ? HANDSHAKE_REMEDY : KEY_REMEDY,
+    remedy: reason === "noHandshake" ? HANDSHAKE_REMEDY : KEY_REMEDY,
   };
 }

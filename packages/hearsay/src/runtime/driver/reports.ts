@@ -61,7 +61,7 @@ export function reportRefusal(troubles: Troubles, reason: string, from: Address)
   if (described === undefined) return;
   const host = splitHostPort(from)?.host ?? from;
   troubles.reportThrottled(`${reason} ${host}`, () => {
-    const message = `rejected traffic from ${host}: ${described.why}. ${described.cure}`;
+    const message = `rejected traffic from ${host}: ${described.why}. ${described.remedy}`;
     return new HearsayError("ERR_STRANGER", message, { received: host });
   });
 }

@@ -43,10 +43,10 @@ export function refusalSentence(refusals: readonly ReportedRefusal[], address: s
   const own = ofHost.find((refusal) => isFrom(refusal, address));
   const last = own ?? ofHost[0];
   if (last === undefined) return [];
-  const { agoMs, from, why, cure } = last;
+  const { agoMs, from, why, remedy } = last;
   const doubt = own ? "" : " Any process there may be the sender.";
   return [
-    `${time(agoMs)} ago this node refused traffic from the member's host ${from}: ${why}.${doubt} ${cure}`,
+    `${time(agoMs)} ago this node refused traffic from the member's host ${from}: ${why}.${doubt} ${remedy}`,
   ];
 }
 
@@ -64,7 +64,7 @@ export function refusalFindings(reports: readonly NodeReport[], refused: Set<str
     });
   });
   return groupBy(groups, ({ why, senders }) => JSON.stringify([why, senders])).map((alike) => {
-    const [{ code, reason, why, cure, senders }] = alike;
+    const [{ code, reason, why, remedy, senders }] = alike;
     const names = alike.map(({ name }) => name);
     const agoMs = Math.min(...alike.map((group) => group.agoMs));
     const found = alike.flatMap((group) => group.found);
@@ -77,7 +77,7 @@ export function refusalFindings(reports: readonly NodeReport[], refused: Set<str
     const hint = isOfKeys
       ? " On agents, `hearsay keys list` shows the fingerprints to compare."
       : "";
-    return { code, about: [...names, ...senders], sentence, cure: cure + hint };
+    return { code, about: [...names, ...senders], sentence, cure: remedy + hint };
   });
 }
 

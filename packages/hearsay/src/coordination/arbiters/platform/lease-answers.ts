@@ -45,13 +45,13 @@ export function recordOf(answer: ApiAnswer, namespace: string, lease: string): A
     throw new ServiceFailure({
       expected,
       received,
-      cure: remedyOf(answer.status, detail, namespace),
+      remedy: remedyOf(answer.status, detail, namespace),
     });
   }
   if (typeof value !== "string") {
     const received = `one without the annotation ${VALUE_ANNOTATION}`;
-    const cure = "delete this Lease; the arbiter creates its own";
-    throw new ServiceFailure({ expected, received, cure });
+    const remedy = "delete this Lease; the arbiter creates its own";
+    throw new ServiceFailure({ expected, received, remedy });
   }
   return { version: `${uid}/${resourceVersion}`, value };
 }

@@ -118,7 +118,7 @@ export function statementError(error: unknown, objects: PostgresObjects): Servic
   return new ServiceFailure({
     expected: `an answer from ${objects.name}`,
     received: describeCause(cause),
-    cure: remedyOf(code, objects),
+    remedy: remedyOf(code, objects),
     cause,
     mayHaveRun: mayHaveRun(error),
   });
@@ -128,7 +128,7 @@ export function creationError(cause: unknown, objects: PostgresObjects): Service
   return new ServiceFailure({
     expected: `${objects.name}, or the right to create it`,
     received: describeCause(cause),
-    cure: `check the schema, and let an administrator run: ${objects.setUp}`,
+    remedy: `check the schema, and let an administrator run: ${objects.setUp}`,
     cause,
     mayHaveRun: false,
   });
@@ -138,7 +138,7 @@ export function standbyError(cause?: unknown): ServiceFailure {
   return new ServiceFailure({
     expected: "the primary server",
     received: cause === undefined ? "a standby, whose records may be old" : describeCause(cause),
-    cure: USE_THE_PRIMARY,
+    remedy: USE_THE_PRIMARY,
     cause,
     mayHaveRun: false,
   });
@@ -148,7 +148,7 @@ export function lockedRowError(): ServiceFailure {
   return new ServiceFailure({
     expected: "to write the row of a lease",
     received: "a row that another session has locked",
-    cure: "look in pg_stat_activity for an open transaction, and end it",
+    remedy: "look in pg_stat_activity for an open transaction, and end it",
     mayHaveRun: false,
   });
 }
@@ -157,7 +157,7 @@ export function resultError(received: string): ServiceFailure {
   return new ServiceFailure({
     expected: "the rows of the statement as objects",
     received,
-    cure: "let the query function return { rows } or an array of rows",
+    remedy: "let the query function return { rows } or an array of rows",
   });
 }
 

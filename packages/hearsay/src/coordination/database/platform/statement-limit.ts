@@ -269,7 +269,8 @@ function stallError(): Error {
   return new ServiceFailure({
     expected: "the server to finish earlier statements",
     received: "a server that still runs them after their timeout",
-    cure: "look in pg_stat_activity for a lock or a missing synchronous standby. The node resumes when these statements end",
+    remedy:
+      "look in pg_stat_activity for a lock or a missing synchronous standby. The node resumes when these statements end",
     mayHaveRun: false,
   });
 }
@@ -278,7 +279,7 @@ function backlogError(): Error {
   return new ServiceFailure({
     expected: "answers to earlier statements",
     received: `none to ${MAX_ABANDONED_STATEMENTS} of them`,
-    cure: "check the database, and give the pool a query_timeout and a connectionTimeoutMillis",
+    remedy: "check the database, and give the pool a query_timeout and a connectionTimeoutMillis",
     mayHaveRun: false,
   });
 }

@@ -177,8 +177,8 @@ async function orNone<T>(records: Promise<readonly T[]>): Promise<readonly T[]> 
   } catch (cause) {
     const received = systemCode(cause);
     if (NO_RECORDS.has(received)) return [];
-    const cure = "check this machine's network and DNS settings";
-    throw new ServiceFailure({ expected: "an answer from a name server", received, cure, cause });
+    const remedy = "check this machine's network and DNS settings";
+    throw new ServiceFailure({ expected: "an answer from a name server", received, remedy, cause });
   }
 }
 

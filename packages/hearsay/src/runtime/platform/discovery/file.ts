@@ -37,7 +37,7 @@ export function fileDiscovery(path: string): Discovery {
 
 async function textOf(path: string): Promise<string> {
   const expected = `a file of at most ${MAX_LIST_FILE_BYTES} bytes`;
-  const cure = "write it with one host[:port] in each line, and let this user read it";
+  const remedy = "write it with one host[:port] in each line, and let this user read it";
   let received: string;
   try {
     // Check the file type first, because opening a pipe would block a thread forever.
@@ -48,5 +48,5 @@ async function textOf(path: string): Promise<string> {
   } catch (cause) {
     received = systemCode(cause);
   }
-  throw new ServiceFailure({ expected, received, cure });
+  throw new ServiceFailure({ expected, received, remedy });
 }

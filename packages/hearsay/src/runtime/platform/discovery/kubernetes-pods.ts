@@ -288,7 +288,7 @@ export class Pods {
     return new ServiceFailure({
       expected: `pods of the namespace ${this.#namespace}`,
       received: `status ${status} (${cutText(detail, 300)})`,
-      cure: remedies[status] ?? "check the health of the API server",
+      remedy: remedies[status] ?? "check the health of the API server",
     });
   }
 }

@@ -202,6 +202,6 @@ function selectorOf({ metadata }: Pod): string {
   throw new ServiceFailure({
     expected: "a label that names this pod's application",
     received: "none",
-    cure: 'give the pod the label app, or use the discovery "kubernetes:SELECTOR"',
+    remedy: 'give the pod the label app, or use the discovery "kubernetes:SELECTOR"',
   });
 }

@@ -157,7 +157,7 @@ function inFolder<T>(act: (folder: string) => T): T {
   const uid = process.getuid?.();
   const folder = join(os.tmpdir(), `hearsay-${uid ?? "user"}`);
   const expected = `the folder ${folder}, open only to this user`;
-  let cure = "remove it, or set TMPDIR (TEMP on Windows) to a folder that this user can write to";
+  let remedy = "remove it, or set TMPDIR (TEMP on Windows) to a folder that this user can write to";
   try {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     const stats = fs.lstatSync(folder);
@@ -165,10 +165,10 @@ function inFolder<T>(act: (folder: string) => T): T {
     if (stats.isDirectory() && isPrivate) return act(folder);
   } catch (cause) {
     if (systemCode(cause) === "ERR_ACCESS_DENIED")
-      cure = "allow it with --allow-fs-read and --allow-fs-write";
-    throw new ServiceFailure({ expected, received: systemCode(cause), cure, cause });
+      remedy = "allow it with --allow-fs-read and --allow-fs-write";
+    throw new ServiceFailure({ expected, received: systemCode(cause), remedy, cause });
   }
-  throw new ServiceFailure({ expected, received: "a folder that other users can access", cure });
+  throw new ServiceFailure({ expected, received: "a folder that other users can access", remedy });
 }
 
 /**

@@ -56,7 +56,7 @@ export class OversizedAnswer extends ServiceFailure {
     super({
       expected: `an answer from ${server}`,
       received: `more than ${MAX_API_ANSWER_BYTES} bytes`,
-      cure: "make the object smaller, for example by removing large annotations",
+      remedy: "make the object smaller, for example by removing large annotations",
     });
   }
 }
@@ -192,14 +192,14 @@ async function textOf(response: AsyncIterable<Buffer>, server: string): Promise<
 function connectionError(cause: unknown, server: string): Error {
   if (cause instanceof OversizedAnswer) return cause;
   const { message, code } = describeThrown(cause);
-  let cure =
+  let remedy =
     "check that the API server runs, and that no NetworkPolicy blocks the pod's access to it";
   if (code === WRONG_HOST) {
-    cure =
+    remedy =
       "set the option server to a name in its certificate, such as https://kubernetes.default.svc";
   } else if (/CERT|SIGNATURE/u.test(String(code))) {
-    cure = "check that ca.crt of the service account belongs to this server";
+    remedy = "check that ca.crt of the service account belongs to this server";
   }
   const received = code === undefined ? `"${message}"` : `"${message}" (${code})`;
-  return new ServiceFailure({ expected: `an answer from ${server}`, received, cure, cause });
+  return new ServiceFailure({ expected: `an answer from ${server}`, received, remedy, cause });
 }

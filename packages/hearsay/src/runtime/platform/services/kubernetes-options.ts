@@ -87,7 +87,7 @@ function serverOfPod(): string {
   throw new ServiceFailure({
     expected: "the variable KUBERNETES_SERVICE_HOST",
     received: "none",
-    cure: "run the program in a pod, or give the options server and serviceAccountDirectory",
+    remedy: "run the program in a pod, or give the options server and serviceAccountDirectory",
   });
 }
 

@@ -7,7 +7,7 @@
 interface FailureDetails {
   readonly expected: string;
   readonly received: string;
-  readonly cure: string;
+  readonly remedy: string;
   readonly cause?: unknown;
   /** False if the request certainly had no effect. @default true */
   readonly mayHaveRun?: boolean;
@@ -18,8 +18,8 @@ export class ServiceFailure extends Error {
   readonly received: string;
   readonly mayHaveRun: boolean;
 
-  constructor({ expected, received, cure, cause, mayHaveRun = true }: FailureDetails) {
-    super(`expected ${expected}, got ${received}; ${cure}`, { cause });
+  constructor({ expected, received, remedy, cause, mayHaveRun = true }: FailureDetails) {
+    super(`expected ${expected}, got ${received}; ${remedy}`, { cause });
     this.expected = expected;
     this.received = received;
     this.mayHaveRun = mayHaveRun;
