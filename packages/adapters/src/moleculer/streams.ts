@@ -70,11 +70,11 @@ export class StreamPacer {
     return enqueue(this.#byStream, `${type} ${id}`, async () => {
       let sent: Promise<unknown> | undefined;
       await enqueue(this.#byMember, member, async () => {
-        const room = dependencies.send();
+        const capacity = dependencies.send();
         // Call `ask` synchronously, so that the acknowledgement request directly follows its chunk.
-        sent = Promise.all([room, isDue(seq, bytes) ? dependencies.ask() : undefined]);
+        sent = Promise.all([capacity, isDue(seq, bytes) ? dependencies.ask() : undefined]);
         sent.catch(() => {});
-        await room.catch(() => {});
+        await capacity.catch(() => {});
       });
       await sent;
     });

@@ -62,13 +62,13 @@ export function paintLine(
   { ellipsis }: Symbols,
 ): string {
   const colours = picocolors.createColors(colour);
-  let room = columns;
+  let remainingColumns = columns;
   let painted = "";
   for (const { text, tint } of line) {
-    const cut = shorten(text, room, ellipsis);
-    if (room <= 0 || cut === "") continue;
+    const cut = shorten(text, remainingColumns, ellipsis);
+    if (remainingColumns <= 0 || cut === "") continue;
     painted += tint === undefined ? cut : colours[tint](cut);
-    room -= cut.length;
+    remainingColumns -= cut.length;
   }
   return colour ? painted : painted.trimEnd();
 }

@@ -51,11 +51,11 @@ export class Matrix {
     const width = widths.find((candidate) => fits(candidate, 1)) ?? 2;
     let facts = FACTS.length;
     while (facts > 0 && !fits(width, facts)) facts--;
-    const room = Math.floor((columns - left - factsWidth(facts)) / width);
+    const maxSubjects = Math.floor((columns - left - factsWidth(facts)) / width);
     this.#cellWidth = width;
     this.#vertical = width <= Math.min(longest, 6);
     this.#facts = FACTS.slice(0, facts);
-    this.#subjects = subjects.slice(0, Math.max(room, 1));
+    this.#subjects = subjects.slice(0, Math.max(maxSubjects, 1));
   }
 
   get headerLines(): number {

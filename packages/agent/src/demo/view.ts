@@ -61,7 +61,7 @@ export function renderView(state: ViewState, style: ViewStyle): string {
   const free = style.rows - FRAME_LINES - shared.length - matrix.headerLines;
   const nodes = state.model.nodes.length;
   const shownNodes = Math.max(Math.min(nodes, free - MIN_CHANGES), Math.min(nodes, MIN_NODES));
-  const roomBelow = Math.max(0, Math.min(free - shownNodes, MAX_CHANGES));
+  const rowsBelow = Math.max(0, Math.min(free - shownNodes, MAX_CHANGES));
   const lines: Line[] = [
     title(state, style.columns),
     [],
@@ -70,8 +70,8 @@ export function renderView(state: ViewState, style: ViewStyle): string {
     ...shared,
     [],
     ...(state.help
-      ? helpLines(state, roomBelow + 1)
-      : changeLines(state, roomBelow, style, symbols)),
+      ? helpLines(state, rowsBelow + 1)
+      : changeLines(state, rowsBelow, style, symbols)),
     [],
     [{ text: ` ${state.message}`, tint: "bold" }],
     keyLine(state, style.columns),
@@ -110,16 +110,16 @@ function legend({ belief }: Symbols): Line {
 
 function changeLines(
   state: ViewState,
-  room: number,
+  available: number,
   { columns }: ViewStyle,
   symbols: Symbols,
 ): Line[] {
   const heading: Line = [{ text: " Latest changes", tint: "bold" }];
-  if (room === 0) return [heading];
-  const shown = state.model.changes.slice(-room);
+  if (available === 0) return [heading];
+  const shown = state.model.changes.slice(-available);
   const names = Math.max(...shown.map(({ subject }) => subject.length), 2);
   const lines = shown.map((change) => changeLine(change, names, columns, symbols));
-  const blank = Array.from({ length: room - lines.length }, (): Line => []);
+  const blank = Array.from({ length: available - lines.length }, (): Line => []);
   return [heading, ...lines, ...blank];
 }
 
@@ -131,8 +131,8 @@ function changeLine(change: Change, names: number, columns: number, symbols: Sym
   const others =
     observers.length > 6 ? `${observers.length - 1} more` : observers.slice(1).join(" ");
   const tail = others === "" ? "" : `  + ${others}`;
-  const room = columns - time.length - what.length - tail.length;
-  const why = shorten(`${observers[0]}: ${reason}`, Math.max(room, 8), symbols.ellipsis);
+  const available = columns - time.length - what.length - tail.length;
+  const why = shorten(`${observers[0]}: ${reason}`, Math.max(available, 8), symbols.ellipsis);
   return [
     { text: time, tint: "dim" },
     { text: what, tint: BELIEF_TINT[state] },
@@ -141,14 +141,14 @@ function changeLine(change: Change, names: number, columns: number, symbols: Sym
   ];
 }
 
-function helpLines({ model }: ViewState, room: number): Line[] {
+function helpLines({ model }: ViewState, available: number): Line[] {
   const seed = model.running[0];
   const lines =
     seed === undefined
       ? ["No node is running: press s to start one."]
       : invitation(seed.address ?? "", seed.http ?? "");
-  const shown = lines.length > room ? lines.filter((line) => line !== "") : lines;
-  const padded = Array.from({ length: Math.max(room, 1) }, (_, i) => shown[i] ?? "");
+  const shown = lines.length > available ? lines.filter((line) => line !== "") : lines;
+  const padded = Array.from({ length: Math.max(available, 1) }, (_, i) => shown[i] ?? "");
   return padded.map((text) => [{ text: ` ${text}` }]);
 }
 

@@ -39,7 +39,7 @@ export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> 
     // A socket error affects only this client's connection.
     socket.on("error", () => socket.destroy());
     const connection = new RpcConnection(socket, host);
-    if (connections.size >= MAX_CLIENTS && !makeRoom(connections)) {
+    if (connections.size >= MAX_CLIENTS && !freeCapacity(connections)) {
       return connection.refuse(
         `${FULL}, and all follow streams: disconnect one first`,
         HANDSHAKE_SEQ,
@@ -66,7 +66,7 @@ export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> 
  * Closes the oldest of the connections with the lowest `stake`. Returns false, and closes nothing,
  * if every connection has a stream.
  */
-function makeRoom(connections: Set<RpcConnection>): boolean {
+function freeCapacity(connections: Set<RpcConnection>): boolean {
   const [least] = [...connections].toSorted((a, b) => a.stake - b.stake);
   if (least === undefined || least.stake === 2) return false;
   connections.delete(least);

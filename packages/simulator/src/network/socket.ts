@@ -60,7 +60,7 @@ export class Socket {
   finSent = false;
   /** Data that the process has written but that waits because the window is full. */
   readonly unsent: (Uint8Array | StreamPart)[] = [];
-  room: number = WINDOW_BYTES;
+  capacity: number = WINDOW_BYTES;
   wrote = false;
   /** Segments that the operating system has sent but that wait because the link is down. */
   readonly held: Segment[] = [];
@@ -75,6 +75,6 @@ export class Socket {
 
   /** The number of bytes that were sent but that the other process has not read yet. */
   get unreadBytes(): number {
-    return WINDOW_BYTES - this.room;
+    return WINDOW_BYTES - this.capacity;
   }
 }

@@ -139,7 +139,7 @@ export class VirtualTcp implements SegmentReceiver {
       if (socket.finishing) this.#close(socket);
     }
     if (input.type === "chunk" && socket.other !== undefined) {
-      socket.other.room += input.part?.size ?? input.bytes.length;
+      socket.other.capacity += input.part?.size ?? input.bytes.length;
       this.#pump(socket.other);
     }
     return true;
@@ -173,12 +173,12 @@ export class VirtualTcp implements SegmentReceiver {
     const { unsent } = socket;
     const burstBytes = this.#network.burstBytes(socket.host.index, socket.otherIndex);
     const windowBytes = this.#network.windowBytes(socket.host.index, socket.otherIndex);
-    while (unsent.length > 0 && socket.room > 0 && socket.unreadBytes < windowBytes) {
+    while (unsent.length > 0 && socket.capacity > 0 && socket.unreadBytes < windowBytes) {
       const next = unsent[0] as Uint8Array | StreamPart;
-      const most = Math.min(CHUNK_BYTES, burstBytes, socket.room);
+      const most = Math.min(CHUNK_BYTES, burstBytes, socket.capacity);
       if (!(next instanceof Uint8Array) && next.size <= most) {
         unsent.shift();
-        socket.room -= next.size;
+        socket.capacity -= next.size;
         this.#send(socket, next);
         continue;
       }
@@ -188,7 +188,7 @@ export class VirtualTcp implements SegmentReceiver {
       if (length < bytes.length) unsent[0] = bytes.subarray(length);
       else unsent.shift();
       if (length === 0) continue;
-      socket.room -= length;
+      socket.capacity -= length;
       this.#send(socket, bytes.subarray(0, length));
     }
     if (unsent.length > 0) return;

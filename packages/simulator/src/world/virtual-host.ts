@@ -180,8 +180,8 @@ export class VirtualHost implements UdpHost, TcpHost {
     if (guest === undefined) return;
     this.#around.received?.(this, datagram.content as Uint8Array);
     if (guest.tcpOnly === true) return;
-    const hasRoom = this.#loop.takeDatagram(datagram.size, () => guest.onDatagram(datagram));
-    if (!hasRoom) guest.onOverflow?.();
+    const hasCapacity = this.#loop.takeDatagram(datagram.size, () => guest.onDatagram(datagram));
+    if (!hasCapacity) guest.onOverflow?.();
   }
 
   receiveStream(socket: Socket, input: StreamInput): void {

@@ -47,7 +47,7 @@ export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly R
             if (name !== undefined && notice.name !== name) return;
             if (!feed.isFull) return feed.push(noticeJson(notice, queries));
             if (missed++ > 0) return;
-            feed.onRoom(() => {
+            feed.onCapacity(() => {
               feed.push({ type: "missed", count: missed });
               missed = 0;
             });

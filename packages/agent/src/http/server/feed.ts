@@ -32,7 +32,7 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
   #opening: AsyncIterator<Event, void> | undefined;
   #chars = 0;
   #wake: () => void = () => {};
-  #onRoom: (() => void) | undefined;
+  #onCapacity: (() => void) | undefined;
   #isOver = false;
 
   get isOver(): boolean {
@@ -68,8 +68,8 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
   }
 
   /** Calls the callback once, when the client has read the queued events. */
-  onRoom(callback: () => void): void {
-    this.#onRoom = callback;
+  onCapacity(callback: () => void): void {
+    this.#onCapacity = callback;
   }
 
   fail(error: unknown): void {
@@ -95,8 +95,8 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
     if (this.#frames.length === 0) return { done: true, value: undefined };
     const value = this.#frames.splice(0).join("");
     this.#chars = 0;
-    this.#onRoom?.();
-    this.#onRoom = undefined;
+    this.#onCapacity?.();
+    this.#onCapacity = undefined;
     return { value };
   }
 

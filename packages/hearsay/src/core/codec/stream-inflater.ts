@@ -163,14 +163,14 @@ export class StreamInflater {
     this.decoder.feed(part);
     for (;;) {
       // Decoding one byte beyond the limit is enough to detect that the limit is exceeded.
-      const room = Math.min(SLICE_BYTES, this.maxInflatedBytes + 1 - this.inflated);
-      const length = this.decoder.read(this.slice, 0, room);
+      const capacity = Math.min(SLICE_BYTES, this.maxInflatedBytes + 1 - this.inflated);
+      const length = this.decoder.read(this.slice, 0, capacity);
       this.inflated += length;
       if (this.inflated > this.maxInflatedBytes) {
         throw new DecodeError("tooLarge", `more than ${this.maxInflatedBytes} bytes decompressed`);
       }
       if (length > 0) sink(this.slice.slice(0, length));
-      if (length < room) return;
+      if (length < capacity) return;
     }
   }
 

@@ -66,7 +66,7 @@ export interface LinkEvents {
   /** Returns a frame to send together with the hello of an outgoing link. */
   opening(peer: PeerId): Uint8Array | undefined;
   /** Asks to close an unneeded link, because `maxLinks` is reached and another link is needed. */
-  makeRoom(): void;
+  freeCapacity(): void;
 }
 
 /**
@@ -209,7 +209,7 @@ export class Links implements StreamOwner {
       if (known.up) this.#events.notifyHolder(holder, { type: "linkUp", peer });
       return;
     }
-    if (this.isFull) this.#events.makeRoom();
+    if (this.isFull) this.#events.freeCapacity();
     if (this.isFull) {
       this.#call.drop("tooManyLinks");
       this.#events.notifyHolder(holder, { type: "linkDown", peer, reason: "overLimit" });
@@ -259,7 +259,7 @@ export class Links implements StreamOwner {
 
   /** Registers an accepted stream that has identified itself as a link. Its hello follows. */
   accept(stream: StreamId): void {
-    if (this.isFull) this.#events.makeRoom();
+    if (this.isFull) this.#events.freeCapacity();
     if (this.isFull) {
       this.#call.drop("tooManyLinks");
       return this.#streams.abort(stream);
@@ -307,7 +307,7 @@ export class Links implements StreamOwner {
    */
   send(peer: PeerId, outgoing: Outgoing, isPaced: boolean): void {
     const { size } = outgoing;
-    const link = this.#roomFor(peer, size, isPaced);
+    const link = this.#linkWithCapacity(peer, size, isPaced);
     if (link === undefined) return;
     if (this.#framed?.outgoing !== outgoing) {
       const bytes = frameOf(size, (target, at) => void outgoing.encodeInto(target, at));
@@ -322,7 +322,7 @@ export class Links implements StreamOwner {
    * the peer is waiting for.
    */
   sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, isAnswer = false): void {
-    const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced);
+    const link = this.#linkWithCapacity(peer, framed.length - HEADER_BYTES, isPaced);
     if (link === undefined) return;
     this.watchdog.sent(peer, isAnswer);
     this.#streams.write(link.stream, framed);
@@ -580,7 +580,7 @@ export class Links implements StreamOwner {
    * Adds `size` to the backlog of the peer's link, and returns the link. If the message cannot be
    * sent, counts a drop and returns `undefined`.
    */
-  #roomFor(peer: PeerId, size: number, isPaced: boolean): Link | undefined {
+  #linkWithCapacity(peer: PeerId, size: number, isPaced: boolean): Link | undefined {
     const link = this.byPeer.get(peer);
     const isUp = link?.up === true;
     // The link's hello may be a replay from before the peer's upgrade, which was accepted before

@@ -133,7 +133,7 @@ export class NodeMachine {
         this.#onFrame(peer, bytes);
       },
       opening: (peer) => this.sessions.opening(peer),
-      makeRoom: () => this.sessions.pool.makeRoom(),
+      freeCapacity: () => this.sessions.pool.freeCapacity(),
     });
     streams.acceptors = { exchanges, links };
     if (overlay?.heartbeatMs) links.watchdog.expectHeartbeats(overlay.heartbeatMs.bind(overlay));

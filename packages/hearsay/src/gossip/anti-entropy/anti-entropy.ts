@@ -473,8 +473,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       const isStreamed = !isPosted && this.throttled.isComparing(store, peer);
       if (isStreamed || this.searches.isTooEarly(store)) continue;
       if (this.#neighbours?.mayCompare(store, peer) === false) continue;
-      const room = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
-      const turn = this.#turn(store, context, room);
+      const capacity = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
+      const turn = this.#turn(store, context, capacity);
       const { comparison } = this.hosted.find(store);
       const payload =
         comparison.beginWith === undefined

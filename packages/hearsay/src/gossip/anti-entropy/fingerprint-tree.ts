@@ -138,7 +138,7 @@ export class FingerprintTree {
     if (this.size >= SLOTS_PER_LEAF << this.levels) {
       this.#deepen(this.levels + (this.size < MANY_ITEMS ? 1 : 2));
     }
-    const page = this.#pageWithRoom(slot);
+    const page = this.#pageWithCapacity(slot);
     const at = FIELDS * (slot & PAGE_MASK);
     page[at + POSITION] = position;
     page[at + HIGH] = high;
@@ -397,7 +397,7 @@ export class FingerprintTree {
    * Returns the page of a slot, and allocates or grows the page if necessary. The first page starts
    * small, because most maps are small.
    */
-  #pageWithRoom(slot: number): Uint32Array {
+  #pageWithCapacity(slot: number): Uint32Array {
     const { pages } = this;
     const number = slot >>> PAGE_BITS;
     while (pages.length <= number) pages.push(new Uint32Array(FIELDS << PAGE_BITS));

@@ -88,7 +88,7 @@ export class RangeAnswer<E> {
   /**
    * The space for contents in an empty answer. A larger item fits in no message, and is omitted.
    */
-  readonly #room: number;
+  readonly #capacity: number;
   #left: number;
   #rowsLeft: number;
   /** The number of items that were scanned to find missing versions. */
@@ -105,8 +105,8 @@ export class RangeAnswer<E> {
     this.#strategy = strategy;
     this.gives = gives;
     this.wants = wants;
-    this.#room = maxBytes - OVERHEAD_BYTES - SUM_BYTES;
-    this.#left = this.#room;
+    this.#capacity = maxBytes - OVERHEAD_BYTES - SUM_BYTES;
+    this.#left = this.#capacity;
     this.#rowsLeft = maxRows;
   }
 
@@ -124,7 +124,7 @@ export class RangeAnswer<E> {
   /**
    * Whether the answer has deferred nothing, and the reply to a further request is likely to fit.
    */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#putOff === undefined && this.#fits(QUESTION_BYTES);
   }
 
@@ -134,7 +134,7 @@ export class RangeAnswer<E> {
 
   /** An upper bound of the message's size. */
   get reservedBytes(): number {
-    return OVERHEAD_BYTES + SUM_BYTES + this.#room - this.#left;
+    return OVERHEAD_BYTES + SUM_BYTES + this.#capacity - this.#left;
   }
 
   sumOf({ from, last }: Range): Sum {
@@ -236,7 +236,7 @@ export class RangeAnswer<E> {
   give(slot: number): boolean {
     const item = this.#store.at(slot);
     if (this.#store.withholds?.(item) === true) return true;
-    return this.#add(item) || this.#store.field.sizeOf([item]) > this.#room;
+    return this.#add(item) || this.#store.field.sizeOf([item]) > this.#capacity;
   }
 
   /** Defers a range: the answer ends with the sum of one range that covers all deferred ranges. */

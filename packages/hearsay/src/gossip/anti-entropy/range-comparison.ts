@@ -291,7 +291,7 @@ export class RangeComparison<E> {
     for (let question; (question = backlog.take()) !== undefined;) {
       const rest = this.#answerQuestion(question, "aligned", answer);
       if (rest !== undefined) backlog.add([rest]);
-      if (rest !== undefined || !answer.hasRoom) break;
+      if (rest !== undefined || !answer.hasCapacity) break;
     }
     return answer;
   }

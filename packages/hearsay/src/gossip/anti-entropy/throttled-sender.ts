@@ -186,18 +186,18 @@ export class ThrottledSender {
 
   /** Sends the messages of several stores in as few packets as possible, or in the session. */
   sendParts(parts: readonly TalkPart[], peer: PeerId, isPosted: boolean, effects: Effects): void {
-    const room = this.#config.packetBytes - ENVELOPE_BYTES;
+    const capacity = this.#config.packetBytes - ENVELOPE_BYTES;
     let packet: TalkPart[] = [];
-    let left = room;
+    let left = capacity;
     const flush = (): void => {
       if (packet.length > 0) this.send({ type: "talk", parts: packet }, peer, effects);
       packet = [];
-      left = room;
+      left = capacity;
     };
     for (const part of parts) {
       const size = TALK_PART.sizeOf(part);
       if (isPosted) this.post({ type: "talk", parts: [part] }, peer, effects, COMPARISON_FLOW);
-      else if (size > room) this.send({ type: "talk", parts: [part] }, peer, effects);
+      else if (size > capacity) this.send({ type: "talk", parts: [part] }, peer, effects);
       else {
         if (size > left || packet.length >= MAX_TALKS) flush();
         packet.push(part);

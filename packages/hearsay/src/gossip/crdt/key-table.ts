@@ -415,14 +415,14 @@ export class KeyTable {
   }
 
   private addSlot(): number {
-    makeRoom(this.pages, this.slotCount, FIELDS);
+    ensureCapacity(this.pages, this.slotCount, FIELDS);
     while (this.bucketCount < BUCKETS_PER_SLOT * this.slotCount) this.addBucket();
     return this.slotCount++;
   }
 
   /** Adds a bucket, which takes over half of the keys of an older bucket. */
   private addBucket(): void {
-    makeRoom(this.buckets, this.bucketCount, 1);
+    ensureCapacity(this.buckets, this.bucketCount, 1);
     const older = this.bucketOf(this.bucketCount);
     this.bucketCount++;
     let next = this.firstOf(older);
@@ -490,7 +490,7 @@ export class KeyTable {
  * Ensures that a page has capacity for the next entry. The first page starts small, because most
  * maps are small.
  */
-function makeRoom(pages: (Int32Array | undefined)[], entry: number, fields: number): void {
+function ensureCapacity(pages: (Int32Array | undefined)[], entry: number, fields: number): void {
   const page = pages[entry >>> PAGE_BITS];
   if (page !== undefined && page.length > (entry & PAGE_MASK) * fields) return;
   const larger = new Int32Array(Math.min(PAGE_MASK + 1, 2 * entry) * fields);

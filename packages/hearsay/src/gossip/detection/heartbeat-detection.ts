@@ -337,14 +337,14 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   #tables(): Heartbeats[] {
     const { packetBytes, maxPackets } = this.#config;
     const own: Heartbeat = { name: this.#self, heartbeat: this.heartbeat };
-    const room = packetBytes - MESSAGE_BYTES - partSize.entry(own);
+    const capacity = packetBytes - MESSAGE_BYTES - partSize.entry(own);
     const parts: Heartbeat[][] = [[own]];
     let used = 0;
     for (const { name, heartbeat, state } of this.rows.values()) {
       if (heartbeat < 0 || state === "failed") continue;
       const entry = { name, heartbeat };
       const size = partSize.entry(entry);
-      if (used + size > room) {
+      if (used + size > capacity) {
         parts.push([own]);
         used = 0;
       }

@@ -106,13 +106,13 @@ export class SuspectMatrix {
       return false;
     });
     const all = [...new Set(toSend.flatMap(([, { suspects }]) => [...suspects]))];
-    const room = packetBytes - MESSAGE_BYTES;
+    const capacity = packetBytes - MESSAGE_BYTES;
     const messages = [];
     // The names take at most half of a packet, and the rows take the rest.
-    const windows = cut(all, room / 2, partSize.name, MAX_SUSPECTS);
+    const windows = cut(all, capacity / 2, partSize.name, MAX_SUSPECTS);
     if (windows.length === 0 && toSend.length > 0) windows.push([]);
     for (const suspects of windows) {
-      const left = room - suspects.reduce((sum, name) => sum + partSize.name(name), 0);
+      const left = capacity - suspects.reduce((sum, name) => sum + partSize.name(name), 0);
       const rows = toSend.map(([by, row]) => {
         return { by, stamp: row.stamp, bits: bitsOf(suspects, row.suspects) };
       });
@@ -120,7 +120,7 @@ export class SuspectMatrix {
         messages.push({ type: "suspicions", suspects, rows: part, decided: [] } as const);
       }
     }
-    for (const part of cut(decided, room, partSize.name, MAX_SUSPECTS)) {
+    for (const part of cut(decided, capacity, partSize.name, MAX_SUSPECTS)) {
       messages.push({ type: "suspicions", suspects: [], rows: [], decided: part } as const);
     }
     return [...rotate(messages, max, round)];

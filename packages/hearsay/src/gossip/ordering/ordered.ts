@@ -213,7 +213,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     if (number > buffer.next) {
       this.#hold(buffer, number, isOrdered ? event : undefined);
       if (buffer.held.size === 1) this.#wait(origin, buffer);
-      return this.#makeRoom();
+      return this.#enforceCapacity();
     }
     buffer.next++;
     if (isOrdered) this.#effects?.notify(event);
@@ -268,7 +268,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     this.heldBytes += storedSizeOf(event?.payload);
   }
 
-  #makeRoom(): void {
+  #enforceCapacity(): void {
     const { maxHeld, maxHeldBytes } = this.#options;
     while (this.heldCount > maxHeld || this.heldBytes > maxHeldBytes) {
       const origin = this.gaps.takeDue(NEVER);

@@ -194,7 +194,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   /** Handles a peer's request for a link. */
   #onNeighbourRequest(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.view.has(peer);
-    if (isNew && this.view.size >= this.#room()) {
+    if (isNew && this.view.size >= this.#capacity()) {
       if (priority === WANT.low) return effects.sendLinked(peer, { type: "refused" });
       // Close another link instead of refusing, because the requester has no link at all. This is
       // common at a seed, which new nodes ask first.
@@ -328,7 +328,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     return true;
   }
 
-  #room(): number {
+  #capacity(): number {
     return Math.max(1, ACCEPT_FACTOR * wantedLinks(this.#sampler.size, this.#config));
   }
 }

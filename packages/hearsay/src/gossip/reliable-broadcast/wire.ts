@@ -279,11 +279,11 @@ export function mergedRows(earlier: PublisherRow | undefined, row: PublisherRow)
 export class Page<T> {
   readonly items: T[] = [];
   readonly #field: Field<T>;
-  #room: number;
+  #remainingBytes: number;
 
   constructor(field: Field<T>, bytes: number) {
     this.#field = field;
-    this.#room = bytes;
+    this.#remainingBytes = bytes;
   }
 
   /** Adds the first items of a queue that fit, and removes them from the queue. */
@@ -297,8 +297,8 @@ export class Page<T> {
   add(item: T): boolean {
     const size = this.#field.sizeOf(item);
     const { length } = this.items;
-    if (length === MAX_REPAIR_ITEMS || (length > 0 && size > this.#room)) return false;
-    this.#room -= size;
+    if (length === MAX_REPAIR_ITEMS || (length > 0 && size > this.#remainingBytes)) return false;
+    this.#remainingBytes -= size;
     this.items.push(item);
     return true;
   }

@@ -68,12 +68,12 @@ export const OVERHEAD_BYTES = 16;
 export class DeltaSender {
   readonly #log: RecentLog;
   /** The number of bytes available for publications in one packet. */
-  readonly #room: number;
+  readonly #capacity: number;
   private readonly queued = new LazyMap<PeerId, readonly PublicationId[]>();
 
   constructor(log: RecentLog, packetBytes: number) {
     this.#log = log;
-    this.#room = packetBytes - OVERHEAD_BYTES;
+    this.#capacity = packetBytes - OVERHEAD_BYTES;
   }
 
   /**
@@ -150,7 +150,7 @@ export class DeltaSender {
   #sendPackets(ids: readonly PublicationId[], to: PeerId, now: Instant, effects: Effects): void {
     const small = ids.filter((id) => {
       const kept = this.#log.get(id);
-      return kept !== undefined && repairedSize(toRepaired(kept, now)) <= this.#room;
+      return kept !== undefined && repairedSize(toRepaired(kept, now)) <= this.#capacity;
     });
     const { deltas, count } = this.#pack(small, now, MAX_PACKETS);
     for (const [i, publications] of deltas.entries()) {
@@ -165,21 +165,21 @@ export class DeltaSender {
    */
   #pack(ids: readonly PublicationId[], now: Instant, maxDeltas = Infinity): Packed {
     const deltas: RepairedPublication[][] = [];
-    let [count, bytes, room, hasLarge] = [0, 0, 0, false];
+    let [count, bytes, remainingBytes, hasLarge] = [0, 0, 0, false];
     for (; count < ids.length && bytes < WINDOW_BYTES; count++) {
       const kept = this.#log.get(ids[count] as PublicationId);
       if (kept === undefined) continue;
       const repaired = toRepaired(kept, now);
       const size = repairedSize(repaired);
-      if (size > room || deltas.at(-1)?.length === MAX_DIGESTED) {
+      if (size > remainingBytes || deltas.at(-1)?.length === MAX_DIGESTED) {
         if (deltas.length >= maxDeltas) break;
         deltas.push([]);
-        room = this.#room;
+        remainingBytes = this.#capacity;
       }
       deltas.at(-1)?.push(repaired);
-      room -= size;
+      remainingBytes -= size;
       bytes += size;
-      hasLarge ||= size > this.#room;
+      hasLarge ||= size > this.#capacity;
     }
     return { deltas, count, hasLarge };
   }

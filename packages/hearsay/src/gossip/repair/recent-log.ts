@@ -210,12 +210,12 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   digest(maxBytes: number): LogDigest {
     const logs = [...this.origins];
     const origins: OriginDigest[] = [];
-    let room = maxBytes;
+    let remainingBytes = maxBytes;
     for (let i = 0; i < logs.length; i++) {
       const [origin, log] = logs[(this.next + i) % logs.length] as [string, OriginLog];
       const row = rowOf(origin, log);
-      room -= sizeOfRow(row);
-      if (room < 0 && i > 0) {
+      remainingBytes -= sizeOfRow(row);
+      if (remainingBytes < 0 && i > 0) {
         this.next = (this.next + i) % logs.length;
         return { complete: false, origins };
       }
@@ -247,11 +247,11 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
    */
   request({ origins }: LogDigest, maxBytes: number): LogDigest {
     const rows: OriginDigest[] = [];
-    let room = maxBytes;
+    let remainingBytes = maxBytes;
     for (const { origin, epoch } of origins.filter((theirs) => this.#isBehindIn(theirs))) {
       const row = rowOf(origin, this.origins.get(origin) ?? new OriginLog(epoch));
-      room -= sizeOfRow(row);
-      if (room < 0 && rows.length > 0) break;
+      remainingBytes -= sizeOfRow(row);
+      if (remainingBytes < 0 && rows.length > 0) break;
       rows.push(row);
     }
     return { complete: false, origins: rows };

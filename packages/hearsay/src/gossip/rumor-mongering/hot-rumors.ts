@@ -132,16 +132,16 @@ export class HotRumors {
     received: readonly PublicationId[],
     now: Instant,
   ): Rumors | undefined {
-    let room = this.config.packetBytes - PACKET_OVERHEAD;
+    let remainingBytes = this.config.packetBytes - PACKET_OVERHEAD;
     const chosen: HotRumor[] = [];
     const left: HotRumor[] = [];
     for (const hot of this.rumors) {
-      const fits = hot.bytes <= room && chosen.length < MAX_RUMORS;
+      const fits = hot.bytes <= remainingBytes && chosen.length < MAX_RUMORS;
       if (!fits || !this.maySend(hot, received, now)) {
         left.push(hot);
         continue;
       }
-      room -= hot.bytes;
+      remainingBytes -= hot.bytes;
       hot.pushes++;
       chosen.push(hot);
     }

@@ -62,16 +62,16 @@ export function includesId(blocks: readonly IdBlock[], id: PublicationId): boole
 export function inPackets(blocks: readonly IdBlock[], packetBytes: number): IdBlock[][] {
   const packets: IdBlock[][] = [];
   let packet: IdBlock[] = [];
-  let room = 0;
+  let remainingBytes = 0;
   for (const block of blocks) {
     const size = ID_BLOCK.sizeOf(block);
     if (PACKET_OVERHEAD + size > packetBytes) continue;
-    if (size > room || packet.length === MAX_RUMORS) {
+    if (size > remainingBytes || packet.length === MAX_RUMORS) {
       packets.push((packet = []));
-      room = packetBytes - PACKET_OVERHEAD;
+      remainingBytes = packetBytes - PACKET_OVERHEAD;
     }
     packet.push(block);
-    room -= size;
+    remainingBytes -= size;
   }
   return packets;
 }

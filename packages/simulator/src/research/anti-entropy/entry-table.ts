@@ -106,7 +106,7 @@ export class EntryTable<V> {
     const known = this.slots.get(key);
     if (known !== undefined) this.#unindex(known);
     const slot = known ?? this.free.pop() ?? this.keys.length;
-    if (slot >= this.stamps.length) this.#makeRoom(slot + 1);
+    if (slot >= this.stamps.length) this.#grow(slot + 1);
     if (known === undefined) {
       this.slots.set(key, slot);
       this.keys[slot] = key;
@@ -144,7 +144,7 @@ export class EntryTable<V> {
     return place;
   }
 
-  #makeRoom(slots: number): void {
+  #grow(slots: number): void {
     const capacity = Math.ceil(1.5 * slots);
     this.stamps = grown(this.stamps, new Float64Array(capacity));
     this.originOf = grown(this.originOf, new Uint32Array(capacity));

@@ -156,15 +156,15 @@ export class TimeComparison<V> {
   ): { entries: Entry<V>[]; reached: number } {
     const { table, field } = this.#store;
     const entries: Entry<V>[] = [];
-    let room = maxBytes - OVERHEAD_BYTES;
+    let capacity = maxBytes - OVERHEAD_BYTES;
     let reached = below;
     for (const slot of table.times.newest(below)) {
       const time = table.timeOf(slot);
       if (time < floor) break;
       if (time < reached && entries.length >= size) return { entries, reached };
       const entry = table.at(slot);
-      room -= field.sizeOf([entry]);
-      if (room < 0 && entries.length > 0) {
+      capacity -= field.sizeOf([entry]);
+      if (capacity < 0 && entries.length > 0) {
         // If only some entries of one instant fit, the next batch includes all entries of that
         // instant.
         const isTorn = time === reached && reached + 1 < below;
@@ -185,14 +185,14 @@ export class TimeComparison<V> {
       theirs.add(versionKey(high, low));
     }
     const lacked: Entry<V>[] = [];
-    let room = maxBytes - OVERHEAD_BYTES;
+    let capacity = maxBytes - OVERHEAD_BYTES;
     for (const slot of table.times.newest(below)) {
       if (table.timeOf(slot) < floor) break;
       const { tree } = table;
       if (theirs.has(versionKey(tree.highOf(slot), tree.lowOf(slot)))) continue;
       const entry = table.at(slot);
-      room -= field.sizeOf([entry]);
-      if (room < 0) break;
+      capacity -= field.sizeOf([entry]);
+      if (capacity < 0) break;
       lacked.push(entry);
     }
     return lacked;

@@ -155,14 +155,14 @@ export class VectorComparison<V> {
       Infinity,
     );
     const entries: Entry<V>[] = [];
-    let room = maxBytes - OVERHEAD_BYTES - 2 * this.#vectorBytes;
+    let capacity = maxBytes - OVERHEAD_BYTES - 2 * this.#vectorBytes;
     let end = Infinity;
     for (const slot of table.times.oldest(since)) {
       const time = table.timeOf(slot);
       if (time <= (theirs.get(table.updateOriginOf(slot)) ?? 0)) continue;
       const entry = table.at(slot);
-      room -= field.sizeOf([entry]);
-      if (room < 0 && entries.length > 0) {
+      capacity -= field.sizeOf([entry]);
+      if (capacity < 0 && entries.length > 0) {
         end = time - 1;
         break;
       }

@@ -253,15 +253,15 @@ export class ReliableChannel<T = unknown> {
     if (this.#buffered === undefined && (this.#isNodeReady() || this.#isUp(to)))
       this.#sendNow(to, encoded);
     else this.#buffer(to, encoded);
-    const hasRoom = (): boolean => {
+    const hasCapacity = (): boolean => {
       if (this.#buffered !== undefined) return this.#buffered.bytes < BUFFERED_BYTES;
-      return this.#conversations(to).every((one) => this.#ports.machine()?.hasRoom(one));
+      return this.#conversations(to).every((one) => this.#ports.machine()?.hasCapacity(one));
     };
-    if (hasRoom()) return;
+    if (hasCapacity()) return;
     // If the channel ends, this call still resolves: `flush` reports whether the value has arrived.
     const forget = (): void => void this.#backPressure.delete(to);
     if (!this.#backPressure.has(to))
-      this.#backPressure.set(to, this.#until(hasRoom).then(forget, forget));
+      this.#backPressure.set(to, this.#until(hasCapacity).then(forget, forget));
     await this.#backPressure.get(to);
   }
 

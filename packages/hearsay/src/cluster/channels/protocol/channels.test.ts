@@ -95,7 +95,7 @@ describe("sending", () => {
 
   test("a sender waits from 1 MiB of unhandled bytes, and reports count cumulatively", () => {
     const node = up();
-    const hasRoom = () => node.machine.hasRoom(node.machine.conversationsOf("c")[0]!);
+    const hasRoom = () => node.machine.hasCapacity(node.machine.conversationsOf("c")[0]!);
     node.send(MIB - 129).command({ type: "send", name: "c", payload: undefined, isJson: false });
     expect(hasRoom()).toBe(true);
     expect(taken(node.clear(), 1, 200).take()).toEqual(["channelProgress c"]);

@@ -129,7 +129,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   }
 
   /** Whether the window of this conversation has space, so that a sender need not wait. */
-  hasRoom({ sentBytes, handledBytes }: Readonly<Conversation>): boolean {
+  hasCapacity({ sentBytes, handledBytes }: Readonly<Conversation>): boolean {
     return sentBytes - handledBytes < CHANNEL_WINDOW_BYTES;
   }
 

@@ -95,7 +95,7 @@ export class HeldMaps {
     const { host, hosted, options } = this.#dependencies;
     if (!options.holdAll) return;
     const isIdle = host.otherReplicas(store) === "idle";
-    if ((isIdle && this.#removed.has(store)) || !this.makeRoom()) return this.#retrySoon();
+    if ((isIdle && this.#removed.has(store)) || !this.freeCapacity()) return this.#retrySoon();
     // Declare the replica idle from the start, so that a new member does not restart the idle
     // timers of the other members.
     if (isIdle) this.#setIdle(store, true);
@@ -126,7 +126,7 @@ export class HeldMaps {
    * If the node is full, evicts the held map whose other replicas have been silent the longest.
    * Returns whether one more map can be opened.
    */
-  makeRoom(): boolean {
+  freeCapacity(): boolean {
     const { host, hosted, isFull, drop } = this.#dependencies;
     if (!isFull()) return true;
     if (this.#isStopped) return false;

@@ -110,7 +110,7 @@ test("a full node evicts the held replicas that were silent longest, and keeps t
   for (const heardAt of [2, 0, 1, 3]) add(`${heardAt}`, {}, { heardAt });
   isFull.mockReturnValue(true);
   await clock.advance(60_002);
-  expect(Array.from({ length: 4 }, () => held.makeRoom())).toEqual([true, true, true, false]);
+  expect(Array.from({ length: 4 }, () => held.freeCapacity())).toEqual([true, true, true, false]);
   expect(drop.mock.calls).toEqual([
     ["0", true],
     ["1", true],
@@ -151,6 +151,6 @@ test.for([false, true])(
     held.closed("n");
     isFull.mockReturnValue(true);
     await clock.advance(10_000);
-    expect([held.makeRoom(), drop.mock.calls, heardOf.mock.calls]).toEqual([false, [], []]);
+    expect([held.freeCapacity(), drop.mock.calls, heardOf.mock.calls]).toEqual([false, [], []]);
   },
 );

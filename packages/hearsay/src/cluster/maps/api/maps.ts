@@ -162,7 +162,7 @@ export class Maps<Services = unknown> implements Subsystem {
       {
         requested: (name, wanted) => this.#adaptHeld(name, wanted),
         used: (store) => this.#held.used(store),
-        makeRoom: () => this.#held.makeRoom(),
+        freeCapacity: () => this.#held.freeCapacity(),
         opened: (store) => this.#closing.opened(store),
         closed: (store) => this.#held.closed(store),
         checksOf: (open) => replicaChecks(shared, open),

@@ -16,7 +16,7 @@ export interface DecodedSnapshot extends SnapshotIndex {
 }
 
 /** Thrown if the rows of a snapshot would need more memory than the node has available for them. */
-export class NoRoomError extends Error {
+export class NoCapacityError extends Error {
   constructor({ option, limit }: Shortage, bytes: number) {
     super(
       `expected at most twice ${option} (${limit} bytes) with what is in memory already, got rows of ${bytes} bytes. Start the node with a higher ${option} or a larger heap, or remove the snapshot`,
@@ -49,7 +49,7 @@ export class SnapshotDecoder {
    */
   async decode(store: MapStore, bytes: Uint8Array): Promise<DecodedSnapshot> {
     const refused = this.#refused.get(store);
-    if (refused?.length === bytes.length) this.#checkRoom(store, bytes, refused.weight);
+    if (refused?.length === bytes.length) this.#checkCapacity(store, bytes, refused.weight);
     let weight = 0;
     const steps = indexMapSnapshot(store, bytes, this.#crc32, (row) => {
       weight += store.room.weightOf(row);
@@ -63,7 +63,7 @@ export class SnapshotDecoder {
       // own.
       if (step.done === true) await this.#nextSlice();
     }
-    if (weight > 0) this.#checkRoom(store, bytes, weight);
+    if (weight > 0) this.#checkCapacity(store, bytes, weight);
     this.#decoded.set(store, (this.#decoded.get(store) ?? 0) + weight);
     return { ...step.value, weight };
   }
@@ -73,14 +73,14 @@ export class SnapshotDecoder {
   }
 
   /** @throws NoRoomError */
-  #checkRoom(store: MapStore, { length }: Uint8Array, weight: number): void {
+  #checkCapacity(store: MapStore, { length }: Uint8Array, weight: number): void {
     const own = this.#decoded.get(store) ?? 0;
     let others = -own;
     for (const decoded of this.#decoded.values()) others += decoded;
     const shortage = store.room.shortageFor(own + weight, others);
     if (shortage === undefined) return;
     this.#refused.set(store, { length, weight });
-    throw new NoRoomError(shortage, weight);
+    throw new NoCapacityError(shortage, weight);
   }
 
   /**

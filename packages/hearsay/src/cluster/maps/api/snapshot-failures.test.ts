@@ -4,7 +4,7 @@ import { writeMapSnapshot } from "../../../gossip/maps/protocol/index.ts";
 import { Scene } from "../../../gossip/maps/protocol/test/scene.ts";
 import { ReplicaStorage } from "./replica-storage.ts";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
-import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
+import { NoCapacityError, SnapshotDecoder } from "./snapshot-decoder.ts";
 import { Snapshots } from "./snapshots.ts";
 import { holdNextCall, methodSpies, outcomeReader, takeArguments } from "./test/port-doubles.ts";
 import { lastingReports } from "../../../node/test/lasting-reports.ts";
@@ -161,11 +161,11 @@ test("decoded snapshots reserve their room until they are released", async () =>
   await decoder.decode(first, file);
   second.room.shortageFor = (bytes, elsewhere = 0) =>
     bytes + elsewhere > 2 * weight ? (SHORTAGE as never) : undefined;
-  await expect(decoder.decode(second, file)).rejects.toThrow(NoRoomError);
+  await expect(decoder.decode(second, file)).rejects.toThrow(NoCapacityError);
   decoder.release(first);
   await decoder.decode(second, file);
   await decoder.decode(second, file);
-  await expect(decoder.decode(second, file)).rejects.toThrow(NoRoomError);
+  await expect(decoder.decode(second, file)).rejects.toThrow(NoCapacityError);
 });
 
 test("a read that the shutdown interrupts is unreadable, but not reported", async () => {

@@ -23,7 +23,7 @@ import type {
   SnapshotRead,
 } from "../../../gossip/maps/protocol/index.ts";
 import type { ReplicaStorage } from "./replica-storage.ts";
-import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
+import { NoCapacityError, SnapshotDecoder } from "./snapshot-decoder.ts";
 import type { DecodedSnapshot } from "./snapshot-decoder.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 import { causeOf } from "../../../runtime/events/lasting-troubles.ts";
@@ -150,7 +150,7 @@ export class Snapshots implements MapSnapshots {
 
   read(store: MapStore, done: (read: SnapshotRead) => void): void {
     const refused = (error: unknown): SnapshotRead => {
-      if (!(error instanceof NoRoomError)) throw error;
+      if (!(error instanceof NoCapacityError)) throw error;
       this.#failed(store.name, "read", error);
       return "unreadable";
     };
@@ -201,7 +201,7 @@ export class Snapshots implements MapSnapshots {
     try {
       snapshot = await this.#decoder.decode(store, bytes);
     } catch (error) {
-      if (error instanceof NoRoomError) throw error;
+      if (error instanceof NoCapacityError) throw error;
       await this.#setAside(map, "cannot be used", error);
       return contentsOf(await this.#previous(store));
     }
@@ -229,7 +229,7 @@ export class Snapshots implements MapSnapshots {
       const snapshot = await this.#decoder.decode(store, bytes);
       return (snapshot.head?.of ?? store.name) === store.name ? snapshot : undefined;
     } catch (error) {
-      if (error instanceof NoRoomError) throw error;
+      if (error instanceof NoCapacityError) throw error;
       return undefined;
     }
   }

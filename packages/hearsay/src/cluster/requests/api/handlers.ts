@@ -264,9 +264,9 @@ export class Handlers {
       if (refusal !== undefined) {
         return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
       }
-      const room = running.suspend();
+      const capacity = running.suspend();
       this.#dependencies.command({ type: "part", handling, ...value });
-      await room;
+      await capacity;
       if (running.isCancelled) return;
     }
     if (this.#end(handling)) this.#dependencies.command({ type: "end", handling });

@@ -58,7 +58,7 @@ import { KeyServers } from "./key-servers.ts";
 import { Partners, SELF } from "./partners.ts";
 import type { Effects } from "./partners.ts";
 import { MAX_REQUEST_BYTES, readThrown, refusalOf, REQUESTS_CHANNEL } from "./wire.ts";
-import { REQUESTS_MESSAGES, roomFor, STREAM_WINDOW_BYTES } from "./wire.ts";
+import { REQUESTS_MESSAGES, windowBytesOf, STREAM_WINDOW_BYTES } from "./wire.ts";
 import type { AnswerEnd, AnswerMessage, AnswerPart, RefusalMessage } from "./wire.ts";
 import type { RequestMessage, RequestsMessage } from "./wire.ts";
 
@@ -86,7 +86,7 @@ interface HandledRequest {
    * The number of bytes that the requesting node can still accept. It is negative after a large
    * part.
    */
-  roomBytes: number;
+  capacityBytes: number;
 }
 
 type Reply = Extract<RequestsCommand, { type: "answer" | "part" | "end" | "refuse" }>;
@@ -464,7 +464,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   #onPart(call: PendingCall, part: AnswerPart, effects: Effects): void {
     const { id, isStream } = call.command;
     if (!isStream || call.untakenBytes >= STREAM_WINDOW_BYTES) return effects.drop("lateAnswer");
-    const bytes = roomFor(part);
+    const bytes = windowBytesOf(part);
     call.hasParts = true;
     call.untakenBytes += bytes;
     this.deadlines.delete(id);
@@ -575,17 +575,17 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     if (message.type !== "part") this.#endHandling(row, effects);
     this.#send(peer, message, now, effects);
     if (message.type !== "part") return;
-    row.roomBytes -= roomFor(message);
-    if (row.roomBytes > 0) notify({ type: "requestPartWanted", handling }, effects);
+    row.capacityBytes -= windowBytesOf(message);
+    if (row.capacityBytes > 0) notify({ type: "requestPartWanted", handling }, effects);
   }
 
   /** Called when the requesting node has capacity for more parts. */
   #onMore(peer: PeerId, id: number, bytes: number, effects: Effects): void {
     const row = this.handledByPeer.get(peer)?.get(id);
     if (row === undefined) return;
-    const hadRoom = row.roomBytes > 0;
-    row.roomBytes = Math.min(row.roomBytes + bytes, STREAM_WINDOW_BYTES);
-    if (hadRoom || row.roomBytes <= 0) return;
+    const hadCapacity = row.capacityBytes > 0;
+    row.capacityBytes = Math.min(row.capacityBytes + bytes, STREAM_WINDOW_BYTES);
+    if (hadCapacity || row.capacityBytes <= 0) return;
     notify({ type: "requestPartWanted", handling: row.handling }, effects);
   }
 

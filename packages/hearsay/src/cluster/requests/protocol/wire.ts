@@ -252,7 +252,7 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
 ];
 
 /** Returns the number of bytes that a part occupies in its stream's window. */
-export function roomFor({ payload }: AnswerPart): number {
+export function windowBytesOf({ payload }: AnswerPart): number {
   return PART_BYTES + (payload?.length ?? 0);
 }
 

@@ -195,7 +195,7 @@ export class Publications {
     const fits = activeTrace !== undefined && payload.length + utf8Size(activeTrace) <= limit;
     const trace = fits ? activeTrace : undefined;
     const command = { type: "publish", topic, payload, askAfterMs, trace } as const;
-    if (!this.#isQueued(topic) && this.#hasRoom(node, topic, delivery)) {
+    if (!this.#isQueued(topic) && this.#hasCapacity(node, topic, delivery)) {
       return void this.#send(node, command, delivery);
     }
     const bytes = this.#queuedBytes + payload.length;
@@ -235,7 +235,7 @@ export class Publications {
       const { command, delivery } = queued;
       const { topic } = command;
       seen++;
-      if (blocked.has(topic) || !this.#hasRoom(node, topic, delivery)) {
+      if (blocked.has(topic) || !this.#hasCapacity(node, topic, delivery)) {
         blocked.add(topic);
         left.push(queued);
         continue;
@@ -290,7 +290,11 @@ export class Publications {
    * Returns whether a message can be sent now. If it cannot, `release` is called when that may have
    * changed.
    */
-  #hasRoom({ machine, pubSub, broadcast }: TopicNode, topic: string, delivery: Delivery): boolean {
+  #hasCapacity(
+    { machine, pubSub, broadcast }: TopicNode,
+    topic: string,
+    delivery: Delivery,
+  ): boolean {
     const { clock, rng } = this.#ports;
     const joined = this.#host.firstJoin();
     if (joined !== undefined) {

@@ -104,10 +104,10 @@ export class EagerPush {
    * Sends each peer the batches that it lacks, as long as its session has capacity. Peers that get
    * the same message share one encoding of it.
    */
-  pump(stream: TopicStream, context: PubSubContext, ignoresRoom = false): void {
+  pump(stream: TopicStream, context: PubSubContext, ignoresCapacity = false): void {
     let latest: RunMessage | undefined;
     for (const feed of stream.feeds)
-      latest = this.#send(stream, feed, context, ignoresRoom, latest);
+      latest = this.#send(stream, feed, context, ignoresCapacity, latest);
   }
 
   /**
@@ -129,7 +129,7 @@ export class EagerPush {
     if (feed !== undefined) this.#send(stream, feed, context, false, undefined);
     if (stream.head === 0) return;
     stream.wasAnnounced = true;
-    if (!this.#queues.hasRoom(peer, stream.name.id)) return;
+    if (!this.#queues.hasCapacity(peer, stream.name.id)) return;
     const { isTree = false, reach = 0 } = feed ?? {};
     const end = streamEndOf(stream, context.now);
     const wait = feed === undefined ? waitMs : 0;
@@ -160,15 +160,15 @@ export class EagerPush {
     stream: TopicStream,
     feed: StreamFeed,
     context: PubSubContext,
-    ignoresRoom: boolean,
+    ignoresCapacity: boolean,
     shared: RunMessage | undefined,
   ): RunMessage | undefined {
     const queues = this.#queues;
     const { peer, reach, isTree } = feed;
     let message = shared;
     while (feed.next <= stream.head) {
-      const mayOverdraw = ignoresRoom && queues.stateOf(peer) !== "free";
-      if (!queues.hasRoom(peer, stream.name.id) && !mayOverdraw) break;
+      const mayOverdraw = ignoresCapacity && queues.stateOf(peer) !== "free";
+      if (!queues.hasCapacity(peer, stream.name.id) && !mayOverdraw) break;
       if (feed.next <= stream.floor) {
         const { name, floor: position, floorNumber: number } = stream;
         const ageMs = ageOf(stream.floorAt, context.now);

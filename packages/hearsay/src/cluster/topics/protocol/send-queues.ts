@@ -75,7 +75,7 @@ export class TopicSendQueues {
    * Returns whether the peer's queue has capacity. If it does not, the stream is registered to be
    * resumed by `release`.
    */
-  hasRoom(peer: PeerId, stream: number): boolean {
+  hasCapacity(peer: PeerId, stream: number): boolean {
     const queue = this.queues.get(peer);
     if (queue === undefined) return this.#peers.has(peer);
     if (this.#isOpen(queue)) return true;

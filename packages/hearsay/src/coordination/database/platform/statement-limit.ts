@@ -104,7 +104,7 @@ export class StatementLimit {
   call(lane: Lane, statement: Statement, values: string[], waiter: Waiter<unknown>): () => void {
     const call: Call = { lane, statement, values, waiter, phase: "waiting", discard: undefined };
     if (this.#abandoned.size >= MAX_ABANDONED_STATEMENTS) this.#refuse(call, backlogError());
-    else if (this.#waiting.size === 0 && this.#hasRoom(lane)) this.#start(call);
+    else if (this.#waiting.size === 0 && this.#hasCapacity(lane)) this.#start(call);
     else {
       this.#waiting.add(call);
       this.#advance();
@@ -112,7 +112,7 @@ export class StatementLimit {
     return () => this.#giveUp(call);
   }
 
-  #hasRoom(lane: Lane): boolean {
+  #hasCapacity(lane: Lane): boolean {
     const lost = this.#lost.count(lane);
     if (lost >= MAX_STALLED_STATEMENTS) return false;
     const own = this.#running.reduce((sum, call) => sum + Number(call.lane === lane), lost);
@@ -143,7 +143,7 @@ export class StatementLimit {
     if (this.#isAdvancing || this.#waiting.size === 0) return;
     this.#isAdvancing = true;
     for (const call of this.#waiting) {
-      if (!this.#hasRoom(call.lane)) continue;
+      if (!this.#hasCapacity(call.lane)) continue;
       this.#waiting.delete(call);
       this.#start(call);
     }
@@ -218,7 +218,7 @@ export class StatementLimit {
       );
     this.#listedAt = realTime.now();
     const hopeless = [...this.#waiting].filter(({ lane }) => {
-      return (stalled?.has(lane) ?? this.#lost.count(lane) > 0) && !this.#hasRoom(lane);
+      return (stalled?.has(lane) ?? this.#lost.count(lane) > 0) && !this.#hasCapacity(lane);
     });
     for (const call of hopeless) this.#refuse(call, error);
     this.#isReviewing = false;

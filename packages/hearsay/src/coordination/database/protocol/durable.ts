@@ -495,8 +495,8 @@ function forgetDeletions(step: Step): void {
   let total = 0;
   for (const { table } of state.maps.values()) total += table.deletedBytes;
   for (const { table } of state.maps.values()) {
-    const lacksRoom = total > maxBytes / 4 || table.deletedBytes > maxMapBytes / 4;
-    const beforeMs = databaseMs(step) - (lacksRoom ? MIN_KEEP_MS : parts.keepMs);
+    const lacksCapacity = total > maxBytes / 4 || table.deletedBytes > maxMapBytes / 4;
+    const beforeMs = databaseMs(step) - (lacksCapacity ? MIN_KEEP_MS : parts.keepMs);
     if (table.forget(beforeMs, MAX_STATEMENT_ROWS)) workAt(step, now + 1);
   }
 }

@@ -87,7 +87,7 @@ describe("at the node's limit of links", () => {
 
   test("a link that the peer has dialed is closed for a dial, or when the node asks", () => {
     expect(toD(accepted()).take()).toEqual(["rest to b", "close b", "dial d"]);
-    const node = accepted().call((machine) => machine.pool.makeRoom());
+    const node = accepted().call((machine) => machine.pool.freeCapacity());
     expect(node.take()).toEqual(["rest to b", "close b"]);
   });
 
@@ -98,11 +98,11 @@ describe("at the node's limit of links", () => {
   });
 
   test("a link that carries relayed frames counts as busy", () => {
-    const node = relayed().call((machine) => machine.pool.makeRoom());
+    const node = relayed().call((machine) => machine.pool.freeCapacity());
     expect(node.take()).toEqual(["rest to b", "close b"]);
-    expect(node.call((machine) => machine.pool.makeRoom()).take()).toEqual([]);
+    expect(node.call((machine) => machine.pool.freeCapacity()).take()).toEqual([]);
     const relay = withRelays(new ScriptedSessions()).fromRelay("r1", "forward").clear();
-    const makeRoom = () => relay.call((machine) => machine.pool.makeRoom());
+    const makeRoom = () => relay.call((machine) => machine.pool.freeCapacity());
     relay.run(1499);
     makeRoom().run(1);
     expect(makeRoom().timesOf("close r1")).toEqual([1500]);

@@ -179,7 +179,7 @@ export class LinkPool {
   }
 
   /** Closes one link, because the node has reached `maxLinks`. */
-  makeRoom(): void {
+  freeCapacity(): void {
     this.#closeOne(false);
   }
 

@@ -148,11 +148,11 @@ export class SendQueue {
    * Returns the pieces for the next frame. There is at least one piece, and the pieces and their
    * headers fit into the given number of bytes. Call this only if `isReady` is true.
    */
-  take(room: number): SentPiece[] {
+  take(capacity: number): SentPiece[] {
     const pieces: SentPiece[] = [];
-    let left = room;
+    let left = capacity;
     do {
-      const piece = this.sent[this.cursor - this.acknowledged] ?? this.cut(room);
+      const piece = this.sent[this.cursor - this.acknowledged] ?? this.cut(capacity);
       left -= PIECE_HEADER_BYTES + piece.bytes.length;
       if (left < 0) break;
       pieces.push(piece);
@@ -188,8 +188,8 @@ export class SendQueue {
   }
 
   /** Cuts the next piece, and keeps it for retransmission. */
-  private cut(room: number): SentPiece {
-    const piece = this.endOfFlush() ?? this.pieceOf(this.flows[0] as Flow, room);
+  private cut(capacity: number): SentPiece {
+    const piece = this.endOfFlush() ?? this.pieceOf(this.flows[0] as Flow, capacity);
     this.sent.push(piece);
     this.sentBytes += BOOKKEEPING_BYTES + piece.bytes.length;
     return piece;
@@ -203,9 +203,9 @@ export class SendQueue {
     return { flow: 0, bytes: NO_BYTES, isLast: true, tenant: flush.tenant, ticket: flush.ticket };
   }
 
-  private pieceOf(flow: Flow, room: number): SentPiece {
+  private pieceOf(flow: Flow, capacity: number): SentPiece {
     const { first } = flow;
-    const most = room - PIECE_HEADER_BYTES;
+    const most = capacity - PIECE_HEADER_BYTES;
     const isLast = first.bytes.length <= most;
     const bytes = isLast ? first.bytes : first.bytes.subarray(0, most);
     if (isLast) this.shift(flow);

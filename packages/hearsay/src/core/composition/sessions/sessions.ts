@@ -105,7 +105,7 @@ export class Sessions {
   readonly #inbox: Inbox;
   readonly #isUsed: boolean;
   /** The maximum total size of the pieces in one frame. */
-  readonly #room: number;
+  readonly #frameCapacity: number;
   /** Work for `settle`. It is empty between two inputs. */
   readonly #deferred: (() => void)[] = [];
   private readonly sessions = new Map<PeerId, Session>();
@@ -136,7 +136,7 @@ export class Sessions {
     this.#inbox = inbox;
     this.#call = call;
     this.#isUsed = uses.length > 0;
-    this.#room = Math.min(FRAME_BYTES, maxFrameBytes) - MAX_HEADER_BYTES;
+    this.#frameCapacity = Math.min(FRAME_BYTES, maxFrameBytes) - MAX_HEADER_BYTES;
     this.pool = new LinkPool(maxHeld, peers, links, this.sessions, call);
     this.forwarder = new Forwarder(peers, links, this.pool);
     this.routes = new Routes(peers, links, this.pool, this.sessions, call, {
@@ -320,8 +320,8 @@ export class Sessions {
   }
 
   #accept(peer: PeerId): Session | undefined {
-    const hasRoom = this.sessions.size < this.routes.members.size + MAX_NON_MEMBER_SESSIONS;
-    if (hasRoom || this.routes.members.has(peer)) return this.#begin(peer);
+    const hasCapacity = this.sessions.size < this.routes.members.size + MAX_NON_MEMBER_SESSIONS;
+    if (hasCapacity || this.routes.members.has(peer)) return this.#begin(peer);
     this.#call.drop("tooManySessions");
     return undefined;
   }
@@ -378,7 +378,7 @@ export class Sessions {
         this.blocked.add(session);
         return this.#links.awaitFree(SESSIONS, route);
       }
-      this.pool.send(session, route, DATA, queue.cursor, queue.take(this.#room));
+      this.pool.send(session, route, DATA, queue.cursor, queue.take(this.#frameCapacity));
     }
   }
 

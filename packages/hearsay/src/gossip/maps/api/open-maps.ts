@@ -114,7 +114,7 @@ export interface OpenMapsHooks {
   /**
    * Returns whether another store may be opened. The hook may close an idle store to free capacity.
    */
-  makeRoom?(): boolean;
+  freeCapacity?(): boolean;
   opened?(store: string): void;
   closed?(store: string): void;
   checksOf?(open: () => OpenMap): ReplicaChecks;
@@ -285,7 +285,7 @@ export class OpenMaps {
       throw new HearsayError("ERR_KIND", message, details);
     }
     const { maxMaps } = this.#dependencies;
-    if (!(this.#hooks.makeRoom?.() ?? this.#open.size < maxMaps)) {
+    if (!(this.#hooks.freeCapacity?.() ?? this.#open.size < maxMaps)) {
       throw this.#dependencies.calls.refused(
         new HearsayError(
           "ERR_QUEUE_FULL",

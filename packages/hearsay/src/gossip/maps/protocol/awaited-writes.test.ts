@@ -20,7 +20,7 @@ test("each write of a group waits for its own number of distinct replicas", () =
 test("at most 65,536 writes wait at the same time", () => {
   const writes = new AwaitedWrites();
   for (let ticket = 1; ticket <= 65_536; ticket++) writes.add({ ticket, copies: 1 });
-  expect(() => writes.checkRoom()).toThrow("65536 writes are already waiting");
+  expect(() => writes.checkCapacity()).toThrow("65536 writes are already waiting");
   writes.confirmed(1, "b");
-  expect(() => writes.checkRoom()).not.toThrow();
+  expect(() => writes.checkCapacity()).not.toThrow();
 });

@@ -39,7 +39,7 @@ export class AwaitedWrites {
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
-  checkRoom(): void {
+  checkCapacity(): void {
     if (this.waiting.size < MAX_AWAITED) return;
     throw new HearsayError(
       "ERR_QUEUE_FULL",

@@ -115,7 +115,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
         if (this.#store.map.rowsAt(asked.key).length === 0)
           this.#notifyKept(asked.awaited.ticket, turn);
         else {
-          this.awaited.checkRoom();
+          this.awaited.checkCapacity();
           this.awaited.add(asked.awaited, asked.key);
         }
         return undefined;
@@ -207,8 +207,8 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   #write(asked: MapWrite, turn: StoreTurn): Uint8Array | undefined {
     const { kind, map, codec, forgetting } = this.#store;
     const { awaited } = asked;
-    if (awaited !== undefined) this.awaited.checkRoom();
-    this.#checkRoom(asked);
+    if (awaited !== undefined) this.awaited.checkCapacity();
+    this.#checkCapacity(asked);
     const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
     const [row] = delta.rows;
     if (row === undefined && awaited?.isForAll === true) {
@@ -255,7 +255,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
-  #checkRoom(asked: MapWrite): void {
+  #checkCapacity(asked: MapWrite): void {
     const { kind, map, room } = this.#store;
     if (asked.type === "add") return room.checkWrite(OWN_SUMS, 0, false, map.rowsAt(OWN_SUMS));
     const known = map.rowsAt(asked.key);

@@ -105,7 +105,7 @@ export class RowComparison implements Comparison {
     return this.#message(
       turn,
       comparisonId,
-      this.#ranges.begin("ranges", true, takes, roomFor(turn)),
+      this.#ranges.begin("ranges", true, takes, capacityFor(turn)),
     );
   }
 
@@ -130,7 +130,7 @@ export class RowComparison implements Comparison {
     const comparisonId = canResume ? earlier : turn.rng.below(PULL_IDS);
     transfer.pulls.set(holder, comparisonId);
     const head = { to: "", comparisonId, takes: true, isFirst: true, isPull: true };
-    return this.#message(turn, head, this.#ranges.beginPull(roomFor(turn)));
+    return this.#message(turn, head, this.#ranges.beginPull(capacityFor(turn)));
   }
 
   /** @throws DecodeError */
@@ -191,14 +191,14 @@ export class RowComparison implements Comparison {
       return undefined;
     }
     if (this.#wouldReplaceCopy(heard, turn)) return undefined;
-    const context = asksContext ? store.map.seenWithin(this.#roomForContext(turn)) : undefined;
+    const context = asksContext ? store.map.seenWithin(this.#capacityForContext(turn)) : undefined;
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(context).length;
     const takes = this.#takesRows();
-    const room = this.#roomForAnswer(heard, turn, contextBytes);
+    const capacity = this.#capacityForAnswer(heard, turn, contextBytes);
     const { changes } = store;
     // A context changes the comparison id, so no other message may be in flight at the same time.
     const backlog = count === undefined || asksContext ? undefined : new RangeBacklog();
-    const reply = this.#ranges.replyCompactly(ranges, room, takes, backlog);
+    const reply = this.#ranges.replyCompactly(ranges, capacity, takes, backlog);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
     else if (!this.#continues(heard, isLarge && reply.brought > 0, changes, turn)) return undefined;
     if (count !== undefined && backlog?.isEmpty === false) {
@@ -247,7 +247,7 @@ export class RowComparison implements Comparison {
   #proceed(heard: RowMessage, pipeline: Pipeline, turn: StoreTurn, count: number): Uint8Array[] {
     const messages: Uint8Array[] = [];
     while (messages.length < count && pipeline.maySend) {
-      const ranges = this.#ranges.proceed(pipeline.backlog, this.#roomForAnswer(heard, turn));
+      const ranges = this.#ranges.proceed(pipeline.backlog, this.#capacityForAnswer(heard, turn));
       messages.push(this.#pipelined(heard, pipeline, ranges, turn));
     }
     this.#store.transfer.keepPipeline(heard.sender, pipeline, turn.now);
@@ -291,16 +291,16 @@ export class RowComparison implements Comparison {
     return true;
   }
 
-  #roomForAnswer({ asks }: RowMessage, turn: StoreTurn, contextBytes = 0): StoreTurn {
-    const room = roomFor(turn, contextBytes);
-    if (!asks || this.#store.index.tree.size <= LARGE_STORE_ITEMS) return room;
+  #capacityForAnswer({ asks }: RowMessage, turn: StoreTurn, contextBytes = 0): StoreTurn {
+    const capacity = capacityFor(turn, contextBytes);
+    if (!asks || this.#store.index.tree.size <= LARGE_STORE_ITEMS) return capacity;
     const { maxRows = Infinity, step = 0 } = turn;
     const rows = Math.max(LARGE_COPY.firstRows, LARGE_COPY.rowsPerStep * step);
-    return { ...room, maxRows: Math.min(maxRows, rows) };
+    return { ...capacity, maxRows: Math.min(maxRows, rows) };
   }
 
   /** A context may use up to half of a message, and must leave space for the largest row. */
-  #roomForContext({ maxBytes }: StoreTurn): number {
+  #capacityForContext({ maxBytes }: StoreTurn): number {
     const { maxKeyBytes, maxValueBytes } = this.#store.map.limits;
     const largestRow = maxKeyBytes + maxValueBytes + ROW_MARGIN_BYTES;
     return Math.max(0, Math.min(maxBytes >> 1, maxBytes - ROW_HEAD_BYTES - largestRow));
@@ -311,7 +311,9 @@ export class RowComparison implements Comparison {
    */
   #contextFits(turn: StoreTurn): boolean {
     const { map } = this.#store;
-    return map.seenWithin(this.#roomForContext(turn)).length === map.seenWithin(Infinity).length;
+    return (
+      map.seenWithin(this.#capacityForContext(turn)).length === map.seenWithin(Infinity).length
+    );
   }
 
   #isPull({ sender, comparisonId }: RowMessage): boolean {
@@ -422,7 +424,7 @@ function ordinaryId({ rng }: StoreTurn): number {
   return Math.max(PULL_IDS, rng.below(TWO_32));
 }
 
-function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {
+function capacityFor(turn: StoreTurn, contextBytes = 0): StoreTurn {
   return { ...turn, maxBytes: turn.maxBytes - ROW_HEAD_BYTES - contextBytes };
 }
 

@@ -72,7 +72,7 @@ export class GossipMaps {
       hosted: { inStep: (store) => this.#open.storeOpened(store), changed: noop, loading: noop },
       reports: new MapReports(trouble, host.now),
       backends: {
-        check: (name) => this.#checkRoom(name),
+        check: (name) => this.#checkCapacity(name),
         create: (name) => new RelayBackend(name, { host, writes, command: this.#command }),
       },
       limits: resolveCrdtLimits(config.limits),
@@ -117,7 +117,7 @@ export class GossipMaps {
     this.#node = node;
     this.#command({ type: "clock", wallMs: this.#host.wallMs() });
     for (const store of this.#open.stores.keys()) {
-      this.#checkRoom(store);
+      this.#checkCapacity(store);
       this.#command({ type: "use", store });
     }
   }
@@ -205,7 +205,7 @@ export class GossipMaps {
   }
 
   /** @throws HearsayError if this node cannot hold the map */
-  #checkRoom(name: string): void {
+  #checkCapacity(name: string): void {
     const { config, maxFrameBytes, calls } = this.#dependencies;
     if (this.#host.store(name) !== undefined) return;
     const { maxWordsBytes } = resolveAntiEntropyConfig(config.antiEntropy);

@@ -67,7 +67,7 @@ export class GossipPublications {
       "publish it in parts, or publish a reference to it",
     );
     const command = { type: "publish", topic, payload: copyOf(payload) } as const;
-    if (this.#queue.size === 0 && this.#hasRoom(command)) return void this.#send(command);
+    if (this.#queue.size === 0 && this.#hasCapacity(command)) return void this.#send(command);
     const overflow = publicationOverflow(this.#queue.size, this.#queuedBytes + payload.length);
     if (overflow !== undefined) throw overflow;
     this.#queuedBytes += payload.length;
@@ -76,7 +76,7 @@ export class GossipPublications {
 
   /** Publishes as many queued messages as the capacity allows. */
   release(): void {
-    for (let next; (next = this.#queue.first) && this.#hasRoom(next.command);) {
+    for (let next; (next = this.#queue.first) && this.#hasCapacity(next.command);) {
       this.#queue.shift();
       this.#queuedBytes -= next.command.payload.length;
       this.#send(next.command);
@@ -183,7 +183,7 @@ export class GossipPublications {
   }
 
   /** Whether a message can be published immediately. If not, schedules `release` to check again. */
-  #hasRoom(command: PublishCommand): boolean {
+  #hasCapacity(command: PublishCommand): boolean {
     const { machine, ports } = this.#node;
     if (this.#isInWindow(command) && !machine.isWaitedFor(ports.clock.now())) return true;
     if (this.#cancelPoll === undefined) this.#releaseIn(POLL_MS);

@@ -51,13 +51,13 @@ interface OwnerQueue {
 }
 
 /**
- * Fills packets of `packetBytes` up to the budget. The first packet has only `firstRoom` bytes
+ * Fills packets of `packetBytes` up to the budget. The first packet has only `firstCapacity` bytes
  * free.
  */
 export function packDeltas(
   lags: readonly PeerLag[],
   config: StateConfig,
-  firstRoom: number,
+  firstCapacity: number,
   now: Instant,
 ): PackedDeltas {
   const { packetBytes, budgetBytes, streamBytes } = config;
@@ -74,7 +74,7 @@ export function packDeltas(
     for (let i = granted; i < sizes.length; i++) left += sizes[i] as number;
   }
   const stream = left > streamBytes || queues.some(({ isStuck }) => isStuck);
-  return { packets: cut(going, firstRoom - MESSAGE_BYTES, maxBytes), stream };
+  return { packets: cut(going, firstCapacity - MESSAGE_BYTES, maxBytes), stream };
 }
 
 /**
@@ -175,14 +175,18 @@ function spend(queue: OwnerQueue, budget: Budget, bytes: number, keys: number): 
 /**
  * Puts the selected keys into packets, in order. An owner's keys may continue in the next packet.
  */
-function cut(queues: readonly OwnerQueue[], firstRoom: number, maxBytes: number): OwnerDelta[][] {
+function cut(
+  queues: readonly OwnerQueue[],
+  firstCapacity: number,
+  maxBytes: number,
+): OwnerDelta[][] {
   const packets: OwnerDelta[][] = [];
   let packet: OwnerDelta[] = [];
-  let room = firstRoom;
+  let remainingBytes = firstCapacity;
   const nextPacket = (): void => {
     packets.push(packet);
     packet = [];
-    room = maxBytes;
+    remainingBytes = maxBytes;
   };
   for (const { delta, entries, sizes, headBytes, granted } of queues) {
     const isAll = granted === entries.length;
@@ -190,22 +194,22 @@ function cut(queues: readonly OwnerQueue[], firstRoom: number, maxBytes: number)
     let whole = headBytes;
     for (let i = 0; i < granted; i++) whole += sizes[i] as number;
     const first = delta.whole ? whole : headBytes + (sizes[0] ?? 0);
-    if (room < first) nextPacket();
+    if (remainingBytes < first) nextPacket();
     let from = delta.from;
     let taken: DeltaEntry[] = [];
-    room -= headBytes;
+    remainingBytes -= headBytes;
     for (let i = 0; i < granted; i++) {
       const size = sizes[i] as number;
-      if (room < size) {
+      if (remainingBytes < size) {
         const upTo = (taken.at(-1) as DeltaEntry).version;
         packet.push({ ...delta, from, upTo, entries: taken });
         nextPacket();
-        room -= headBytes;
+        remainingBytes -= headBytes;
         from = upTo;
         taken = [];
       }
       taken.push(entries[i] as DeltaEntry);
-      room -= size;
+      remainingBytes -= size;
     }
     const upTo = isAll ? delta.upTo : (taken.at(-1) as DeltaEntry).version;
     packet.push({ ...delta, from, upTo, entries: taken });

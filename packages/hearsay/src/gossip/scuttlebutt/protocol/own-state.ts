@@ -111,7 +111,7 @@ export class OwnState {
   }
 
   /** Removes tombstones early until this write fits within the limits. */
-  #makeRoom(key: string, value: Uint8Array): void {
+  #freeCapacity(key: string, value: Uint8Array): void {
     while (this.#overflow(key, value, 0, 0) !== undefined) {
       const state = this.#table.get(this.#name);
       if (state === undefined || state.deleted.keys === 0) return;
@@ -126,7 +126,7 @@ export class OwnState {
         if (now >= this.#reporter.expiryAt) this.expire(now, effects);
         const refusal = this.refusal(key, value);
         if (refusal !== undefined) return effects.drop(refusal);
-        this.#makeRoom(key, value);
+        this.#freeCapacity(key, value);
         const expiresAt = ttlMs === 0 ? NEVER : later(now, ttlMs);
         return this.#write(key, value, expiresAt, "deleted", now, effects);
       }

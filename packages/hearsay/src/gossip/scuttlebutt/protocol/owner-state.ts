@@ -163,7 +163,7 @@ export class OwnerState {
     const received = replaces
       ? delta.entries
       : delta.entries.filter((entry) => entry.version > known);
-    if (!this.hasRoom(received, replaces, delta.floor, limits)) return "ownerTooLarge";
+    if (!this.hasCapacity(received, replaces, delta.floor, limits)) return "ownerTooLarge";
     const old = replaces ? this.clear() : undefined;
     const changes: KeyChange[] = [];
     for (const { key, version, value, ttlMs } of received) {
@@ -209,7 +209,7 @@ export class OwnerState {
     }
   }
 
-  private hasRoom(
+  private hasCapacity(
     entries: readonly DeltaEntry[],
     replaces: boolean,
     floor: number,

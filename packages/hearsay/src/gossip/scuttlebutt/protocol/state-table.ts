@@ -122,12 +122,12 @@ export class StateTable {
   }
 
   /**
-   * Returns the digests of recently changed ("hot") owners that fit into `room` bytes, starting
+   * Returns the digests of recently changed ("hot") owners that fit into `capacity` bytes, starting
    * with the latest change. Each digest is sent a limited number of times.
    */
-  hotDigests(room: number): StateDigest[] {
+  hotDigests(capacity: number): StateDigest[] {
     const digests: StateDigest[] = [];
-    let left = room;
+    let left = capacity;
     for (const state of [...this.hot.keys()].toReversed()) {
       const digest = digestOf(state);
       left -= digestSize(digest);
@@ -147,18 +147,18 @@ export class StateTable {
   }
 
   /**
-   * Returns the digests of the next owners in the ring: at most `count`, and at most `room` bytes.
+   * Returns the digests of the next owners in the ring: at most `count`, and at most `capacity` bytes.
    * Successive calls cover all owners.
    */
-  rotatingPart(room: number, count: number): DigestPart {
-    return this.#part([[this.cursor, LARGEST_HASH]], room, count);
+  rotatingPart(capacity: number, count: number): DigestPart {
+    return this.#part([[this.cursor, LARGEST_HASH]], capacity, count);
   }
 
-  /** Returns the digests of all owners, split into parts of at most `room` bytes. */
-  allParts(room: number): DigestPart[] {
+  /** Returns the digests of all owners, split into parts of at most `capacity` bytes. */
+  allParts(capacity: number): DigestPart[] {
     const parts: DigestPart[] = [];
     this.cursor = 0;
-    do parts.push(this.#part([[this.cursor, LARGEST_HASH]], room, Infinity));
+    do parts.push(this.#part([[this.cursor, LARGEST_HASH]], capacity, Infinity));
     while (this.cursor > 0);
     return parts;
   }
@@ -168,10 +168,10 @@ export class StateTable {
   }
 
   /**
-   * Returns the digests of the parts whose checksums differ from a peer's `sums`, up to `room`
+   * Returns the digests of the parts whose checksums differ from a peer's `sums`, up to `capacity`
    * bytes. Differences that the `named` digests already explain are omitted.
    */
-  unexplained(sums: Uint8Array, named: readonly StateDigest[], room: number): DigestPart {
+  unexplained(sums: Uint8Array, named: readonly StateDigest[], capacity: number): DigestPart {
     const parts = sums.length / 4;
     if (!Number.isInteger(parts) || parts > MAX_PARTS || (MAX_PARTS / parts) % 1 !== 0) {
       return { ranges: [], digests: [] };
@@ -200,7 +200,7 @@ export class StateTable {
       ...differing.slice(Math.max(0, next)),
       ...differing.slice(0, Math.max(0, next)),
     ];
-    return this.#part(turned, room, Infinity);
+    return this.#part(turned, capacity, Infinity);
   }
 
   /** Returns the owners in `ranges`, which are pairs of hashes, that are not in `named`. */
@@ -218,10 +218,14 @@ export class StateTable {
   }
 
   /** Returns as many digests from the ranges as fit, and moves the cursor past them. */
-  #part(ranges: readonly (readonly [number, number])[], room: number, count: number): DigestPart {
+  #part(
+    ranges: readonly (readonly [number, number])[],
+    capacity: number,
+    count: number,
+  ): DigestPart {
     const covered: number[] = [];
     const digests: StateDigest[] = [];
-    let left = room;
+    let left = capacity;
     for (const [low, high] of ranges) {
       left -= RANGE_BYTES;
       let end = high;

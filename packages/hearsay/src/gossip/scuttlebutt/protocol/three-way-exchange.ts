@@ -347,8 +347,8 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   #onSyn({ sums, ranges, digests }: StateSyn, from: PeerId, now: Instant, effects: Effects): void {
     const { lags, ahead } = compareWithTable(this.table, digests, ranges);
     const wants = this.#credibleWants(ahead, now, effects);
-    const room = this.#config.packetBytes - ACK_BYTES;
-    const { fitting, left } = fit(wants, room);
+    const capacity = this.#config.packetBytes - ACK_BYTES;
+    const { fitting, left } = fit(wants, capacity);
     const elsewhere = sums && this.table.unexplained(sums, digests, left);
     // The peer already has everything, so count this exchange as a send for all hot owners.
     if (lags.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.table.cool();
@@ -455,10 +455,10 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
 /** Returns the digests that fit into the given number of bytes, and the number of bytes left. */
 function fit(
   digests: readonly StateDigest[],
-  room: number,
+  capacity: number,
 ): { readonly fitting: StateDigest[]; readonly left: number } {
   const fitting: StateDigest[] = [];
-  let left = room;
+  let left = capacity;
   for (const digest of digests) {
     const size = digestSize(digest);
     if (size > left) break;

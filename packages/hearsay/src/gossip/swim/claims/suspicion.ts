@@ -189,8 +189,8 @@ export class Suspicions {
         this.#schedule(member, now);
         if (this.#countCall(MAX_EARLY_CALLS, now)) effects.lastCall(member);
       } else if (suspicion.callsLeft > 0) {
-        const roomFor = Math.max(Math.ceil((endOf(suspicion) - now) / this.#callMs) - 1, 0);
-        suspicion.callsLeft = Math.min(suspicion.callsLeft - 1, roomFor);
+        const callsThatFit = Math.max(Math.ceil((endOf(suspicion) - now) / this.#callMs) - 1, 0);
+        suspicion.callsLeft = Math.min(suspicion.callsLeft - 1, callsThatFit);
         const mayCall = this.#mayCall(suspicion, now);
         if (!mayCall && suspicion.callsLeft === 0) {
           suspicion.callsLeft = 1;

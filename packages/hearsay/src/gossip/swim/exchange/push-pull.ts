@@ -256,7 +256,7 @@ export class PushPull {
     if (session === undefined || session.mergedRows !== undefined) return;
     switch (input.type) {
       case "chunk":
-        if (this.#hasRoomFor(session, input.part?.size ?? input.bytes.length)) {
+        if (this.#hasCapacityFor(session, input.part?.size ?? input.bytes.length)) {
           return this.#handleChunk(session, input, now, effects);
         }
         effects.drop("tooManyInboundBytes");
@@ -314,7 +314,7 @@ export class PushPull {
   }
 
   /** Inbound states are buffered until they are complete, so their total size is limited. */
-  #hasRoomFor(session: Session, bytes: number): boolean {
+  #hasCapacityFor(session: Session, bytes: number): boolean {
     session.receivedBytes += bytes;
     if (session.role === "dialed") return true;
     this.inboundBytes += bytes;

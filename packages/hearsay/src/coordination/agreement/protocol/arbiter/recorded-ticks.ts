@@ -31,11 +31,11 @@ export function recordTicks(step: RingStep, voters: number): RecordedTicks {
   if (all.length === 0) return { memoryMs: memoryMsOf(step) };
   const wallMs = Math.floor(ring.wallOrigin + now);
   const ticks: Record<string, string[]> = {};
-  let room = MAX_RECORDED_TICK_BYTES - voters * ENTRY_BYTES;
+  let capacity = MAX_RECORDED_TICK_BYTES - voters * ENTRY_BYTES;
   for (const { key, ttlMs } of all.toReversed()) {
     const name = key.slice(PREFIX.length);
-    room -= toAsciiJson(name).length + (ttlMs in ticks ? 1 : ENTRY_BYTES);
-    if (room < 0) return { wallMs, ticks };
+    capacity -= toAsciiJson(name).length + (ttlMs in ticks ? 1 : ENTRY_BYTES);
+    if (capacity < 0) return { wallMs, ticks };
     (ticks[ttlMs] ??= []).push(name);
   }
   return { memoryMs: memoryMsOf(step), wallMs, ticks };

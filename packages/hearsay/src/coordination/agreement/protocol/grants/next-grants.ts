@@ -79,7 +79,7 @@ export function nextGrants(
     if (kept !== grant) next.changes.set(key, kept);
   }
   let size = replicated.grants.size + addOfferedTicks(lead, replicated, next);
-  let lacksRoom = false;
+  let lacksCapacity = false;
   for (const [key, queue] of queues) {
     const before = replicated.grants.get(key);
     const grant = next.changes.has(key) ? next.changes.get(key) : before;
@@ -92,7 +92,7 @@ export function nextGrants(
       continue;
     }
     if (before === undefined && size >= (isTick ? MAX_TICKS : MAX_GRANTS)) {
-      lacksRoom = true;
+      lacksCapacity = true;
       if (step.now < lead.ticksEndAt.next) refuseOrDefer(step, lead, queue);
       continue;
     }
@@ -105,7 +105,7 @@ export function nextGrants(
   for (const grant of next.changes.values())
     next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
   // Expired ticks alone do not justify a publication, so that an idle ring publishes nothing.
-  if (next.changes.size > 0 || lacksRoom) forgetExpiredTicks(step, lead, next);
+  if (next.changes.size > 0 || lacksCapacity) forgetExpiredTicks(step, lead, next);
   return next;
 }
 
