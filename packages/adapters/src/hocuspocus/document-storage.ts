@@ -94,7 +94,9 @@ export class DocumentStorage {
   close(): boolean {
     this.#isClosed = true;
     if (!this.isEdited) return true;
-    return !this.#dependencies.locks.isOver && this.#stored === fingerprintOf(this.#load.document);
+    return (
+      !this.#dependencies.locks.isFinished && this.#stored === fingerprintOf(this.#load.document)
+    );
   }
 
   /**
@@ -162,7 +164,11 @@ export class DocumentStorage {
     // A sync request would make the other instances count this instance as a replica again.
     if (this.#isClosed) return false;
     // The previous store may have included edits that are still in flight to this instance.
-    await replicas.ask(locks.isOver ? [] : replicas.of(name), name, Y.encodeStateVector(document));
+    await replicas.ask(
+      locks.isFinished ? [] : replicas.of(name),
+      name,
+      Y.encodeStateVector(document),
+    );
     if (this.#readAt !== replicas.changes || !isExclusive()) await this.#mergeStorage();
     const fingerprint = fingerprintOf(document);
     if (this.#stored === fingerprint) return false;

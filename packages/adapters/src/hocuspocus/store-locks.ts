@@ -31,7 +31,7 @@ export class StoreLocks {
   readonly #unlisten: () => void;
   #unwatchNode: (() => void) | undefined;
   #freeSlots = MAX_STORE_LOCKS;
-  #isOver = false;
+  #isFinished = false;
 
   /** @throws HearsayError `ERR_OPTION` for an invalid policy */
   constructor(node: HearsayNode, ring: string, options: Pick<RingOptions, "policy">) {
@@ -44,8 +44,8 @@ export class StoreLocks {
   }
 
   /** Whether locking has ended, so that stores proceed without the lock. */
-  get isOver(): boolean {
-    return this.#isOver;
+  get isFinished(): boolean {
+    return this.#isFinished;
   }
 
   /**
@@ -54,11 +54,11 @@ export class StoreLocks {
    */
   async take<T>(document: string, store: (isExclusive: IsExclusive) => Promise<T>): Promise<T> {
     this.#watchNode();
-    if (--this.#freeSlots < 0 && !this.#isOver) {
+    if (--this.#freeSlots < 0 && !this.#isFinished) {
       await new Promise<void>((resolve) => this.#queued.add(resolve));
     }
     try {
-      return await (this.#isOver ? store(() => false) : this.#asJob(document, store));
+      return await (this.#isFinished ? store(() => false) : this.#asJob(document, store));
     } finally {
       this.#freeSlots++;
       const [next] = this.#queued;
@@ -71,7 +71,7 @@ export class StoreLocks {
    * would lose edits if it waited for them.
    */
   giveUp(): void {
-    this.#isOver = true;
+    this.#isFinished = true;
     for (const wake of [...this.#queued, ...this.#asking]) wake();
     this.#queued.clear();
   }
@@ -87,7 +87,7 @@ export class StoreLocks {
    * hook of a server that waits for its stores, so it is registered again for every store.
    */
   #watchNode(): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.#unwatchNode?.();
     this.#unwatchNode = this.#node.addLibraryHook(`turns of ${this.#ring.name}`, () =>
       this.giveUp(),

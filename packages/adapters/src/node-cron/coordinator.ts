@@ -108,18 +108,18 @@ export class Coordinator {
   ): Promise<boolean> {
     this.#ring.group.isOnlyForTicks = false;
     let lock: HeldLock | undefined;
-    let isOver = false;
+    let isFinished = false;
     const end = (): void => {
-      isOver = true;
+      isFinished = true;
       unwatch();
       lock?.release().catch((error: HearsayError) => reportTrouble(this.#program, error));
     };
     const unwatch = watchRun(task, timeMs, () => lock !== undefined, end);
     try {
       if ((await isChosen) && !this.#ring.group.isClosed) lock = await this.#tryLock(name);
-      return lock !== undefined && !isOver;
+      return lock !== undefined && !isFinished;
     } finally {
-      if (lock === undefined || isOver) end();
+      if (lock === undefined || isFinished) end();
     }
   }
 

@@ -38,7 +38,7 @@ export class RecordingFile implements RecordingSink {
   #fd: number | undefined;
   /** Whether the next `write` begins a new recording. */
   #begins = false;
-  #isOver = false;
+  #isClosed = false;
   #waiting: string[] = [];
   #waitingChars = 0;
   #timer: NodeJS.Immediate | undefined;
@@ -65,7 +65,7 @@ export class RecordingFile implements RecordingSink {
   }
 
   write(text: string): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     if (this.#begins) return this.#attempt(() => this.#rotate(text));
     this.#waiting.push(text);
     this.#waitingChars += text.length;
@@ -116,7 +116,7 @@ export class RecordingFile implements RecordingSink {
   }
 
   #end(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     process.off("exit", this.#flush);
     const fd = this.#fd;
     this.#fd = undefined;

@@ -51,7 +51,7 @@ let leaseEndsAt = 0;
 let graceEndsAt = Infinity;
 let killedAt = Infinity;
 let hasWarned = false;
-let isOver = false;
+let isFinished = false;
 let termTimer: NodeJS.Timeout | undefined;
 let killTimer: NodeJS.Timeout | undefined;
 let pollTimer: NodeJS.Timeout | undefined;
@@ -70,7 +70,7 @@ process.on("message", (order: GuardOrder) =>
 function keep({ termAt, killAt }: Extract<GuardOrder, { termAt: number }>): void {
   const leftMs = termAt - machineMs();
   // An order that was queued while this process started may already have expired.
-  if (isOver || (!hasStarted && leftMs <= 0)) return;
+  if (isFinished || (!hasStarted && leftMs <= 0)) return;
   leaseEndsAt = Math.max(leaseEndsAt, killAt);
   clearTimeout(termTimer);
   termTimer = setTimeout(
@@ -118,7 +118,7 @@ function fail({ code, message }: { readonly code?: string | undefined; message: 
 }
 
 function stop(signal: NodeJS.Signals): void {
-  if (isOver) return;
+  if (isFinished) return;
   if (program === undefined) {
     report = { ...report, status: 128 + constants.signals[signal], isCancelled: true };
     return finish();
@@ -149,7 +149,7 @@ function scheduleKill(): void {
  */
 function poll(nextMs = POLL_MS.first): void {
   clearTimeout(pollTimer);
-  if (isOver || program === undefined) return;
+  if (isFinished || program === undefined) return;
   if (killedAt !== Infinity) program.kill();
   const liveProcesses = program.liveProcesses();
   informWatchdog();
@@ -178,8 +178,8 @@ function informWatchdog(): void {
 }
 
 function finish(): void {
-  if (isOver) return;
-  isOver = true;
+  if (isFinished) return;
+  isFinished = true;
   watchdog.stdin.end("\n", () => {
     if (process.connected) process.send?.(report, () => process.exit());
     else process.exit();

@@ -66,8 +66,8 @@ const commands = {
         throw new RpcError("failed to respond to key query: response already sent");
       }
       const answer = asked.question.respond(Payload).catch((error: unknown) => {
-        const isOver = error instanceof HearsayError && error.code === "ERR_TIMEOUT";
-        throw isOver ? new RpcError("No pending queries matching ID") : error;
+        const isExpired = error instanceof HearsayError && error.code === "ERR_TIMEOUT";
+        throw isExpired ? new RpcError("No pending queries matching ID") : error;
       });
       await withSerfError(`response exceeds ${queryLimit(host)}`, answer);
       asked.isAnswered = true;

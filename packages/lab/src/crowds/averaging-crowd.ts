@@ -57,7 +57,7 @@ export class AveragingCrowd implements CrowdProtocol {
     this.crowd.round(ROUND_MS);
   }
 
-  isOver(): boolean {
+  isFinished(): boolean {
     const { least, most, mean } = momentsOf(this.crowd.live.map((node) => this.#valueOf(node)));
     return most - least <= PRECISION * mean;
   }

@@ -61,7 +61,7 @@ export interface CrowdProtocol {
   publish(node: PeerId): void;
   round(): void;
   /** Whether more rounds would change nothing. */
-  isOver(): boolean;
+  isFinished(): boolean;
   view(): CrowdView;
 }
 

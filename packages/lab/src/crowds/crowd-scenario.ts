@@ -117,8 +117,8 @@ export class CrowdScenario {
 
   #run(protocol: CrowdProtocol, rounds: number, untilOver: boolean): string[] {
     const lines: string[] = [];
-    const isOver = (): boolean => untilOver && protocol.isOver();
-    while (lines.length < rounds && !isOver()) {
+    const isFinished = (): boolean => untilOver && protocol.isFinished();
+    while (lines.length < rounds && !isFinished()) {
       protocol.round();
       this.#round++;
       lines.push(this.#show(protocol));

@@ -103,7 +103,7 @@ export class PlumtreeCrowd implements CrowdProtocol {
    * A round without messages does not end the broadcast while some nodes still wait for an
    * announced message.
    */
-  isOver(): boolean {
+  isFinished(): boolean {
     const { live } = this.crowd;
     const count = live.filter((node) => this.#reached.has(node)).length;
     return this.#messages.length === 0 && (count === 0 || count === live.length);

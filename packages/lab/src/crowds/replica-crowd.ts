@@ -55,7 +55,7 @@ export class ReplicaCrowd implements CrowdProtocol {
     this.crowd.round(ROUND_MS);
   }
 
-  isOver(): boolean {
+  isFinished(): boolean {
     const count = this.crowd.live.filter((node) => this.#has(node)).length;
     return count === 0 || count === this.crowd.live.length;
   }

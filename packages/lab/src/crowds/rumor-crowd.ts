@@ -45,7 +45,7 @@ export class RumorCrowd implements CrowdProtocol {
   }
 
   publish(node: PeerId): void {
-    if (!this.isOver()) {
+    if (!this.isFinished()) {
       throw new HearsayError(
         "ERR_STATE",
         "the previous rumor is still spreading; use run until over first",
@@ -60,7 +60,7 @@ export class RumorCrowd implements CrowdProtocol {
     this.crowd.round(ROUND_MS);
   }
 
-  isOver(): boolean {
+  isFinished(): boolean {
     return this.crowd.live.every((node) => this.#rumors[node]?.hotCount === 0);
   }
 

@@ -109,7 +109,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
   const history = new WriteHistory<HearsayNode>((node, key) => mapOf(node).get(key)?.write);
   const finished = new Set<HearsayNode>();
   const counts = new Counts();
-  let isOver = false;
+  let isFinished = false;
   const checks: Record<SharedStateCheck, (cluster: VirtualCluster) => Promise<void>> = {
     maps: async (cluster) => {
       const areEqual = (): boolean => new Set(cluster.nodes.map(contentOf)).size === 1;
@@ -154,7 +154,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
     options,
     program: async (node, platform) => {
       const map = mapOf(node);
-      if (isOver) return;
+      if (isFinished) return;
       const draw = (below: number): number => Math.floor(platform.random() * below);
       try {
         await map.ready();
@@ -188,7 +188,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
     check: async (cluster) => {
       const areFinished = (): boolean => cluster.nodes.every((node) => finished.has(node));
       await expectWithin(cluster, "10m", "all nodes have finished their writes", areFinished);
-      isOver = true;
+      isFinished = true;
       for (const name of CHECKS) if (chosen.includes(name)) await checks[name](cluster);
     },
   };

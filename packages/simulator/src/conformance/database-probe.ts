@@ -161,8 +161,8 @@ export class Probe {
   /** The suite has no timers, so it reads the database's clock until the time has passed. */
   async wait(ms: number): Promise<void> {
     const end = (await this.nowMs()) + ms;
-    const isOver = async (): Promise<boolean> => (await this.nowMs()) > end;
-    await repeat(`the clock to advance by ${ms} ms`, isOver, MAX_CALLS + CALLS_PER_MS * ms);
+    const isFinished = async (): Promise<boolean> => (await this.nowMs()) > end;
+    await repeat(`the clock to advance by ${ms} ms`, isFinished, MAX_CALLS + CALLS_PER_MS * ms);
   }
 }
 

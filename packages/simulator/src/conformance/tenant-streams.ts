@@ -24,8 +24,8 @@ export class StreamTurns {
 
   /** Called before the tenant handles the input. */
   input({ type, exchange }: ExchangeInput): void {
-    const isOver = type === "failed" || (type === "ended" && this.finished.has(exchange));
-    if (isOver) this.#forget(exchange);
+    const isClosed = type === "failed" || (type === "ended" && this.finished.has(exchange));
+    if (isClosed) this.#forget(exchange);
     else if (type === "ended" || type === "opened" || type === "writable") {
       if (!this.finished.has(exchange)) this.due.add(exchange);
     }

@@ -129,8 +129,8 @@ function idOf(first: string, second: string): string {
   return `${first.length}:${first}${second}`;
 }
 
-function removeSome<T>(table: Map<string, T>, isOver: (entry: T) => boolean): boolean {
-  const over = [...table].filter(([, entry]) => isOver(entry));
-  for (const [id] of over.slice(0, CLEAN_UP_BATCH)) table.delete(id);
-  return over.length > CLEAN_UP_BATCH;
+function removeSome<T>(table: Map<string, T>, isExpired: (entry: T) => boolean): boolean {
+  const expired = [...table].filter(([, entry]) => isExpired(entry));
+  for (const [id] of expired.slice(0, CLEAN_UP_BATCH)) table.delete(id);
+  return expired.length > CLEAN_UP_BATCH;
 }

@@ -33,10 +33,10 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
   #chars = 0;
   #wake: () => void = () => {};
   #onCapacity: (() => void) | undefined;
-  #isOver = false;
+  #isClosed = false;
 
-  get isOver(): boolean {
-    return this.#isOver;
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Whether the client reads too slowly. The source of the events decides how to react. */
@@ -53,7 +53,7 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
   }
 
   push(event: Event | z.input<typeof failureSchema>): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     const text = frame(event);
     this.#frames.push(text);
     this.#chars += text.length;
@@ -62,7 +62,7 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
 
   /** @returns a function that unregisters the callback */
   onEnd(callback: () => void): () => void {
-    if (this.#isOver) callback();
+    if (this.#isClosed) callback();
     else this.#onEnd.add(callback);
     return () => void this.#onEnd.delete(callback);
   }
@@ -79,17 +79,17 @@ export class Feed<Event extends { readonly type: string }> implements AsyncItera
 
   /** Ends the feed. The client still receives the events that are already queued. */
   end(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     for (const callback of this.#onEnd) callback();
     this.#wake();
   }
 
   async next(): Promise<IteratorResult<string, void>> {
-    const first = this.#isOver ? undefined : await this.#opening?.next();
+    const first = this.#isClosed ? undefined : await this.#opening?.next();
     if (first !== undefined && first.done !== true) return { value: frame(first.value) };
     this.#opening = undefined;
-    while (this.#frames.length === 0 && !this.#isOver) {
+    while (this.#frames.length === 0 && !this.#isClosed) {
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
     if (this.#frames.length === 0) return { done: true, value: undefined };

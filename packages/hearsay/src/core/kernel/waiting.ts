@@ -76,7 +76,7 @@ class Wait<T> implements PendingWait<T> {
   readonly reject: (error: unknown) => void;
   readonly #signal: AbortSignalLike | undefined;
   readonly #abort = (): void => this.reject(this.#signal?.reason);
-  #isOver = false;
+  #isFinished = false;
   #cancelTimer: (() => void) | undefined;
   #cleanUp: (() => void) | void = undefined;
 
@@ -94,14 +94,14 @@ class Wait<T> implements PendingWait<T> {
   begin(start: (wait: PendingWait<T>) => (() => void) | void): void {
     try {
       this.#cleanUp = start(this);
-      if (this.#isOver) this.#cleanUp?.();
+      if (this.#isFinished) this.#cleanUp?.();
     } catch (error) {
       this.reject(error);
     }
   }
 
   setDeadline(deadline: WaitDeadline<T>): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     if (deadline.at === Infinity) return;
@@ -115,8 +115,8 @@ class Wait<T> implements PendingWait<T> {
   }
 
   #end(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     this.#cancelTimer?.();
     this.#signal?.removeEventListener("abort", this.#abort);
     this.#cleanUp?.();

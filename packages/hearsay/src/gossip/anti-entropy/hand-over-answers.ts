@@ -86,14 +86,14 @@ export class HandOverAnswers {
   review(store: string, context: InputContext): void {
     for (const [peer, asker] of this.#currentAskers(store)) {
       const state = this.#stateFor(asker, context);
-      const isOver = state !== "comparing" && state !== "searching";
+      const isFinished = state !== "comparing" && state !== "searching";
       if (state === "complete") this.#succeed(store, peer, context);
       if (state === "refused") this.#redirect(peer, asker, context);
       const { ticket } = asker.question;
       if (state !== asker.state)
         context.effects.post(peer, { type: "handOverAnswer", store, ticket, state });
       asker.state = state;
-      if (isOver) this.forget(store, peer);
+      if (isFinished) this.forget(store, peer);
       else if (!asker.hasPulled && (state === "comparing" || this.#isIdle(store, context))) {
         this.#pull(peer, asker, context);
       }

@@ -79,7 +79,7 @@ interface HandOverState {
    * Whether the hand-over has found a successor or has timed out. If it has only been refused, the
    * next command asks more members.
    */
-  isOver: boolean;
+  isFinished: boolean;
   /** The name of a replica that another member has suggested in a hint. */
   named: string;
   isDeclaredAgain: boolean;
@@ -283,7 +283,7 @@ export class HandOvers {
     const { version } = succession.unreplicated;
     const last = this.states.get(store);
     const running = this.#isRunning(store) ? last : undefined;
-    if (last?.version === version && (last.isOver || last === running)) return running;
+    if (last?.version === version && (last.isFinished || last === running)) return running;
     const state: HandOverState = {
       ticket: ++this.tickets,
       version,
@@ -295,7 +295,7 @@ export class HandOvers {
       isAsking: false,
       ackIds: new Map(),
       ids: running?.ids ?? [],
-      isOver: false,
+      isFinished: false,
       named: "",
       isDeclaredAgain: last?.isDeclaredAgain ?? false,
       // If the contents have changed, all replicas are asked again, because a replica that counts
@@ -518,7 +518,7 @@ export class HandOvers {
 
   #send({ store, ticket }: Question, peer: PeerId, id: number, { effects }: InputContext): void {
     const state = this.states.get(store);
-    if (state?.ticket !== ticket || state.isOver) return;
+    if (state?.ticket !== ticket || state.isFinished) return;
     const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
     state.answers.set(peer, "waiting");
     state.ackIds.set(peer, id);
@@ -542,11 +542,11 @@ export class HandOvers {
     state: HandOverState,
     mayBeLost: boolean,
     context: InputContext,
-    isOver = true,
+    isFinished = true,
   ): void {
     this.due.delete(store);
-    state.isOver = isOver;
-    if (isOver) state.answers.clear();
+    state.isFinished = isFinished;
+    if (isFinished) state.answers.clear();
     this.#successionOf(store)?.ended(this.#parts.turn(store, context));
     const first = mayBeLost ? state.ids.shift() : undefined;
     for (const id of state.ids.splice(0)) {

@@ -314,9 +314,9 @@ export class Offers {
     }
     const states = new Set(asked.values());
     const isAnswered = !states.has("waiting") && !states.has("postponed");
-    const isOver = isAnswered && this.#parts.replicas.isSettled(store);
+    const isFinished = isAnswered && this.#parts.replicas.isSettled(store);
     const ending = peersIn(offer, "ending").length;
-    this.#offeringOf(store).unplaced(ticket, ending, isOver, this.#parts.turn(store, context));
+    this.#offeringOf(store).unplaced(ticket, ending, isFinished, this.#parts.turn(store, context));
     return false;
   }
 

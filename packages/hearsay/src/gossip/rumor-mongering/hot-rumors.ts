@@ -182,7 +182,7 @@ export class HotRumors {
     for (const hot of this.rumors) {
       if (!this.isOld(hot, now)) continue;
       hot.rounds++;
-      if (losesInterest(hot) || this.isOver(hot, now)) {
+      if (losesInterest(hot) || this.isExpired(hot, now)) {
         hot.rounds = GONE;
         stale++;
       }
@@ -193,11 +193,11 @@ export class HotRumors {
   }
 
   private maySend(hot: HotRumor, received: readonly PublicationId[], now: Instant): boolean {
-    if (!this.isOld(hot, now) || this.isOver(hot, now)) return false;
+    if (!this.isOld(hot, now) || this.isExpired(hot, now)) return false;
     return received.length === 0 || !received.some((id) => isNamed(hot.rumor, id));
   }
 
-  private isOver(hot: HotRumor, now: Instant): boolean {
+  private isExpired(hot: HotRumor, now: Instant): boolean {
     const { expiry } = this.config;
     if (expiry === "none") return false;
     if ("afterMs" in expiry) return now - hot.learntAt >= expiry.afterMs;

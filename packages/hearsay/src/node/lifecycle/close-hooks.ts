@@ -46,7 +46,7 @@ export class CloseHooks {
   readonly #hooks = new LazySet<CloseHook>();
   readonly #running = new LazyMap<CloseHook, Work>();
   readonly #threw: (what: string, error: unknown) => void;
-  #isOver = false;
+  #isClosing = false;
   #isDraining = false;
   #isRunningProgramHooks = false;
 
@@ -66,7 +66,8 @@ export class CloseHooks {
     this.#hooks.add(hook);
     if (this.#isDraining) library?.drain?.();
     // A hook that is added during the shutdown runs too, after this call has returned.
-    if (this.#isOver) void Promise.resolve().then(() => this.#hooks.has(hook) && this.#end(hook));
+    if (this.#isClosing)
+      void Promise.resolve().then(() => this.#hooks.has(hook) && this.#end(hook));
     return () => void this.#hooks.delete(hook);
   }
 
@@ -100,7 +101,7 @@ export class CloseHooks {
     if (this.#isRunningProgramHooks) return;
     this.#isRunningProgramHooks = true;
     for (const hook of [...this.#hooks].toReversed()) {
-      if (!this.#isOver && !hook.library && this.#hooks.has(hook)) await this.#end(hook).ended;
+      if (!this.#isClosing && !hook.library && this.#hooks.has(hook)) await this.#end(hook).ended;
     }
     this.#isRunningProgramHooks = false;
   }
@@ -112,7 +113,7 @@ export class CloseHooks {
    * there is no adapter, after the program's hooks
    */
   *endEach(beforeAdapters?: () => Promise<void>): Generator<Work, void> {
-    this.#isOver = true;
+    this.#isClosing = true;
     const hooks = [...this.#hooks].toReversed();
     if (beforeAdapters !== undefined) {
       const hook = { name: "the HTTP servers", end: beforeAdapters, library: {} };

@@ -138,9 +138,9 @@ export class ShutdownSteps {
       readiness.successorOverdue = this.#deadline.wait(new Promise(noop), overdue).catch(noop);
     }
     if (search === undefined) return undefined;
-    return this.#deadline.wait(search, overdue).then((isOver) => {
-      this.#isSearching = !isOver && this.#context.isClosing() && maps?.lacksSuccessor === true;
-      if (isOver || this.#isSearching) return undefined;
+    return this.#deadline.wait(search, overdue).then((isFinished) => {
+      this.#isSearching = !isFinished && this.#context.isClosing() && maps?.lacksSuccessor === true;
+      if (isFinished || this.#isSearching) return undefined;
       seeds.endSearch?.();
       return this.#deadline.wait(search, limit);
     });

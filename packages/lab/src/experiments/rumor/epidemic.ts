@@ -136,7 +136,7 @@ export class Epidemic {
     within[0] = this.#got.size / n;
     infective[0] = this.#spreading() / n;
     let cycle = 0;
-    while (cycle < maxCycles && !this.#isOver()) {
+    while (cycle < maxCycles && !this.#isFinished()) {
       cycle++;
       if (cycle === killAt) killSome(crowd, Math.round(killShare * n), this.#rng);
       this.#step();
@@ -204,7 +204,7 @@ export class Epidemic {
     else this.#crowd.run(cycleMs);
   }
 
-  #isOver(): boolean {
+  #isFinished(): boolean {
     const { n, untilAll, repairMs, loss } = this.#parameters;
     const crowd = this.#crowd;
     if (this.#got.size === n) return untilAll || repairMs > 0 || this.#isQuiet();

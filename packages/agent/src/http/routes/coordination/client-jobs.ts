@@ -62,7 +62,7 @@ export class ClientJobs {
     // The request may have bootstrapped the ring in this event-loop iteration, so yield if the
     // iteration has used up its time.
     if (isTurnOver()) await nextTurn();
-    if (client.feed.isOver) return;
+    if (client.feed.isClosed) return;
     let end = (): void => {};
     const ended = new Promise<void>((resolve) => (end = resolve));
     const job = this.#node.single(

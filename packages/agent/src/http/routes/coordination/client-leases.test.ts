@@ -61,9 +61,9 @@ it("takes the grant from a client that stays connected and does not renew it", a
   await vi.advanceTimersByTimeAsync(9000);
   leases.renew(id);
   await vi.advanceTimersByTimeAsync(9999);
-  expect(feed.isOver).toBe(false);
+  expect(feed.isClosed).toBe(false);
   await vi.advanceTimersByTimeAsync(2);
   expect((await feed.next()).value).toContain("not renewed within 10000 ms");
-  expect(feed.isOver).toBe(true);
+  expect(feed.isClosed).toBe(true);
   expect(freed).toHaveBeenCalledWith(false);
 });

@@ -83,7 +83,7 @@ class ClientLease {
   readonly #unwatch: () => void;
   #timer: NodeJS.Timeout | undefined;
   #promisedUntil = 0;
-  #isOver = false;
+  #isFinished = false;
 
   constructor(client: LeaseClient, signal: AbortSignal, free: (isReturned: boolean) => void) {
     this.#client = client;
@@ -99,7 +99,7 @@ class ClientLease {
   }
 
   renew(): number {
-    if (this.#isOver) return 0;
+    if (this.#isFinished) return 0;
     const validMs = Math.floor(Math.min(this.#client.ring.leaseMs, MAX_PROMISE_MS));
     this.#promisedUntil = Math.max(this.#promisedUntil, performance.now() + DRIFT * validMs);
     this.#awaitRenewal();
@@ -109,8 +109,8 @@ class ClientLease {
   release(): void {
     clearTimeout(this.#timer);
     this.#unwatch();
-    this.#free(!this.#isOver);
-    this.#isOver = true;
+    this.#free(!this.#isFinished);
+    this.#isFinished = true;
   }
 
   #awaitRenewal(): void {
@@ -124,7 +124,7 @@ class ClientLease {
   }
 
   #lose({ code, message }: { readonly code: string; readonly message: string }): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     const { feed } = this.#client;
     feed.push({ type: "lost", code, message });
     this.#end();
@@ -132,8 +132,8 @@ class ClientLease {
   }
 
   #end(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     clearTimeout(this.#timer);
     const leftMs = Math.max(0, this.#promisedUntil - performance.now());
     this.#timer = setTimeout(() => this.release(), leftMs);

@@ -223,7 +223,7 @@ export class ReliableChannel<T = unknown> {
   wake(): void {
     if (this.#buffered !== undefined && this.#isNodeReady())
       this.#sendBuffered(this.#buffered.values);
-    for (const [waiter, isOver] of this.#waits) if (isOver()) waiter.resolve();
+    for (const [waiter, isFinished] of this.#waits) if (isFinished()) waiter.resolve();
   }
 
   /** @internal @deprecated Internal. */
@@ -350,11 +350,11 @@ export class ReliableChannel<T = unknown> {
     return member !== undefined && (this.#conversations(member)[0]?.otherNumber ?? 0) !== 0;
   }
 
-  #until(isOver: () => boolean): Promise<void> {
+  #until(isFinished: () => boolean): Promise<void> {
     if (this.#error !== undefined) return Promise.reject(this.#error);
-    if (isOver()) return Promise.resolve();
+    if (isFinished()) return Promise.resolve();
     return waitFor((waiter) => {
-      this.#waits.set(waiter, isOver);
+      this.#waits.set(waiter, isFinished);
       return () => this.#waits.delete(waiter);
     });
   }

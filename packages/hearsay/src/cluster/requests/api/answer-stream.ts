@@ -32,7 +32,7 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
   #parts: Part[] = [];
   /** The calls of `next` that are waiting for a part. */
   readonly #readers: Reader<T>[] = [];
-  #isOver = false;
+  #isFinished = false;
   /** The error of a failed stream. It is thrown once, after the parts that preceded it. */
   #failure: { readonly error: unknown } | undefined;
 
@@ -57,13 +57,13 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#isFinished = true;
     for (const { resolve } of this.#readers.splice(0)) resolve(DONE);
   }
 
   fail(error: unknown): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     const first = this.#readers.shift();
     if (first === undefined) this.#failure = { error };
     else first.reject(error);
@@ -74,7 +74,7 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
     return new Promise((resolve, reject) => {
       const part = this.#parts.shift();
       if (part !== undefined) return this.#give(part, { resolve, reject });
-      if (!this.#isOver) return void this.#readers.push({ resolve, reject });
+      if (!this.#isFinished) return void this.#readers.push({ resolve, reject });
       const failure = this.#failure;
       this.#failure = undefined;
       if (failure === undefined) resolve(DONE);
@@ -86,7 +86,7 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
   return(): Promise<IteratorResult<T, undefined>> {
     this.#parts = [];
     this.#failure = undefined;
-    if (!this.#isOver) {
+    if (!this.#isFinished) {
       this.end();
       this.#dependencies.cancel();
     }
@@ -94,7 +94,7 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
   }
 
   #give(part: Part, { resolve, reject }: Reader<T>): void {
-    if (!this.#isOver && part.bytes > 0) this.#dependencies.take(part.bytes);
+    if (!this.#isFinished && part.bytes > 0) this.#dependencies.take(part.bytes);
     try {
       resolve({ done: false, value: decodeValue(part) as T });
     } catch (error) {

@@ -88,7 +88,7 @@ export class Groups implements Subsystem {
   /** Whether this node has left any ring. The last messages of that ring may still be in flight. */
   #hasLeftAny = false;
   #hasReportedCopy = false;
-  #isOver = false;
+  #isClosed = false;
 
   constructor(
     host: CoordinationHost,
@@ -175,7 +175,7 @@ export class Groups implements Subsystem {
       (before?.arbiter ?? new ArbiterClient(name, choice, clock, this.#leaseMs, trouble, current));
     const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
-    if (this.#isOver) group.close();
+    if (this.#isClosed) group.close();
     else group.refresh();
     return group;
   }
@@ -229,8 +229,8 @@ export class Groups implements Subsystem {
    * all views, or `undefined` if there is nothing to wait for.
    */
   leave(): Promise<void> | undefined {
-    if (this.#isOver) return undefined;
-    this.#isOver = true;
+    if (this.#isClosed) return undefined;
+    this.#isClosed = true;
     this.isLeaving = true;
     for (const { group } of this.#entries.values()) group.close();
     if (this.#inView.length === 0) return this.#hasLeftAny ? Promise.resolve() : undefined;
@@ -319,7 +319,7 @@ export class Groups implements Subsystem {
   }
 
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#files.end();
     this.#obsolete?.end();
     for (const { group, file, arbiter } of this.#entries.values()) {

@@ -22,7 +22,7 @@ export class ObsoleteVotes {
   readonly #candidates = new Set<string>();
   /** Cancels the sweep's timer. It is set while a sweep is scheduled or running. */
   #cancel: (() => void) | undefined;
-  #isOver = false;
+  #isClosed = false;
 
   /** @param isInUse Returns whether a ring is open on this node or on another member. */
   constructor(files: VoterFiles, clock: Clock, isInUse: (ring: string) => boolean) {
@@ -36,13 +36,13 @@ export class ObsoleteVotes {
    * leaves.
    */
   consider(ring: string): void {
-    if (this.#isOver || ringKindOf(ring) === "map") return;
+    if (this.#isClosed || ringKindOf(ring) === "map") return;
     this.#candidates.add(ring);
     this.#schedule();
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#candidates.clear();
     this.#cancel?.();
   }
@@ -71,7 +71,7 @@ export class ObsoleteVotes {
   /** Returns whether the file is obsolete. A file that will become obsolete stays a candidate. */
   #review(ring: string, state: Uint8Array): boolean {
     const atMs = votesObsoleteAtMs(ring, state);
-    if (atMs === undefined || this.#isOver) return false;
+    if (atMs === undefined || this.#isClosed) return false;
     if (1000 * this.#clock.epochSeconds() >= atMs && !this.#isInUse(ring)) return true;
     this.consider(ring);
     return false;

@@ -56,7 +56,7 @@ export class RowTicks {
   readonly #calls = new Map<Call, Promise<unknown>>();
   readonly #turns = new TickTurns();
   readonly #rng: Rng;
-  #isOver = false;
+  #isClosed = false;
 
   constructor(groups: Groups, database: DatabaseServices, rng: Rng) {
     this.#rng = rng;
@@ -109,7 +109,7 @@ export class RowTicks {
    * returned claims, which are still in flight.
    */
   endAll(): Work[] {
-    this.#isOver = true;
+    this.#isClosed = true;
     return [...this.#calls].flatMap(([call, result]) => {
       this.#review(call);
       if (!call.mayOwn) return [];
@@ -123,8 +123,8 @@ export class RowTicks {
     const { group } = call;
     if (call.mayOwn) return;
     const isExcluded = group.state !== undefined && !group.isEligible;
-    const isOver = this.#isOver || group.isClosed || group.isBlocked;
-    if (isOver || isExcluded || isTaken(group, call)) call.controller.abort(YIELDED);
+    const isClosed = this.#isClosed || group.isClosed || group.isBlocked;
+    if (isClosed || isExcluded || isTaken(group, call)) call.controller.abort(YIELDED);
   }
 
   async #decide(call: Call): Promise<boolean> {

@@ -140,7 +140,7 @@ export class VoterFile {
   /** The cause of the latest failure. It is cleared when an access succeeds. */
   #failure: string | undefined;
   #isTaken = false;
-  #isOver = false;
+  #isClosed = false;
   #cancel: () => void = noop;
 
   constructor(ring: string, storage: ReplicaStorage, trouble: ReportTrouble) {
@@ -179,7 +179,7 @@ export class VoterFile {
    */
   async readPatiently(): Promise<Uint8Array | undefined> {
     const state = await this.read();
-    if (this.#known !== undefined || this.#isTaken || this.#isOver) return state;
+    if (this.#known !== undefined || this.#isTaken || this.#isClosed) return state;
     await new Promise<void>((resolve) => {
       this.#cancel = this.#storage.retryLater(resolve);
     });
@@ -243,7 +243,7 @@ export class VoterFile {
     const number = ++this.#writes;
     this.#cancel();
     void this.#enqueue(() => this.#write(state)).then((outcome) => {
-      if (this.#isOver || number !== this.#writes) return;
+      if (this.#isClosed || number !== this.#writes) return;
       if (outcome === "saved") return outcomes.saved();
       if (outcome !== "failed") return outcomes.found(outcome);
       this.#cancel = this.#storage.retryLater(() => this.write(state, outcomes));
@@ -252,7 +252,7 @@ export class VoterFile {
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#cancel();
   }
 
@@ -278,7 +278,7 @@ export class VoterFile {
           "another process has replaced it; give each process a directory or store of its own",
         );
       }
-      if (this.#isOver) return "failed";
+      if (this.#isClosed) return "failed";
       this.#known = { state: stored };
       this.#attempted = state;
       await this.#store.write(this.#name, [state, trailerOf(state)]);
@@ -309,13 +309,14 @@ export class VoterFile {
       kind: "rings",
       name: this.#ring,
       cause: failure,
-      persists: () => !this.#isOver && this.#failure === failure,
+      persists: () => !this.#isClosed && this.#failure === failure,
     });
   }
 
   #report(what: string, cause?: unknown, lasting?: Lasting): void {
     const message = `the file with this node's votes in ring ${this.#ring} ${what}`;
-    if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }), lasting);
+    if (!this.#isClosed)
+      this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }), lasting);
   }
 }
 

@@ -23,7 +23,7 @@ interface Call extends Waiter<PostgresRow[]> {
   readonly key: string;
   readonly json: string;
   lockedAttempts: number;
-  isOver: boolean;
+  isFinished: boolean;
   /** Removes the call from the statement that contains it. */
   withdraw: (() => void) | undefined;
 }
@@ -110,7 +110,7 @@ export class CombinedCalls {
       const call: Call = { name, key, json, resolve, reject, ...state };
       this.#enqueue(call);
       return () => {
-        call.isOver = true;
+        call.isFinished = true;
         this.#waiting.delete(call);
         call.withdraw?.();
       };
@@ -118,7 +118,7 @@ export class CombinedCalls {
   }
 
   #enqueue(call: Call): void {
-    if (!call.isOver) this.#waiting.add(call);
+    if (!call.isFinished) this.#waiting.add(call);
     this.#schedule();
   }
 
@@ -160,7 +160,7 @@ export class CombinedCalls {
     const withdraw = (): void => {
       // Update the parameter, because the statement may still be waiting for a connection.
       values[0] = parameterOf(calls);
-      if (calls.every(({ isOver }) => isOver)) controller.abort();
+      if (calls.every(({ isFinished }) => isFinished)) controller.abort();
     };
     for (const call of calls) call.withdraw = withdraw;
     try {
@@ -219,10 +219,10 @@ export class CombinedCalls {
 
   #repeatLocked(call: Call): void {
     if (++call.lockedAttempts >= MAX_LOCKED_ATTEMPTS) call.reject(lockedRowError());
-    else if (!call.isOver) realTime.setTimeout(() => this.#enqueue(call), LOCKED_PAUSE_MS);
+    else if (!call.isFinished) realTime.setTimeout(() => this.#enqueue(call), LOCKED_PAUSE_MS);
   }
 }
 
 function parameterOf(calls: readonly Call[]): string {
-  return `[${calls.flatMap(({ isOver, json }) => (isOver ? [] : json)).join(",")}]`;
+  return `[${calls.flatMap(({ isFinished, json }) => (isFinished ? [] : json)).join(",")}]`;
 }

@@ -38,7 +38,7 @@ interface Run extends Waiter<PostgresRow[]> {
   attempts: number;
   /** The outcome of creating the objects that the statement found missing. */
   creation: { readonly error?: unknown } | undefined;
-  isOver: boolean;
+  isFinished: boolean;
   /** Cancels the latest attempt. */
   cancel: (() => void) | undefined;
   timer: NodeJS.Timeout | undefined;
@@ -146,7 +146,7 @@ export class PostgresDatabase {
         options,
         attempts: 0,
         creation: undefined,
-        isOver: false,
+        isFinished: false,
         cancel: undefined,
         timer: undefined,
         resolve: (rows) => (this.#end(run), resolve(decode(rows))),
@@ -218,7 +218,7 @@ export class PostgresDatabase {
   }
 
   #end(run: Run): void {
-    run.isOver = true;
+    run.isFinished = true;
     if (run.timer !== undefined) realTime.clearTimeout(run.timer);
   }
 
@@ -288,7 +288,7 @@ export class PostgresDatabase {
 }
 
 function cancelAfter(run: Run, ms: number): void {
-  if (run.isOver) return;
+  if (run.isFinished) return;
   run.timer = realTime.setTimeout(() => run.cancel?.(), ms);
   run.timer.unref();
 }

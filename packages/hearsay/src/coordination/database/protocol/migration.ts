@@ -247,12 +247,12 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
   if (votes !== undefined) followVotes(step, map, votes, isImported);
   else if (map.plain.size > 0 && !migration.hasVoted)
     notify(step, { type: "ringSought", map: name });
-  const isOver = isImported && votes === undefined;
-  if (isOver || migration.first?.size === 0) {
+  const isFinished = isImported && votes === undefined;
+  if (isFinished || migration.first?.size === 0) {
     migration.first = undefined;
     writeMark(step, map, "~imported", true);
   }
-  if (!isOver) return;
+  if (!isFinished) return;
   if (map.disks !== "none") {
     // Other members may stop before their snapshots are imported. The mark then stays unset, so
     // that the next instance searches again.

@@ -76,7 +76,7 @@ export class Locks implements Subsystem {
   readonly #rings: Rings;
   readonly #calls = new LazySet<LockCall>();
   readonly #lent = new WeakSet<Ring>();
-  #isOver = false;
+  #isClosed = false;
 
   constructor(rings: Rings) {
     this.#rings = rings;
@@ -90,7 +90,7 @@ export class Locks implements Subsystem {
     checkShortText("name", name, MAX_CLAIM_KEY_BYTES);
     if (typeof fn !== "function") throw optionError("fn", "a function", fn);
     const options = LOCK_OPTIONS.resolve(given);
-    if (this.#isOver) throw closingError();
+    if (this.#isClosed) throw closingError();
     if (options.signal?.aborted === true) throw options.signal.reason;
     const group = this.#groupFor(options);
     const { clock } = this.#rings;
@@ -198,7 +198,7 @@ export class Locks implements Subsystem {
 
   /** Rejects the calls that are waiting for a lock, and aborts the functions that hold one. */
   endAll(): Work[] {
-    this.#isOver = true;
+    this.#isClosed = true;
     const calls = [...this.#calls];
     for (const call of calls) call.abort(closingError());
     return calls.flatMap(({ work }) => work ?? []);

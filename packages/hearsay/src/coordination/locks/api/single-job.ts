@@ -97,7 +97,7 @@ export class SingleJob {
   #attempt: Attempt | undefined;
   /** The time at which the job was assigned to this node. Retries do not change it. */
   #heldSince: number | undefined;
-  #isOver = false;
+  #isFinished = false;
   #call: JobCall | undefined;
 
   constructor(
@@ -191,7 +191,7 @@ export class SingleJob {
    * @deprecated Internal.
    */
   endAsWork(): Work {
-    this.#isOver = true;
+    this.#isFinished = true;
     this.#attempt?.controller.abort(
       new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
     );
@@ -227,15 +227,15 @@ export class SingleJob {
   async #run(): Promise<void> {
     const { group } = this.#ports;
     const unwatch = group.watch(() => {
-      this.#idle.set(!this.#isOver && this.runner === undefined);
+      this.#idle.set(!this.#isFinished && this.runner === undefined);
       this.#changed.resolve();
     });
     // Yield first, so that the application receives the job object before the job's function can
     // run.
     await Promise.resolve();
     group.wake();
-    if (!this.#isOver && this.runner === undefined) await this.#awaitHeadStart();
-    while (!this.#isOver && !group.isClosed) {
+    if (!this.#isFinished && this.runner === undefined) await this.#awaitHeadStart();
+    while (!this.#isFinished && !group.isClosed) {
       if (group.isEligible) await this.#serve();
       else await this.#changed.wait();
     }
@@ -248,7 +248,7 @@ export class SingleJob {
     const { group, rings } = this.#ports;
     const { clock } = rings;
     const at = later(clock.now(), group.headStartMs(this.name));
-    while (clock.now() < at && !this.#isOver && this.runner === undefined) {
+    while (clock.now() < at && !this.#isFinished && this.runner === undefined) {
       await this.#changed.wait({ deadline: { clock, at, onTimeout: noop } });
     }
   }

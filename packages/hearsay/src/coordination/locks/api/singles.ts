@@ -37,7 +37,7 @@ export class Singles implements Subsystem {
   readonly #rings: Rings;
   readonly #jobs = new LazyMap<string, SingleJob>();
   /** Whether this node has stopped taking part in jobs, because it is leaving or was stopped. */
-  #isOver = false;
+  #isClosed = false;
 
   constructor(rings: Rings) {
     this.#rings = rings;
@@ -79,7 +79,7 @@ export class Singles implements Subsystem {
       },
     });
     this.#jobs.set(name, job);
-    if (this.#isOver) job.endAsWork();
+    if (this.#isClosed) job.endAsWork();
     return job;
   }
 
@@ -114,7 +114,7 @@ export class Singles implements Subsystem {
    * returned on this node.
    */
   endAll(): Work[] {
-    this.#isOver = true;
+    this.#isClosed = true;
     return [...this.#jobs.values()].map((job) => job.endAsWork());
   }
 

@@ -376,10 +376,10 @@ export class Bootstrap {
     } else if (this.#listedAt >= this.#wholeAt && candidates.areTried) {
       const { hasSilent } = candidates;
       // With `aloneAfterMs: Infinity`, one dead host in the list must not block a cluster forever.
-      const isOver =
+      const hasTimedOut =
         this.#phase === "alone" ||
         (this.#aloneAt === NEVER && now >= this.#startedAt + STARTING_MS);
-      if (!hasSilent || isOver) this.#form("joined", effects, hasSilent);
+      if (!hasSilent || hasTimedOut) this.#form("joined", effects, hasSilent);
     }
   }
 

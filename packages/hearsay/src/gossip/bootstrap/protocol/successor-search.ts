@@ -90,7 +90,7 @@ export class SuccessorSearch {
     // the port, so wait briefly for the joins in flight.
     const isIdle = joining.length === 0 && !candidates.isRetrying;
     const isQuiet = isIdle || now >= this.#listedAt + ROUND_TRIP_MS;
-    const isOver = now >= this.#listDueAt || (this.#missingLists === 0 && isQuiet);
-    return this.#isExpired || (starting.length === 0 && isOver) ? awaited : undefined;
+    const isFinished = now >= this.#listDueAt || (this.#missingLists === 0 && isQuiet);
+    return this.#isExpired || (starting.length === 0 && isFinished) ? awaited : undefined;
   }
 }

@@ -208,10 +208,12 @@ export class RowComparison implements Comparison {
     }
     // A message without ranges tells the peer that it lacks no rows. This node cannot know that if
     // the peer has requested no rows.
-    const isOver = reply.words === undefined && !(asks && reply.gives) && !asksContext;
+    const isFinished = reply.words === undefined && !(asks && reply.gives) && !asksContext;
     const head = { to: heard.replica, comparisonId: heard.comparisonId, takes };
     const isPull = this.#isPull(heard);
-    return isOver ? undefined : [this.#message(turn, { ...head, isPull }, reply.words, context)];
+    return isFinished
+      ? undefined
+      : [this.#message(turn, { ...head, isPull }, reply.words, context)];
   }
 
   #answerPipelined(

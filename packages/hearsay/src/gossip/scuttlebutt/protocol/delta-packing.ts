@@ -47,7 +47,7 @@ interface OwnerQueue {
   /** Whether the next key is too large for any packet. */
   isStuck: boolean;
   /** Whether the next key exceeds the remaining budget. */
-  isOver: boolean;
+  exceedsBudget: boolean;
 }
 
 /**
@@ -98,7 +98,7 @@ function queueOf({ state, from }: PeerLag, now: Instant): OwnerQueue {
   const delta = { owner, generation, from, upTo, floor, whole, entries: [] };
   const headBytes = deltaHeadSize(delta);
   const sizes = entries.map(entrySize);
-  return { delta, entries, sizes, headBytes, granted: 0, isStuck: false, isOver: false };
+  return { delta, entries, sizes, headBytes, granted: 0, isStuck: false, exceedsBudget: false };
 }
 
 function toDeltaEntry({ key, version, value, expiresAt }: StateEntry, now: Instant): DeltaEntry {
@@ -139,8 +139,8 @@ function grant(
   let going = queues;
   while (going.length > 0 && budget.keys > 0) {
     for (const queue of going) takeTurn(queue, config, budget, maxBytes);
-    going = going.filter(({ granted, entries, isStuck, isOver }) => {
-      return granted < entries.length && !isStuck && !isOver;
+    going = going.filter(({ granted, entries, isStuck, exceedsBudget }) => {
+      return granted < entries.length && !isStuck && !exceedsBudget;
     });
   }
 }
@@ -151,15 +151,15 @@ function takeTurn(queue: OwnerQueue, config: StateConfig, budget: Budget, maxByt
   let turnKeys = config.order === "breadth" ? 1 : Infinity;
   if (delta.whole) {
     const all = sizes.reduce((sum, size) => sum + size, 0);
-    queue.isOver = all > budget.bytes || sizes.length > budget.keys;
-    if (!queue.isOver) spend(queue, budget, all, sizes.length);
+    queue.exceedsBudget = all > budget.bytes || sizes.length > budget.keys;
+    if (!queue.exceedsBudget) spend(queue, budget, all, sizes.length);
     return;
   }
   while (queue.granted < sizes.length && turnBytes > 0 && turnKeys > 0 && budget.keys > 0) {
     const size = sizes[queue.granted] as number;
     queue.isStuck = size + headBytes > maxBytes;
-    queue.isOver = size > budget.bytes;
-    if (queue.isStuck || queue.isOver) return;
+    queue.exceedsBudget = size > budget.bytes;
+    if (queue.isStuck || queue.exceedsBudget) return;
     spend(queue, budget, size, 1);
     turnBytes -= size;
     turnKeys--;

@@ -126,8 +126,8 @@ export class UserEvents {
     this.settled = this.seen.end;
     this.lowestTimes.push(Infinity);
     if (this.lowestTimes.length > ROUNDS + 1) this.lowestTimes.shift();
-    const isOver = peer === undefined || this.lowestTimes.every((ltime) => ltime === Infinity);
-    this.deadline = isOver ? NEVER : later(now, ROUND_MS);
+    const isFinished = peer === undefined || this.lowestTimes.every((ltime) => ltime === Infinity);
+    this.deadline = isFinished ? NEVER : later(now, ROUND_MS);
   }
 
   /** Sends the events that the peer lacks, and requests the events that this node lacks. */

@@ -123,9 +123,9 @@ export class PodHistory {
     const record = this.#records.get(uid);
     if (record === undefined) return false;
     const candidates = container === "" ? record.lasting : [container];
-    const isOver = (name: string): boolean =>
+    const isFinished = (name: string): boolean =>
       (record.changedAt.get(name) ?? 0) > runningAt + CLOCK_STEP_MS;
-    return candidates.length > 0 && candidates.every(isOver);
+    return candidates.length > 0 && candidates.every(isFinished);
   }
 }
 
