@@ -120,8 +120,8 @@ function valueOf(flag: string, kind: Kind, text: string, before: unknown): unkno
       if (/^\d{1,9}$/u.test(text)) return Number(text);
       throw new UsageError(`-${flag}: expected a whole number, got ${JSON.stringify(text)}`);
     case "switch": {
-      const isOn = SWITCHES.get(text);
-      if (isOn !== undefined) return isOn;
+      const isEnabled = SWITCHES.get(text);
+      if (isEnabled !== undefined) return isEnabled;
       throw new UsageError(`-${flag}: expected true or false, got ${JSON.stringify(text)}`);
     }
     case "list":

@@ -53,7 +53,7 @@ export class DatagramFaults {
   readonly #random: Readonly<Record<DatagramFault, IndexedRandom>>;
   readonly #shares: Record<DatagramFault, number> = { duplicate: 0, replay: 0, corrupt: 0 };
   readonly #old: OldDatagram[] = [];
-  #isOn = false;
+  #isActive = false;
 
   constructor(rng: Rng, counts: NetworkCounters) {
     this.#counts = counts;
@@ -64,15 +64,15 @@ export class DatagramFaults {
     };
   }
 
-  get isOn(): boolean {
-    return this.#isOn;
+  get isActive(): boolean {
+    return this.#isActive;
   }
 
   /** @throws HearsayError `ERR_OPTION` */
   set(kind: DatagramFault, share: number): void {
     if (!(share >= 0 && share <= 1)) throw optionError(kind, "a probability in 0..1", share);
     this.#shares[kind] = share;
-    this.#isOn = Object.values(this.#shares).some((other) => other > 0);
+    this.#isActive = Object.values(this.#shares).some((other) => other > 0);
     if (this.#shares.replay === 0) this.#old.length = 0;
   }
 

@@ -103,13 +103,13 @@ export class VirtualUdp {
   send(from: UdpHost, envelope: Envelope, to: Address, packet: Packet, checksum: boolean): void {
     if (this.mode === "objects") {
       const size = envelope.sizeOf(packet.size, checksum);
-      const { isOn } = this.#network.mischief;
+      const { isActive } = this.#network.mischief;
       this.#carry(
         from,
         to,
         size,
         packet,
-        isOn ? () => seal(packet, envelope, checksum) : undefined,
+        isActive ? () => seal(packet, envelope, checksum) : undefined,
       );
     } else {
       const bytes = seal(packet, envelope, checksum);
@@ -134,7 +134,7 @@ export class VirtualUdp {
     const target = this.#hostAt(to);
     const latency = this.#network.datagram(index, target?.index ?? -1, size);
     if (seenAs !== from.address) this.#network.rewrite();
-    if (this.#network.mischief.isOn) {
+    if (this.#network.mischief.isActive) {
       if (this.#network.mischief.corrupts(this.#network.datagrams)) {
         const bytes = sealed?.() ?? (content as Uint8Array);
         this.#network.mischief.flip(bytes, this.#network.datagrams);

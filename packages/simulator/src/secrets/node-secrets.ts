@@ -72,7 +72,7 @@ export class NodeSecrets implements HeldSecrets {
   constructor(
     index: number,
     { keys, label }: HeldSecrets,
-    isOn: boolean,
+    isActive: boolean,
     report: Report,
     onEncrypted: OnEncrypted,
   ) {
@@ -82,8 +82,8 @@ export class NodeSecrets implements HeldSecrets {
     this.#keys = new Set(keys);
     this.#keyring = ringOf(this.#aead, [...keys]);
     this.#label = label;
-    this.packets = new SwitchedEnvelope(isOn, report);
-    this.streams = new SwitchedStreams(isOn);
+    this.packets = new SwitchedEnvelope(isActive, report);
+    this.streams = new SwitchedStreams(isActive);
     this.#wrap();
   }
 
@@ -171,8 +171,8 @@ class SwitchedEnvelope implements PacketEnvelope {
   #inner: Envelope = new PlainEnvelope(crc32);
 
   /** If keys and labels can change, space is reserved for the largest possible envelope. */
-  constructor(isOn: boolean, report: Report) {
-    const largest = isOn ? largestEnvelope() : this.#inner;
+  constructor(isActive: boolean, report: Report) {
+    const largest = isActive ? largestEnvelope() : this.#inner;
     this.headroomBytes = largest.headroomBytes;
     this.overheadBytes = largest.overheadBytes;
     this.#report = report;
@@ -211,16 +211,16 @@ class SwitchedEnvelope implements PacketEnvelope {
  * began.
  */
 class SwitchedStreams extends StreamEnvelope {
-  readonly #isOn: boolean;
+  readonly #isActive: boolean;
   #inner: StreamEnvelope = new StreamEnvelope();
 
-  constructor(isOn: boolean) {
+  constructor(isActive: boolean) {
     super();
-    this.#isOn = isOn;
+    this.#isActive = isActive;
   }
 
   override get isPlain(): boolean {
-    return !this.#isOn;
+    return !this.#isActive;
   }
 
   switchTo(envelope: StreamEnvelope): void {

@@ -39,7 +39,7 @@ export interface AnnouncedReplica {
 
 /** Whether a replica is ready and has rows, or waits for such a replica. */
 export function leadsToRows({ store, hasSource }: AnnouncedReplica): boolean {
-  return store.search.isOn ? hasSource : store.index.tree.size > 0;
+  return store.search.isActive ? hasSource : store.index.tree.size > 0;
 }
 
 /**
@@ -106,7 +106,7 @@ export class Distances {
     const removed = new Set(this.own.keys());
     for (const replica of all) {
       const { name: store, search, room } = replica.store;
-      const distance = search.isOn ? this.next(replica, step) : READY;
+      const distance = search.isActive ? this.next(replica, step) : READY;
       const hasSource = leadsToRows(replica);
       const isLarge = room.bytes > LARGE_MAP_BYTES || undefined;
       const status = { store, distance, hasSource, isPartial: search.gap !== undefined, isLarge };

@@ -339,7 +339,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   #review(): void {
     const context = this.#context;
     const { neighbours, handOver, replicas } = this;
-    const isSearching = this.stores.some(({ search }) => search.isOn);
+    const isSearching = this.stores.some(({ search }) => search.isActive);
     if (replicas.size > 0) neighbours.fill(handOver !== undefined, isSearching, context);
     const { known } = this.#options;
     const hasJoined = known.isReady && (neighbours.size > 0 || known.isFirst);
@@ -349,11 +349,11 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const step: CountStep = !mayRise ? "none" : isSlowStep ? "all" : "withoutSource";
     let isWaiting = handOver !== undefined;
     for (const replica of replicas.values()) {
-      if (replica.store.search.isOn) this.#reviewSearch(replica, step);
+      if (replica.store.search.isActive) this.#reviewSearch(replica, step);
       if (awaitsCopy(replica)) this.#fetchCopy(replica);
       else this.#passOnRepair(replica);
       replica.traffic.sweep(context.now);
-      isWaiting ||= replica.repairedFrom !== undefined || replica.store.search.isOn;
+      isWaiting ||= replica.repairedFrom !== undefined || replica.store.search.isActive;
       this.#removeIfUnused(replica);
     }
     if (replicas.size > 0) this.#relayClocks();
@@ -426,7 +426,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const { store, rounds, traffic } = replica;
     const { now } = this.#context;
     const lacksSomething =
-      store.search.isOn || store.isReportedFull || store.forgetting.wantsContext;
+      store.search.isActive || store.isReportedFull || store.forgetting.wantsContext;
     if (lacksSomething || store.changes !== replica.changes) rounds.restart(now);
     replica.changes = store.changes;
     const isBusy = this.tree !== undefined && !lacksSomething && traffic.isBusy(now);
@@ -444,7 +444,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const status = this.distances.of(peer, name);
     if (status?.distance === READY) {
       this.#command({ type: "reconcile", id: OWN_COMMAND, store: name, peer });
-    } else if (search.isOn && index.tree.size > 0 && !this.handOver) {
+    } else if (search.isActive && index.tree.size > 0 && !this.handOver) {
       this.#context.effects.sendLinked(peer, pullRequest(store, STAYING_TICKET));
     }
   }
@@ -511,7 +511,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const replica = isNeeded ? this.#hold(store) : this.replicas.get(store);
     if (replica !== undefined) {
       replica.hasSource ||= hasSource;
-      if (isPartial && wasWaiting && replica.store.search.isOn) {
+      if (isPartial && wasWaiting && replica.store.search.isActive) {
         replica.partialSources.add(this.#options.peers.nameOf(peer));
       }
       if (distance === READY) this.#share(replica, peer);
@@ -578,7 +578,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   #removeIfUnused(replica: Replica): void {
     const { now } = this.#context;
     const { name, search, index } = replica.store;
-    if (replica.isUsed || search.isOn || index.tree.size > 0) replica.neededAt = now;
+    if (replica.isUsed || search.isActive || index.tree.size > 0) replica.neededAt = now;
     if (now - replica.neededAt < UNUSED_MS) return;
     this.replicas.delete(name);
     this.#command({ type: "close", id: OWN_COMMAND, store: name });
@@ -645,7 +645,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
 /** Whether a new replica is waiting for a copy because it knows that another replica has rows. */
 function awaitsCopy({ store, hasSource }: Replica): boolean {
-  return store.search.isOn && hasSource;
+  return store.search.isActive && hasSource;
 }
 
 /** Sends anti-entropy's messages on the links of the neighbours. */

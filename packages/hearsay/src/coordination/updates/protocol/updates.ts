@@ -188,7 +188,7 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
     }
     this.#rings.set(name, ring);
     const open = parts.maps.store(name) as MapStore | undefined;
-    const store = open?.search.isOn === false && !open.isLoading ? open : undefined;
+    const store = open?.search.isActive === false && !open.isLoading ? open : undefined;
     return { parts, map, ring, store, now, effects };
   }
 

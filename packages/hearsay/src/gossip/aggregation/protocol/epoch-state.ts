@@ -658,9 +658,9 @@ export class EpochState {
     this.#table.lists[this.#row] = lists;
   }
 
-  #flag(bit: number, isOn: boolean): void {
+  #flag(bit: number, isSet: boolean): void {
     const has = this.#get(HAS);
-    this.#set(HAS, isOn ? has | bit : has & ~bit);
+    this.#set(HAS, isSet ? has | bit : has & ~bit);
   }
 
   #get(column: number): number {

@@ -252,10 +252,10 @@ export class EpochTable {
     if (row === node) this.#flag(row, HAS_OWN_ROW, true);
   }
 
-  #flag(row: number, bit: number, isOn: boolean): void {
+  #flag(row: number, bit: number, isSet: boolean): void {
     const at = row * COLUMNS + HAS;
     const has = this.numbers[at] as number;
-    this.numbers[at] = isOn ? has | bit : has & ~bit;
+    this.numbers[at] = isSet ? has | bit : has & ~bit;
   }
 
   #use(name: string): number {

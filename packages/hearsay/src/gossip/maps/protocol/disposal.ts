@@ -55,7 +55,7 @@ export class Disposal {
   }
 
   /** Whether rows are due that `advance` has not dropped yet. */
-  get isOn(): boolean {
+  get isActive(): boolean {
     return this.#next <= this.untilMs;
   }
 
@@ -101,7 +101,7 @@ export class Disposal {
     this.untilMs = Math.min(nowMs, Math.max(this.untilMs, dueMs - (dueMs % PERIOD_MS)));
     // Rows with equal deadlines are dropped in the same step, because a restored map has lost their
     // order.
-    for (let count = 0, last = 0; this.isOn && (count++ < STEP_ROWS || this.#next === last);) {
+    for (let count = 0, last = 0; this.isActive && (count++ < STEP_ROWS || this.#next === last);) {
       last = this.#next;
       const row = this.#takeNext();
       this.droppedMs = Math.max(this.droppedMs, row.expires ?? 0);

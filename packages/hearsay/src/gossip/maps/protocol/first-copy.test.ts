@@ -88,7 +88,7 @@ describe("a search", () => {
     ([first, gaps]) => {
       const node = new ScriptedReplica([1, 2]).search().receive(1, syncResponse(first));
       node.receive(1, syncResponse("complete", 0, "unread")).serve(1, node.scene.node("1"));
-      expect([node.store.search.isOn, node.take("mapPartial")]).toMatchObject([false, gaps]);
+      expect([node.store.search.isActive, node.take("mapPartial")]).toMatchObject([false, gaps]);
     },
   );
 

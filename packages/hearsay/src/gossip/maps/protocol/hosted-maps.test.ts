@@ -211,7 +211,7 @@ describe("a hosted map", () => {
     disk.finish();
     maps.end(() => {});
     expect(outcomes).toMatchObject([{ code: "ERR_STATE" }]);
-    expect([maps.isReady("map"), host.store("map")?.search.isOn]).toEqual([false, true]);
+    expect([maps.isReady("map"), host.store("map")?.search.isActive]).toEqual([false, true]);
   });
 
   test("that the machine refuses reports why", () => {

@@ -54,7 +54,7 @@ test("an answer to an earlier replica does not end the search of its replacement
     .node("bob")
     .comparison.answer(earlier.comparison.begin(scene.turn), scene.turn)!;
   for (const { comparison } of [earlier, later]) comparison.answer(answer, scene.turn);
-  expect([earlier.store.search.isOn, later.store.search.isOn]).toEqual([false, true]);
+  expect([earlier.store.search.isActive, later.store.search.isActive]).toEqual([false, true]);
 });
 
 test.for([true, false])(

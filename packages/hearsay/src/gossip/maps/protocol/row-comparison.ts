@@ -287,7 +287,7 @@ export class RowComparison implements Comparison {
     if (this.#isRedundant(heard, turn)) return false;
     // A new replica sends back outdated rows of frequently written keys. Its source must not
     // mistake those rows for a bulk transfer, because it would then stop serving other nodes.
-    if (hasManyRows && (search.isOn || changes !== changesBefore)) {
+    if (hasManyRows && (search.isActive || changes !== changesBefore)) {
       transfer.goesOn(heard.sender, heard.comparisonId, turn.now);
     } else transfer.answers(heard.sender, heard.comparisonId, turn.now);
     return true;
@@ -361,7 +361,8 @@ export class RowComparison implements Comparison {
     store.transfer.ends(sender);
     if (store.transfer.isIncomplete(comparisonId)) {
       // End the search as a full replica does, because this replica has all rows that it can get.
-      if (store.search.isOn && !asks && comparisonId >= PULL_IDS) this.search.end(turn, 0, "full");
+      if (store.search.isActive && !asks && comparisonId >= PULL_IDS)
+        this.search.end(turn, 0, "full");
       return;
     }
     const hasContext = store.forgetting.hasContextOf(comparisonId);
@@ -396,9 +397,9 @@ export class RowComparison implements Comparison {
     // A pipeline needs no `asks`, because both sides detect its end anyway.
     const mayAsk = takes && ranges !== undefined && pipeline === undefined;
     const lacks = isPull || transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
-    const asks = search.isOn || (mayAsk && lacks);
+    const asks = search.isActive || (mayAsk && lacks);
     // An earlier context may have come from another new replica, which has seen no writes.
-    const wantsContext = forgetting.wantsContext || search.isOn || isLoading;
+    const wantsContext = forgetting.wantsContext || search.isActive || isLoading;
     const isCachePull = isPull && this.#store.room.cacheBytes !== undefined;
     const asksContext = mayAsk && isFirst && (wantsContext || isCachePull);
     const earlyMs = Math.floor(forgetting.earlyMs);
@@ -453,7 +454,7 @@ function summaryOf(store: MapStore): StoreSummary {
 
 function searchOf(store: MapStore): StoreSearch {
   return {
-    isOn: () => store.search.isOn,
+    isOn: () => store.search.isActive,
     isFound: () => store.isInStep,
     isReceiving: (now) => store.transfer.mayGoOn(now),
     isStalled: (now) => store.transfer.isStalled(now),

@@ -44,7 +44,7 @@ export class RowRemoval {
   /** Whether `advance` has left work for a further step. */
   get isActive(): boolean {
     const { expiringMs, keysToSweep, disposal, expiries } = this;
-    return expiringMs !== undefined || keysToSweep > 0 || disposal.isOn || expiries.isReviewing;
+    return expiringMs !== undefined || keysToSweep > 0 || disposal.isActive || expiries.isReviewing;
   }
 
   /** Schedules the expiry or the disposal of a new row. */

@@ -15,7 +15,7 @@ import type { SearchGap } from "../../anti-entropy/index.ts";
 export class Search {
   /** Whether the application waits for the contents at all. */
   readonly isWanted: boolean;
-  isOn: boolean;
+  isActive: boolean;
   /** The reason why the initial copy may be incomplete. */
   gap: SearchGap | undefined = undefined;
   /** See `StoreSearch.hasInherited`. */
@@ -25,7 +25,7 @@ export class Search {
 
   constructor(isWanted: boolean) {
     this.isWanted = isWanted;
-    this.isOn = isWanted;
+    this.isActive = isWanted;
   }
 
   /**
@@ -52,7 +52,7 @@ export class Search {
   }
 
   end(): void {
-    this.isOn = false;
+    this.isActive = false;
     this.searching.clear();
   }
 }

@@ -118,13 +118,13 @@ export class SnapshotLoading {
     this.#store = store;
   }
 
-  get isOn(): boolean {
+  get isActive(): boolean {
     return this.loaded !== undefined;
   }
 
   /** Whether the snapshot may have rows that the store lacks. */
   get isPending(): boolean {
-    return this.isReading || this.isOn;
+    return this.isReading || this.isActive;
   }
 
   /** Whether the stepwise merge has begun and has not finished. */

@@ -312,7 +312,7 @@ describe("a snapshot", () => {
       "mapLoaded",
       "mapInStep",
     ]);
-    expect([store.inStepWith, store.search.isOn]).toEqual(["first", false]);
+    expect([store.inStepWith, store.search.isActive]).toEqual(["first", false]);
   });
 
   test("that is read after the first comparison is merged at once", () => {

@@ -178,9 +178,13 @@ describe("a successor", () => {
       "a",
     );
     const { store } = node.serve(1, closing);
-    expect([states(), store.size, store.search.isOn]).toEqual([["searching", "complete"], 1, true]);
+    expect([states(), store.size, store.search.isActive]).toEqual([
+      ["searching", "complete"],
+      1,
+      true,
+    ]);
     node.search().down(1, "failed").run(0);
-    expect([store.search.isOn, node.take("mapPartial")]).toEqual([false, []]);
+    expect([store.search.isActive, node.take("mapPartial")]).toEqual([false, []]);
   });
 
   test("ends its search with the closing replica as its source", () => {

@@ -42,7 +42,7 @@ export class RelayBackend implements MapBackend {
   }
 
   get isLoading(): boolean {
-    return this.store?.search.isOn !== false;
+    return this.store?.search.isActive !== false;
   }
 
   open(listener: BackendListener): void {
