@@ -29,7 +29,7 @@ export class OwnRow {
   readonly #epoch: number;
   private readonly keys = new LazySet<string>();
   private waiting: Set<string> = new LazySet();
-  private underWay: ReadonlySet<string> | undefined;
+  private inFlight: ReadonlySet<string> | undefined;
   private run = 0;
   /** The version of the latest multicast, or 0 if the next multicast is a survey. */
   private base = 0;
@@ -41,7 +41,7 @@ export class OwnRow {
 
   /** Whether there are changes to send and no multicast is in flight. */
   get isDue(): boolean {
-    return this.underWay === undefined && this.version > this.base;
+    return this.inFlight === undefined && this.version > this.base;
   }
 
   get row(): DirectoryRow {
@@ -49,7 +49,7 @@ export class OwnRow {
   }
 
   isSettled(key: string): boolean {
-    return this.isComplete && !this.waiting.has(key) && this.underWay?.has(key) !== true;
+    return this.isComplete && !this.waiting.has(key) && this.inFlight?.has(key) !== true;
   }
 
   /**
@@ -99,7 +99,7 @@ export class OwnRow {
     const { member, version } = this;
     const [base, run] = [this.base, this.run];
     if (base === 0 && hidesKeys) {
-      this.underWay = new Set();
+      this.inFlight = new Set();
       this.base = run;
       return { member, version: run, run, keys: [], base, closed: [] };
     }
@@ -107,14 +107,14 @@ export class OwnRow {
     const isWhole = base === 0 || base === run;
     const keys = isWhole ? [...this.keys] : changed.filter((key) => this.keys.has(key));
     const closed = isWhole ? [] : changed.filter((key) => !this.keys.has(key));
-    this.underWay = this.waiting;
+    this.inFlight = this.waiting;
     this.waiting = new Set();
     this.base = version;
     return { member, version, run, keys, base, closed };
   }
 
   endMulticast(): void {
-    this.underWay = undefined;
+    this.inFlight = undefined;
     this.isComplete = this.base !== 0;
   }
 }

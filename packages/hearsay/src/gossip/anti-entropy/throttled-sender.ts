@@ -314,9 +314,9 @@ export class ThrottledSender {
 
   #dial(peer: PeerId, message: Talk, effects: Effects): boolean {
     const store = message.parts[0]?.store;
-    const isUnderWay = store !== undefined && this.isComparing(store, peer);
-    if (isUnderWay || this.open.dialed >= this.#config.maxStreams) {
-      effects.drop(isUnderWay ? "talkUnderWay" : "tooManyTalks");
+    const isInFlight = store !== undefined && this.isComparing(store, peer);
+    if (isInFlight || this.open.dialed >= this.#config.maxStreams) {
+      effects.drop(isInFlight ? "talkUnderWay" : "tooManyTalks");
       return false;
     }
     const id = ++this.lastDialed as ExchangeId;

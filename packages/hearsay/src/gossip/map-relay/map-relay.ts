@@ -468,7 +468,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
    */
   #passOnRepair(replica: Replica): void {
     const { store, repairedFrom } = replica;
-    if (repairedFrom === undefined || store.transfer.isUnderWay(this.#context.now)) return;
+    if (repairedFrom === undefined || store.transfer.isInFlight(this.#context.now)) return;
     replica.repairedFrom = undefined;
     for (const peer of this.#treeNeighbours()) {
       if (peer !== repairedFrom) this.#share(replica, peer);
@@ -491,7 +491,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   #fetchCopy({ store, source }: Replica): void {
     const { now } = this.#context;
-    if (store.transfer.isUnderWay(now)) return;
+    if (store.transfer.isInFlight(now)) return;
     const candidates = this.neighbours.members.flatMap((peer) => {
       const status = this.distances.of(peer, store.name);
       return status?.distance === READY ? [{ peer, status, isRemote: this.#isRemote(peer) }] : [];
@@ -567,7 +567,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   #isReceiving({ transfer }: MapStore): boolean {
     const isPulled = (peer: PeerId): boolean =>
       transfer.pulls.has(this.#options.peers.nameOf(peer));
-    return transfer.isUnderWay(this.#context.now) || this.neighbours.members.some(isPulled);
+    return transfer.isInFlight(this.#context.now) || this.neighbours.members.some(isPulled);
   }
 
   #reportPartial({ name: map, search }: MapStore): void {

@@ -212,8 +212,8 @@ export class Epidemic {
     // indicate the end.
     if (repairMs > 0) return false;
     const { sent, delivered, lost, missed } = crowd.counts;
-    const isOnTheWay = sent - delivered - missed > (loss > 0 ? lost : 0);
-    return !isOnTheWay && this.#isQuiet();
+    const isInFlight = sent - delivered - missed > (loss > 0 ? lost : 0);
+    return !isInFlight && this.#isQuiet();
   }
 
   #isQuiet(): boolean {

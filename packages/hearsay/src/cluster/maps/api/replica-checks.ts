@@ -215,7 +215,7 @@ class Verification {
     const now = host.now();
     const isOpen = transfer.pulls.has(pullFrom);
     if (pull.repeatAt !== undefined && !isOpen && !pull.isShared) return void (pull.isDone = true);
-    if (isOpen && (transfer.isUnderWay(now) || now < (pull.repeatAt ?? now))) return;
+    if (isOpen && (transfer.isInFlight(now) || now < (pull.repeatAt ?? now))) return;
     if (!isOpen || pull.repeatAt === undefined) pull.isShared = isOpen;
     pull.repeatAt = later(now, RESPONSE_MS);
     host.command({ type: "reconcile", store: this.#open.store, pullFrom });

@@ -58,7 +58,7 @@ export function inherit(step: MapStep): void {
   const open = inheritance.pending?.filter((name) => transfer.pulls.has(name));
   const isRestart = open?.every((name) => replicas.includes(name)) !== true;
   const names = isRestart ? replicas : (open ?? []);
-  const isArriving = transfer.isUnderWay(now);
+  const isArriving = transfer.isInFlight(now);
   if (open === undefined) inheritance.startedAt = now;
   const waitedMs = now - inheritance.startedAt;
   const isDone = names.length === 0 && !awaitsSnapshot(step, inheritance, store.changes);

@@ -177,7 +177,7 @@ describe("rows from before the ring", () => {
 
   test("the founder neither asks again nor gives up while rows arrive", () => {
     const node = founder();
-    node.store.transfer.isUnderWay = (now) => now <= 10_000;
+    node.store.transfer.isInFlight = (now) => now <= 10_000;
     node.advance(10_000);
     expect([pulls(node), node.events("updatesMissing")]).toEqual([["b", "c"], []]);
     node.advance(3000);

@@ -151,10 +151,10 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
 
   /**
    * Returns the result of the last epoch. Returns the estimate of the current epoch instead if
-   * there is no result yet, or if `underWay` is true.
+   * there is no result yet, or if `inProgress` is true.
    */
-  result(aggregate: string, now: Instant, underWay = false): AggregateResult | undefined {
-    return this.#find(aggregate)?.result(now, underWay);
+  result(aggregate: string, now: Instant, inProgress = false): AggregateResult | undefined {
+    return this.#find(aggregate)?.result(now, inProgress);
   }
 
   /** Returns only the current mean, which is cheaper than `result` when many nodes are read. */

@@ -283,12 +283,12 @@ export class EpochState {
 
   /**
    * Returns the result of the last epoch. Returns the estimate of the current epoch instead if
-   * there is no result yet, or if `underWay` is true.
+   * there is no result yet, or if `inProgress` is true.
    */
-  result(now: Instant, underWay: boolean): AggregateResult | undefined {
+  result(now: Instant, inProgress: boolean): AggregateResult | undefined {
     const { settled, settledFrom } = this.#record;
-    const isUnderWay = this.#get(CYCLE) >= 0;
-    if (isUnderWay && (underWay || settled === undefined)) return this.#resultSoFar(now, false);
+    const isRunning = this.#get(CYCLE) >= 0;
+    if (isRunning && (inProgress || settled === undefined)) return this.#resultSoFar(now, false);
     return settled && { ...settled, ageMs: Math.max(0, now - settledFrom) };
   }
 

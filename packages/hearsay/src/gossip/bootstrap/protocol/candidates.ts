@@ -33,7 +33,7 @@ export class Candidates {
   #outcomes = new Map<Address, Outcome>();
   /** The addresses that have not been tried since the latest list arrived. */
   #due: Address[] = [];
-  readonly #underWay = new Set<Address>();
+  readonly #inFlight = new Set<Address>();
   /** The addresses that the members had when the latest list arrived. */
   #members: readonly Address[] = [];
 
@@ -54,12 +54,12 @@ export class Candidates {
 
   /** The addresses whose first join is in flight. */
   get joining(): Address[] {
-    return [...this.#underWay].filter((address) => this.#outcomes.get(address) === "untried");
+    return [...this.#inFlight].filter((address) => this.#outcomes.get(address) === "untried");
   }
 
   /** Whether a join is in flight to an address that has refused before. */
   get isRetrying(): boolean {
-    return [...this.#underWay].some((address) => this.#outcomes.get(address) === "failed");
+    return [...this.#inFlight].some((address) => this.#outcomes.get(address) === "failed");
   }
 
   get hasSilent(): boolean {
@@ -94,15 +94,15 @@ export class Candidates {
   /** Forgets the addresses of members. */
   removeMembers(members: readonly KnownMember[]): void {
     for (const { address } of members) this.#outcomes.delete(address);
-    this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#underWay.has(one));
+    this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#inFlight.has(one));
   }
 
   /** Picks the addresses to join now, so that at most `max` joins are in flight. */
   draw(max: number, rng: Rng): Address[] {
     const drawn: Address[] = [];
-    while (this.#underWay.size < max && this.#due.length > 0) {
+    while (this.#inFlight.size < max && this.#due.length > 0) {
       const [address] = this.#due.splice(rng.below(this.#due.length), 1) as [Address];
-      this.#underWay.add(address);
+      this.#inFlight.add(address);
       drawn.push(address);
     }
     return drawn;
@@ -110,11 +110,11 @@ export class Candidates {
 
   /** Records the start of a join. Returns false if a join of this address is already in flight. */
   begin(address: Address): boolean {
-    return !this.#underWay.has(address) && this.#underWay.add(address).size > 0;
+    return !this.#inFlight.has(address) && this.#inFlight.add(address).size > 0;
   }
 
   end(address: Address, outcome: Exclude<Outcome, "untried">): void {
-    this.#underWay.delete(address);
+    this.#inFlight.delete(address);
     if (this.#outcomes.has(address)) this.#outcomes.set(address, outcome);
   }
 

@@ -78,7 +78,7 @@ describe("a newcomer", () => {
     const receiving = new Set<Node>();
     scene.compare(bob, ann, () => {
       for (const node of [ann, bob]) {
-        if (node.store.transfer.isUnderWay(scene.turn.now)) receiving.add(node);
+        if (node.store.transfer.isInFlight(scene.turn.now)) receiving.add(node);
       }
     });
     expect([receiving.has(ann), receiving.has(bob)]).toEqual([false, true]);

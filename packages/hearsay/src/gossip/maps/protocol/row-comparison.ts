@@ -115,7 +115,7 @@ export class RowComparison implements Comparison {
    */
   beginWith(_peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined {
     const store = this.#store;
-    return store.transfer.isUnderWay(turn.now) || store.rests(turn) ? undefined : this.begin(turn);
+    return store.transfer.isInFlight(turn.now) || store.rests(turn) ? undefined : this.begin(turn);
   }
 
   /**
@@ -396,7 +396,7 @@ export class RowComparison implements Comparison {
     const { search, isInStep, isLoading, transfer, forgetting, folding, codec, map } = this.#store;
     // A pipeline needs no `asks`, because both sides detect its end anyway.
     const mayAsk = takes && ranges !== undefined && pipeline === undefined;
-    const lacks = isPull || transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
+    const lacks = isPull || transfer.isInFlight(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isActive || (mayAsk && lacks);
     // An earlier context may have come from another new replica, which has seen no writes.
     const wantsContext = forgetting.wantsContext || search.isActive || isLoading;

@@ -45,7 +45,7 @@ test.for([5, 6])("only the stream of its own comparison renews a silent transfer
   const transfer = fromBob();
   transfer.answers("bob", id, at(2000));
   transfer.streamed(true, true, at(2000));
-  expect(transfer.isUnderWay(at(2000))).toBe(id === 5);
+  expect(transfer.isInFlight(at(2000))).toBe(id === 5);
 });
 
 test("the latest 64 pipelines are kept for a minute, each for one message of its peer", () => {

@@ -109,7 +109,7 @@ export class Transfer {
    */
   answers(from: string, comparisonId: number, now: Instant): void {
     const isSame = from === this.from && comparisonId === this.comparisonId;
-    if (!isSame && !this.isUnderWay(now)) this.until = 0 as Instant;
+    if (!isSame && !this.isInFlight(now)) this.until = 0 as Instant;
   }
 
   /**
@@ -126,7 +126,7 @@ export class Transfer {
     if (from === this.from) this.until = 0 as Instant;
   }
 
-  isUnderWay(now: Instant): boolean {
+  isInFlight(now: Instant): boolean {
     return now < this.until;
   }
 
@@ -135,11 +135,11 @@ export class Transfer {
    * The node closes a stream that stalls.
    */
   mayGoOn(now: Instant): boolean {
-    return this.streamedAt !== undefined || this.isUnderWay(now);
+    return this.streamedAt !== undefined || this.isInFlight(now);
   }
 
   isStalled(now: Instant): boolean {
-    return !this.isUnderWay(now) && now - (this.streamedAt ?? now) >= SILENCE_MS;
+    return !this.isInFlight(now) && now - (this.streamedAt ?? now) >= SILENCE_MS;
   }
 
   /**
@@ -147,6 +147,6 @@ export class Transfer {
    * the comparison with the lower id continues, so both nodes make the same choice.
    */
   isElsewhere(from: string, comparisonId: number, now: Instant): boolean {
-    return this.isUnderWay(now) && (from !== this.from || comparisonId > this.comparisonId);
+    return this.isInFlight(now) && (from !== this.from || comparisonId > this.comparisonId);
   }
 }
