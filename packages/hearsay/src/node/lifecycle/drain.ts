@@ -110,7 +110,7 @@ export class Drain {
     const sent = this.#sentMessages;
     if (this.#isFlushing || sent === this.#flushedMessages) return;
     this.#isFlushing = true;
-    await Promise.all([subsystems.topics?.handOn(), subsystems.need("channels").handOn()]);
+    await Promise.all([subsystems.topics?.flush(), subsystems.need("channels").flushChannels()]);
     this.#isFlushing = false;
     this.#flushedMessages = sent;
   }

@@ -171,7 +171,7 @@ export class ShutdownSteps {
 
   async flushPublications(limit: Limit): Promise<void> {
     const { topics } = this.#node.subsystems;
-    if (topics === undefined || (await this.#deadline.wait(topics.handOn(), limit))) return;
+    if (topics === undefined || (await this.#deadline.wait(topics.flush(), limit))) return;
     this.#run.timedOut(topics.unconfirmed());
   }
 
@@ -187,7 +187,7 @@ export class ShutdownSteps {
    * messages.
    */
   flushChannels(limit: Limit): Promise<unknown> {
-    return this.#deadline.wait(this.#node.subsystems.need("channels").handOn(), limit);
+    return this.#deadline.wait(this.#node.subsystems.need("channels").flushChannels(), limit);
   }
 
   async flushWrites(limit: Limit, flush: MapFlush = "await"): Promise<void> {

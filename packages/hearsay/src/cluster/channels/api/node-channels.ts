@@ -124,7 +124,7 @@ export class NodeChannels implements Subsystem {
   }
 
   /** Resolves when all members have handled what was sent on the channels so far, or are gone. */
-  async handOn(): Promise<void> {
+  async flushChannels(): Promise<void> {
     await Promise.allSettled(Array.from(this.#open.values(), (channel) => channel.handled()));
   }
 

@@ -60,7 +60,7 @@ function scripted() {
   );
   const publish = (topic: string, bytes = 1, delivery: Delivery = "tree", trace?: string) =>
     publications.publish(topic, new Uint8Array(bytes), { delivery } as never, trace);
-  const handOn = (topic?: string) => void publications.handOn(topic).then(() => lines.push("done"));
+  const handOn = (topic?: string) => void publications.flush(topic).then(() => lines.push("done"));
   /** Describes the effects up to the end of the next `ms`. */
   const run = async (ms = 0): Promise<string[]> => {
     for (const end = state.now + ms; ;) {

@@ -168,7 +168,7 @@ export class Publications {
     return this.#number + this.#broadcast + this.#queue.length;
   }
 
-  /** The members that `handOn` waits for. */
+  /** The members that `flush` waits for. */
   get awaited(): readonly string[] {
     return [...new Set(this.#awaited)];
   }
@@ -264,12 +264,12 @@ export class Publications {
    * Flushes the publications of one topic, or of all topics. Resolves when each receiver has them
    * or is gone. There is no timeout.
    */
-  async handOn(topic: string | undefined): Promise<void> {
+  async flush(topic: string | undefined): Promise<void> {
     if (!this.#hasPublished) return;
     await this.#until(() => !this.#isQueued(topic));
     const node = this.#host.running as TopicNode | undefined;
     if (node === undefined) return;
-    await Promise.all([this.#handOnStreams(node, topic), this.#handOnBroadcasts(node)]);
+    await Promise.all([this.#flushStreams(node, topic), this.#flushBroadcasts(node)]);
   }
 
   close(error: Error): void {
@@ -422,7 +422,7 @@ export class Publications {
     else this.command(command);
   }
 
-  async #handOnStreams(node: TopicNode, topic: string | undefined): Promise<void> {
+  async #flushStreams(node: TopicNode, topic: string | undefined): Promise<void> {
     this.#sendRun(false);
     if (!node.directory.isComplete) await this.#until(() => node.directory.isComplete);
     if (this.#host.running === undefined) return;
@@ -438,7 +438,7 @@ export class Publications {
     await this.#until(() => !this.#handOvers.has(ticket));
   }
 
-  async #handOnBroadcasts({ driver, broadcast }: TopicNode): Promise<void> {
+  async #flushBroadcasts({ driver, broadcast }: TopicNode): Promise<void> {
     const published = this.#broadcast;
     if (published === this.#confirmed) return;
     const { clock, rng } = this.#ports;

@@ -202,14 +202,14 @@ export class Topics implements Subsystem, TopicOwner {
    * Flushes everything that this node has published. Resolves when each receiver has the messages
    * or is gone. There is no timeout.
    */
-  handOn(): Promise<void> {
+  flush(): Promise<void> {
     const topics = [...this.#open.values(), ...this.#closing];
     const validating = topics.flatMap((topic) => topic.validating ?? []);
-    if (validating.length === 0) return this.#handOn(undefined);
-    return Promise.all(validating).then(() => this.#handOn(undefined));
+    if (validating.length === 0) return this.#flush(undefined);
+    return Promise.all(validating).then(() => this.#flush(undefined));
   }
 
-  /** Describes what `handOn` still waits for. */
+  /** Describes what `flush` still waits for. */
   unconfirmed(): string[] {
     const waiting = this.views().filter((view) => view.waiting > 0);
     const descriptions = [
@@ -268,22 +268,22 @@ export class Topics implements Subsystem, TopicOwner {
     this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
     const { validating } = topic;
     if (validating === undefined) {
-      return published + waiting === 0 ? Promise.resolve() : this.#handOn(name);
+      return published + waiting === 0 ? Promise.resolve() : this.#flush(name);
     }
     this.#closing.add(topic);
-    return validating.then(() => (this.#closing.delete(topic), this.#handOn(name)));
+    return validating.then(() => (this.#closing.delete(topic), this.#flush(name)));
   }
 
   /**
    * Flushes one topic, or all topics. With discovery, it flushes again when the node is ready,
    * because until then the node may know only other starting nodes and none of the subscribers.
    */
-  #handOn(name: string | undefined): Promise<void> {
-    const handOn = (): Promise<void> => this.publications.handOn(name);
+  #flush(name: string | undefined): Promise<void> {
+    const flush = (): Promise<void> => this.publications.flush(name);
     const readiness = this.#readiness;
     const isSearching = this.#hasDiscovery && readiness.by === undefined;
-    if (!isSearching || !this.publications.hasPublished) return handOn();
-    return Promise.all([handOn(), readiness.ready({}).then(handOn, noop)]).then(noop);
+    if (!isSearching || !this.publications.hasPublished) return flush();
+    return Promise.all([flush(), readiness.ready({}).then(flush, noop)]).then(noop);
   }
 
   /** Handles a message that was broadcast to all nodes by flood, rumor or mail. */

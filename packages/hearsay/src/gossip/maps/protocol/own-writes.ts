@@ -70,7 +70,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   isEnding = false;
   readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites();
   /** Whether a caller of the deprecated mutation `handOn` is waiting for `mapHandedOn`. */
-  isHandingOn = false;
+  isFlushing = false;
   readonly offering: StoreOffering = this;
   readonly #store: WrittenMap<C>;
   readonly #self: string;
@@ -103,7 +103,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
         return undefined;
       case "handOn":
         this.#spread(turn, false);
-        this.isEnding = this.isHandingOn = true;
+        this.isEnding = this.isFlushing = true;
         return undefined;
       case "giveUp":
         this.handedOver(turn);
@@ -195,8 +195,8 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
 
   /** Called when the hand-over has ended, with or without a successor. */
   handedOver(turn: StoreTurn): void {
-    if (!this.isHandingOn) return;
-    this.isHandingOn = false;
+    if (!this.isFlushing) return;
+    this.isFlushing = false;
     const { successor, isShared, wroteAt } = this.unreplicated;
     const isComplete = successor !== undefined;
     const unconfirmed = Number(!isComplete && !isShared && wroteAt > -Infinity);

@@ -488,7 +488,7 @@ function successionOf(store: MapStore, rows: RowComparison): StoreSuccession {
     unreplicated: copies.unreplicated,
     isNeeded: () => store.hasContents,
     isLoading: () => store.loading.isPending,
-    isRequested: () => copies.isHandingOn,
+    isRequested: () => copies.isFlushing,
     ended: (turn) => copies.handedOver(turn),
     fingerprint: () => store.index.tree.total,
     pull: (holder, turn) => rows.pull(holder, turn),
