@@ -132,9 +132,9 @@ export class VirtualTransport implements Transport, Guest {
       case "chunk": {
         // The chunk is valid only during the call and is overwritten afterwards. Pass a copy,
         // because the sender still owns the original bytes.
-        const lent = input.bytes.slice();
-        listener?.chunk(lent);
-        return poison(lent);
+        const copy = input.bytes.slice();
+        listener?.chunk(copy);
+        return poison(copy);
       }
       case "ended":
         listener?.ended();

@@ -155,11 +155,11 @@ export class HostStreams {
       return this.#user.handle(input);
     }
     // The caller's bytes may be shared, so they must not be overwritten: pass a copy.
-    const lent = input.bytes.slice();
-    const plain = wrapped.open(lent);
+    const copy = input.bytes.slice();
+    const plain = wrapped.open(copy);
     if (plain.length > 0) this.#user.handle({ type: "chunk", stream, bytes: plain });
     poison(plain);
-    poison(lent);
+    poison(copy);
   }
 
   #continueHandshake({ id: stream, to }: Socket, wrapped: WrappedStream): void {

@@ -70,9 +70,9 @@ export interface BackendProvider<Services = unknown> extends BackendFactory {
    * Called when this node has loaded the snapshot of a closed map in order to serve it to another
    * node.
    */
-  lent(store: string): void;
+  acquiredForPeer(store: string): void;
   /** Whether a store that was loaded for another node must stay open. */
-  needsLentStore(store: string): boolean;
+  needsAcquiredStore(store: string): boolean;
   /**
    * Offers an event of a replicated store to the migration that uses the store. Returns whether it
    * took the event.

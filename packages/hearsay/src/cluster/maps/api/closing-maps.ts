@@ -191,7 +191,7 @@ export class ClosingMaps {
    * Opens a store for another node, and keeps it open until it is handed over. That node has found
    * no replica of the store, and this node's snapshot may be the latest.
    */
-  lend(store: string, { onLoaded, mustStay, settle }: SnapshotRequest): void {
+  acquireForPeer(store: string, { onLoaded, mustStay, settle }: SnapshotRequest): void {
     const { host } = this.#dependencies;
     const read = readStoreName(store);
     if (this.#hosted.get(store) !== undefined) return;

@@ -64,7 +64,7 @@ function setUp() {
   };
   const request = methodSpies("onLoaded", "mustStay", "settle");
   const lend = () => {
-    closing.lend("m", request);
+    closing.acquireForPeer("m", request);
     return { map: replica("m", { reference: "peer" }), loaded: hosted.open.mock.lastCall![2] };
   };
   return {
@@ -266,10 +266,10 @@ test("a snapshot that cannot be lent is withdrawn, but stays on disk", () => {
 test("nothing is lent if it is open already, has an unknown kind, or the node shuts down", () => {
   const { closing, hosted, request, replica, sent } = setUp();
   replica("open");
-  closing.lend("open", request);
-  closing.lend("~new~m", request);
+  closing.acquireForPeer("open", request);
+  closing.acquireForPeer("~new~m", request);
   closing.beginAll(new Map());
-  closing.lend("m", request);
+  closing.acquireForPeer("m", request);
   expect(hosted.open).not.toHaveBeenCalled();
   expect(sent("kept")).toMatchObject([{ store: "~new~m" }, { store: "m" }]);
 });

@@ -311,7 +311,7 @@ export class Maps<Services = unknown> implements Subsystem {
         const backend = this.#open.stores.get(event.store)?.backend;
         // A durable map whose opening was refused has no table, and will not import its snapshot.
         const isRefused = backend?.isMigrating !== undefined && backend.table === undefined;
-        if (backend === undefined || isRefused) this.#lend(event.store);
+        if (backend === undefined || isRefused) this.#acquireForPeer(event.store);
         else this.#backends.intercept(event.store, event);
         return true;
       }
@@ -412,10 +412,10 @@ export class Maps<Services = unknown> implements Subsystem {
     return chosen.length === this.#open.stores.size ? this.#open.stores : new Map(chosen);
   }
 
-  #lend(store: string): void {
-    this.#closing.lend(store, {
-      onLoaded: () => this.#backends.lent(store),
-      mustStay: () => this.#backends.needsLentStore(store),
+  #acquireForPeer(store: string): void {
+    this.#closing.acquireForPeer(store, {
+      onLoaded: () => this.#backends.acquiredForPeer(store),
+      mustStay: () => this.#backends.needsAcquiredStore(store),
       settle: (error) => this.#open.storeOpened(store, error),
     });
   }

@@ -100,15 +100,15 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
     return this.#commands?.machine?.isListed(store) === true ? { durable: true } : undefined;
   }
 
-  lent(store: string): void {
-    this.#updates?.lent(store);
+  acquiredForPeer(store: string): void {
+    this.#updates?.acquiredForPeer(store);
   }
 
   /**
    * Whether a store that was opened to serve another node must stay open, so that durable replicas
    * wait for the updates in this node's vote file.
    */
-  needsLentStore(store: string): boolean {
+  needsAcquiredStore(store: string): boolean {
     return this.announced(store) !== undefined && this.#oldRings?.hasUnclaimedVotes(store) === true;
   }
 

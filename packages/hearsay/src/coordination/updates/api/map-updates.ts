@@ -72,7 +72,7 @@ export class MapUpdates {
    * Tells agreement that this node has loaded the snapshot of a map that is not open here, in order
    * to serve it to another node.
    */
-  lent(store: string): void {
+  acquiredForPeer(store: string): void {
     this.#node.rings.groups.command({ type: "lent", ring: GROUP_PREFIX + store });
   }
 

@@ -42,7 +42,7 @@ test.for([false, true])(
     const step = new LedRing().leaderless();
     step.ring.committed = undefined;
     setRecord(step.replicated, SAMPLE_RECORD);
-    if (isLent) step.cluster.lentRings.add("r");
+    if (isLent) step.cluster.acquiredRings.add("r");
     abandonHistory(step, "d");
     expect(step.eventsOf("recordsAbandoned")).toMatchObject(
       isLent ? [] : [{ records: [SAMPLE_RECORD] }],
@@ -52,9 +52,9 @@ test.for([false, true])(
 
 test("a map no longer counts as lent after its ring is left", () => {
   const step = new LedRing();
-  step.cluster.lentRings.add("r");
+  step.cluster.acquiredRings.add("r");
   leaveRing(step);
-  expect(step.cluster.lentRings.size).toBe(0);
+  expect(step.cluster.acquiredRings.size).toBe(0);
 });
 
 test("without a policy, a leader that yields tells its followers, and reports no loss", () => {

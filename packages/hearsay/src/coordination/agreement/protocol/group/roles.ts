@@ -115,7 +115,7 @@ export function endState(step: RingStep, mayBeAwaited: boolean): void {
 
 /** Cleans up after the node has left the ring gracefully, or after the ring has ended. */
 export function leaveRing(step: RingStep): void {
-  step.cluster.lentRings.delete(step.ring.name);
+  step.cluster.acquiredRings.delete(step.ring.name);
   if (!keepsState(step.ring)) return endState(step, mayLackVoter(step));
   setLeft(step.ring, true);
   becomeLeaderless(step);
@@ -156,7 +156,7 @@ export function abandonHistory(step: RingStep, winner: string): void {
   const { name: ring, committed, replicated, rule } = step.ring;
   // After a restart, only the records show that the ring has acted. The other ring already has
   // these records if it started from this node's snapshot.
-  const hasRecords = (replicated?.records.size ?? 0) > 0 && !step.cluster.lentRings.has(ring);
+  const hasRecords = (replicated?.records.size ?? 0) > 0 && !step.cluster.acquiredRings.has(ring);
   const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
   const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
   if (replicated !== undefined && isLeased(rule)) limitMemory(step, step.now);

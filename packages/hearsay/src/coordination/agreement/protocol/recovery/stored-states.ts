@@ -99,7 +99,7 @@ export function announcedSuccessors(
  */
 export function storedStatus(
   { voterId, copy, end }: StoredStateSummary,
-  isLent: boolean,
+  isAcquired: boolean,
   candidate: StatePosition,
   closed: RingStatus,
 ): RingStatus | undefined {
@@ -109,7 +109,7 @@ export function storedStatus(
   if (end === "crashed") return isLater ? undefined : { ...closed, isStarting: true };
   // The voter id shows that this voter has accepted nothing that the candidate lacks.
   if (!isLater) return { ...closed, copy, voterId };
-  if (end === "left" && !isLent) return undefined;
+  if (end === "left" && !isAcquired) return undefined;
   // Report the stored term, so that the candidate takes a later term and this replicated state
   // cannot replace its successor.
   const status = { ...closed, copy, term: copy.position.term };
