@@ -99,11 +99,11 @@ export function discover(
     quiet = setTimeout(() => void joinFound(), QUIET_MS);
   });
   const records = recordsOf(service, node);
-  dns.on("query", ({ questions = [], id }, asker) => {
+  dns.on("query", ({ questions = [], id }, requester) => {
     const isAsked = questions.some((question) => {
       return records.some(({ name }) => name.toLowerCase() === question.name.toLowerCase());
     });
-    if (isAsked) dns.respond({ answers: records, id, questions }, asker);
+    if (isAsked) dns.respond({ answers: records, id, questions }, requester);
   });
   const warn = (error: Error): void =>
     logger.warn({ err: error }, "--discover: multicast DNS failed");

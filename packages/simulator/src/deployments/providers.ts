@@ -19,7 +19,7 @@ const OUTAGE_MS = 10_000;
  */
 export function providerFor(
   { discovery: kind, reportsExits }: DeploymentSettings,
-  asker: Instance,
+  requester: Instance,
   instances: readonly Instance[],
   cluster: Pick<VirtualCluster, "now" | "random" | "links">,
 ): Discovery {
@@ -38,7 +38,7 @@ export function providerFor(
     prompt: () => list(0, 0),
     late: () => list(LAG_MS, LAG_MS),
     stale: () => list(0, STALE_MS),
-    failing: () => (cluster.now() < asker.startedAt + OUTAGE_MS ? fail() : list(0, 0)),
+    failing: () => (cluster.now() < requester.startedAt + OUTAGE_MS ? fail() : list(0, 0)),
   };
   const listing = {
     name: "the virtual deployment",
@@ -50,13 +50,13 @@ export function providerFor(
   return {
     ...listing,
     isExact: true,
-    describeProcess: () => asker.process,
+    describeProcess: () => requester.process,
     hasExited: (description) => {
-      if (kind === "failing" && cluster.now() < asker.startedAt + OUTAGE_MS) return fail();
+      if (kind === "failing" && cluster.now() < requester.startedAt + OUTAGE_MS) return fail();
       const lagMs = kind === "late" ? LAG_MS : 0;
       return instances.some((instance) => {
         const hasExited = (instance.exitOf(description) ?? Infinity) + lagMs <= cluster.now();
-        return hasExited && cluster.links.connects(asker.name, instance.name);
+        return hasExited && cluster.links.connects(requester.name, instance.name);
       });
     },
   };

@@ -20,7 +20,7 @@ import type { InputContext } from "./input-context.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 
-interface Asker {
+interface Requester {
   readonly question: HandOver;
   readonly name: string;
   /** The time by which the requester has certainly stopped waiting. */
@@ -44,11 +44,11 @@ const OPENING_MS = 50;
  * Time after which a node forgets a replica that has asked it to take over a store. It is twice as
  * long as `map.close` waits.
  */
-const MAX_ASKER_MS = 2 * MINUTE_MS;
+const MAX_REQUESTER_MS = 2 * MINUTE_MS;
 
 export class HandOverAnswers {
   readonly #parts: AntiEntropyParts;
-  private readonly askers = new LazyMap<string, Map<PeerId, Asker>>();
+  private readonly requesters = new LazyMap<string, Map<PeerId, Requester>>();
   private readonly due = new Deadlines<string>();
 
   constructor(parts: AntiEntropyParts) {
@@ -61,18 +61,18 @@ export class HandOverAnswers {
 
   /** Whether this peer waits for an answer about the store. */
   has(store: string, peer: PeerId): boolean {
-    return this.askers.get(store)?.has(peer) === true;
+    return this.requesters.get(store)?.has(peer) === true;
   }
 
   onHandOver(question: HandOver, peer: PeerId, context: InputContext): void {
     const name = this.#parts.peers.nameOf(peer);
-    const until = later(context.now, MAX_ASKER_MS);
+    const until = later(context.now, MAX_REQUESTER_MS);
     const { store } = question;
     this.forget(store, peer);
-    const askers = this.askers.get(store) ?? new Map<PeerId, Asker>();
-    this.askers.set(
+    const requesters = this.requesters.get(store) ?? new Map<PeerId, Requester>();
+    this.requesters.set(
       store,
-      askers.set(peer, { question, name, until, state: undefined, hasPulled: false }),
+      requesters.set(peer, { question, name, until, state: undefined, hasPulled: false }),
     );
     const isOpen = this.#parts.stores.get(store) !== undefined;
     this.due.set(store, later(context.now, isOpen ? RETRY_MS : OPENING_MS));
@@ -84,31 +84,31 @@ export class HandOverAnswers {
    * Sends a new answer to each requester whose answer has changed because the store has changed.
    */
   review(store: string, context: InputContext): void {
-    for (const [peer, asker] of this.#currentAskers(store)) {
-      const state = this.#stateFor(asker, context);
+    for (const [peer, requester] of this.#currentRequesters(store)) {
+      const state = this.#stateFor(requester, context);
       const isFinished = state !== "comparing" && state !== "searching";
       if (state === "complete") this.#succeed(store, peer, context);
-      if (state === "refused") this.#redirect(peer, asker, context);
-      const { ticket } = asker.question;
-      if (state !== asker.state)
+      if (state === "refused") this.#redirect(peer, requester, context);
+      const { ticket } = requester.question;
+      if (state !== requester.state)
         context.effects.post(peer, { type: "handOverAnswer", store, ticket, state });
-      asker.state = state;
+      requester.state = state;
       if (isFinished) this.forget(store, peer);
-      else if (!asker.hasPulled && (state === "comparing" || this.#isIdle(store, context))) {
-        this.#pull(peer, asker, context);
+      else if (!requester.hasPulled && (state === "comparing" || this.#isIdle(store, context))) {
+        this.#pull(peer, requester, context);
       }
     }
   }
 
   /** Forgets a requester that no longer waits for an answer. */
   forget(store: string, peer: PeerId): void {
-    const askers = this.askers.get(store);
-    const asker = askers?.get(peer);
-    if (askers === undefined || asker === undefined) return;
-    this.#parts.stores.get(store)?.comparison.succession?.endPull(asker.name);
-    askers.delete(peer);
-    if (askers.size > 0) return;
-    this.askers.delete(store);
+    const requesters = this.requesters.get(store);
+    const requester = requesters?.get(peer);
+    if (requesters === undefined || requester === undefined) return;
+    this.#parts.stores.get(store)?.comparison.succession?.endPull(requester.name);
+    requesters.delete(peer);
+    if (requesters.size > 0) return;
+    this.requesters.delete(store);
     this.due.delete(store);
   }
 
@@ -117,8 +117,8 @@ export class HandOverAnswers {
     for (let store; (store = this.due.takeDue(now)) !== undefined;) {
       this.due.set(store, later(now, RETRY_MS));
       const isIdle = this.#isIdle(store, context);
-      for (const [peer, asker] of this.#currentAskers(store)) {
-        if (asker.hasPulled && isIdle) this.#pull(peer, asker, context);
+      for (const [peer, requester] of this.#currentRequesters(store)) {
+        if (requester.hasPulled && isIdle) this.#pull(peer, requester, context);
       }
       this.review(store, context);
     }
@@ -128,11 +128,11 @@ export class HandOverAnswers {
    * Returns the requesters that still exist. A requester can exit before the directory has listed
    * it, and then no event reports that its peer id was released.
    */
-  #currentAskers(store: string): Iterable<[PeerId, Asker]> {
-    for (const peer of this.askers.get(store)?.keys() ?? []) {
+  #currentRequesters(store: string): Iterable<[PeerId, Requester]> {
+    for (const peer of this.requesters.get(store)?.keys() ?? []) {
       if (!this.#parts.peers.has(peer)) this.forget(store, peer);
     }
-    return this.askers.get(store) ?? [];
+    return this.requesters.get(store) ?? [];
   }
 
   /**
@@ -145,7 +145,7 @@ export class HandOverAnswers {
   }
 
   #stateFor(
-    { question, name, until, hasPulled }: Asker,
+    { question, name, until, hasPulled }: Requester,
     { now }: InputContext,
   ): HandOverAnswer["state"] {
     const row = this.#parts.stores.get(question.store);
@@ -175,7 +175,11 @@ export class HandOverAnswers {
    * Names another replica to a refused requester, which may not know yet about this node's
    * successor, or about a replica that this node lists.
    */
-  #redirect(peer: PeerId, { question: { store, ticket } }: Asker, { effects }: InputContext): void {
+  #redirect(
+    peer: PeerId,
+    { question: { store, ticket } }: Requester,
+    { effects }: InputContext,
+  ): void {
     const { peers, replicas, stores } = this.#parts;
     const row = stores.get(store);
     const successor = replicas.named(row?.comparison.succession?.unreplicated.successor ?? "");
@@ -184,10 +188,10 @@ export class HandOverAnswers {
     effects.post(peer, { type: "handOverHint", store, ticket, member: peers.nameOf(other) });
   }
 
-  #pull(peer: PeerId, asker: Asker, context: InputContext): void {
-    const { question, name } = asker;
+  #pull(peer: PeerId, requester: Requester, context: InputContext): void {
+    const { question, name } = requester;
     const { store } = question;
-    asker.hasPulled = true;
+    requester.hasPulled = true;
     const { stores, throttled, turn } = this.#parts;
     const payload = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
     throttled.sendParts([{ store, step: 0, words: payload }], peer, true, context.effects);

@@ -100,7 +100,7 @@ interface SearchState {
   /** The number of requests that were sent to each replica since its latest response. */
   readonly unanswered: Map<PeerId, number>;
   /** The replicas that have sent a sync request, and get a new response when the phase changes. */
-  readonly askers: Set<PeerId>;
+  readonly requesters: Set<PeerId>;
   /**
    * If this node acts as a root, the members whose response is missing. It is `undefined` while
    * this node waits for one of its ancestors.
@@ -241,7 +241,7 @@ export class Searches {
     if (known.isUnread === true) state.evidence.add("unread");
     if (known.hasUnreached === true) state.evidence.add("unreached");
     if (this.#parts.lost.isOrphaned(store, context.now)) state.evidence.add("lost");
-    this.#answerAskers(state, context);
+    this.#answerRequesters(state, context);
     this.#start(state, context);
   }
 
@@ -270,7 +270,7 @@ export class Searches {
   onSyncRequest(request: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
     const { store, isChosen, gap } = request;
     const state = this.states.get(store);
-    state?.askers.add(peer);
+    state?.requesters.add(peer);
     if (this.saved.has(store) && this.#parts.stores.get(store) === undefined) {
       notifyApplication(context, { type: "storeSought", store });
     }
@@ -332,7 +332,7 @@ export class Searches {
     state.answers.delete(peer);
     state.unanswered.delete(peer);
     if (isOpen) return;
-    state.askers.delete(peer);
+    state.requesters.delete(peer);
     state.queue = state.queue.filter((other) => other !== peer);
   }
 
@@ -504,9 +504,13 @@ export class Searches {
     if (search.isOn() || gap !== undefined)
       search.end(this.#parts.turn(store, context), lostRows, gap);
     if (search.isOn()) {
-      this.states.set(store, { ...newSearchState(store), phase: "loading", askers: state.askers });
+      this.states.set(store, {
+        ...newSearchState(store),
+        phase: "loading",
+        requesters: state.requesters,
+      });
     }
-    this.#answerAskers(state, context);
+    this.#answerRequesters(state, context);
   }
 
   #reportWait(state: SearchState, search: StoreSearch, context: InputContext): void {
@@ -517,22 +521,23 @@ export class Searches {
     if (names.length > 0) search.waits?.(turn(state.store, context), names);
   }
 
-  #answerAskers({ store, askers }: SearchState, context: InputContext): void {
-    for (const peer of askers) {
+  #answerRequesters({ store, requesters }: SearchState, context: InputContext): void {
+    for (const peer of requesters) {
       if (this.#parts.peers.has(peer))
         this.#send(peer, this.#answer(store, peer, context), context);
     }
   }
 
-  #answer(store: string, asker: PeerId, { now }: InputContext): Sought {
+  #answer(store: string, requester: PeerId, { now }: InputContext): Sought {
     const answer = this.#ownAnswer(store);
     if (answer.state === "complete") return answer;
-    if (this.#suspectsReplica(store, asker)) return { ...answer, state: "opening", gap: "lost" };
+    if (this.#suspectsReplica(store, requester))
+      return { ...answer, state: "opening", gap: "lost" };
     return this.#parts.lost.isOrphaned(store, now) ? { ...answer, gap: "lost" } : answer;
   }
 
-  #suspectsReplica(store: string, asker: PeerId): boolean {
-    const others = this.#parts.replicas.of(store).filter((peer) => peer !== asker);
+  #suspectsReplica(store: string, requester: PeerId): boolean {
+    const others = this.#parts.replicas.of(store).filter((peer) => peer !== requester);
     const alive = new Set(others.length === 0 ? [] : this.#parts.members());
     return others.some((peer) => !alive.has(peer));
   }
@@ -652,7 +657,7 @@ function newSearchState(store: string): SearchState {
     mostRows: 0,
     answers: new Map(),
     unanswered: new Map(),
-    askers: new Set(),
+    requesters: new Set(),
     awaited: undefined,
     queue: [],
     unlisted: [],

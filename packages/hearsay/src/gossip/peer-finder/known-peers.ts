@@ -52,7 +52,7 @@ const JOIN_MS = 2 * RESPONSE_MS;
  * Senders of inquiries that a gossip node notifies when it closes. Beyond the limit, the oldest
  * sender is forgotten.
  */
-const MAX_ASKERS = 32;
+const MAX_REQUESTERS = 32;
 
 export class KnownPeers {
   readonly departures: Departures = new Departures();
@@ -64,7 +64,7 @@ export class KnownPeers {
   /** The peers whose address refuses connections or belongs to another process. */
   readonly #exited = new Map<string, PeerEntry>();
   /** The nodes that have asked to join this node, ordered from the oldest to the newest request. */
-  #askers: readonly (PeerEntry & { readonly at: Instant })[] = [];
+  #requesters: readonly (PeerEntry & { readonly at: Instant })[] = [];
   /**
    * Nodes that asked to join after this time count as peers, because the overlay may not know them
    * yet.
@@ -104,7 +104,7 @@ export class KnownPeers {
   get remembered(): readonly RememberedPeer[] {
     return [
       ...this.#options.remembered(),
-      ...this.#askers.filter(({ at }) => at > this.#joiningSince),
+      ...this.#requesters.filter(({ at }) => at > this.#joiningSince),
     ];
   }
 
@@ -117,9 +117,9 @@ export class KnownPeers {
    * most recently come first, because a rollout closes the older nodes.
    */
   get running(): PeerEntry[] {
-    const askers = this.#askers.toReversed();
-    const joining = askers.filter(({ at }) => at > this.#joiningSince);
-    const all = [...joining, ...this.inView, ...askers, ...this.#options.remembered()];
+    const requesters = this.#requesters.toReversed();
+    const joining = requesters.filter(({ at }) => at > this.#joiningSince);
+    const all = [...joining, ...this.inView, ...requesters, ...this.#options.remembered()];
     return all.filter((peer) => !this.isGone(peer));
   }
 
@@ -199,11 +199,11 @@ export class KnownPeers {
   }
 
   /** Records that a node is about to join this node. */
-  onAsked(asker: PeerEntry | undefined, now: Instant): void {
-    if (asker === undefined) return void (this.#joinExpectedUntil = now + JOIN_MS);
-    const { name, address } = asker;
-    const others = this.#askers.filter((one) => one.address !== address);
-    this.#askers = [...others, { name, address, at: now }].slice(-MAX_ASKERS);
+  onAsked(requester: PeerEntry | undefined, now: Instant): void {
+    if (requester === undefined) return void (this.#joinExpectedUntil = now + JOIN_MS);
+    const { name, address } = requester;
+    const others = this.#requesters.filter((one) => one.address !== address);
+    this.#requesters = [...others, { name, address, at: now }].slice(-MAX_REQUESTERS);
   }
 
   /** Forgets the evidence that neither the overlay nor the seeds need. */

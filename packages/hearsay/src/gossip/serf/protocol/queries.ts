@@ -69,7 +69,7 @@ export const MAX_OPEN_QUERIES = 4096;
 /** A received query that this node has not answered yet. */
 interface OpenQuery extends SeenQuery {
   /** The address to which the response is sent. */
-  readonly asker: Address;
+  readonly requester: Address;
   readonly relayFactor: number;
 }
 
@@ -157,7 +157,7 @@ export class Queries {
     if (address === undefined) return effects.drop("badAddress");
     const deadline = later(now, Math.min(Math.max(timeoutNs, 0) / 1_000_000, MAX_QUERY_MS));
     const key = `${ltime}-${id}`;
-    this.open.set(key, { ltime, id, asker: address, relayFactor: query.relayFactor });
+    this.open.set(key, { ltime, id, requester: address, relayFactor: query.relayFactor });
     this.openUntil.set(key, deadline);
     if (this.open.size > MAX_OPEN_QUERIES) this.#expire(this.openUntil.next);
     if ((flags & QUERY_FLAG.ack) !== 0) {
@@ -187,7 +187,7 @@ export class Queries {
     if (!fits("respond", ANSWER.sizeOf(answer), this.#maxBytes, id, effects)) return;
     this.open.delete(key);
     this.openUntil.delete(key);
-    this.#send(answer, query.asker, query.relayFactor, rng, effects);
+    this.#send(answer, query.requester, query.relayFactor, rng, effects);
     done(id, effects);
   }
 
