@@ -273,7 +273,7 @@ export class Cluster {
         this.map.receive(node.name, change);
         this.#options.onUpdate();
       },
-      told: (change) => {
+      stateChange: (change) => {
         this.state.receive(node.name, change);
         this.#options.onUpdate();
       },

@@ -210,13 +210,13 @@ class LiveDemo {
     const pid = node.pid;
     const done = this.#cluster[what](node);
     if (!done) return `${node.name} ${refusal(what, node)}`;
-    const told = {
+    const messages = {
       kill: `kill -9 ${pid}: ${node.name} crashes without warning.`,
       pause: `kill -STOP ${pid}: ${node.name} is paused.`,
       resume: `kill -CONT ${pid}: ${node.name} resumes.`,
       leave: `hearsay leave: ${node.name} leaves gracefully.`,
     };
-    return told[what];
+    return messages[what];
   }
 
   /** Shows a message. A function is evaluated again at every redraw. */

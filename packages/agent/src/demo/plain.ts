@@ -108,11 +108,11 @@ class Transcript {
 
   async #form(nodes: number): Promise<void> {
     this.#write("\nThe cluster forms: one agent starts, and the others join it.");
-    const told = new Set<DemoNode>();
+    const reported = new Set<DemoNode>();
     this.#check = () => {
       for (const node of this.#model.running) {
-        if (told.has(node)) continue;
-        told.add(node);
+        if (reported.has(node)) continue;
+        reported.add(node);
         this.#line(`${node.name} is up at ${node.address} (pid ${node.pid})`);
       }
     };

@@ -34,7 +34,7 @@ export interface WatcherListener {
   /** Receives a change of the demo's map at this agent, or the map's initial contents. */
   change(change: MapChangeJson): void;
   /** Receives a change of a member's state at this agent, or the initial state of all members. */
-  told(change: StateChangeJson): void;
+  stateChange(change: StateChangeJson): void;
 }
 
 /** These intervals are short enough to look immediate, and cause little load with 25 agents. */
@@ -89,7 +89,7 @@ export class Watcher {
 
   #takeState(data: string): void {
     const change = parsed(data, stateChangeSchema);
-    if (change !== undefined) this.#listener.told(change);
+    if (change !== undefined) this.#listener.stateChange(change);
   }
 
   /**

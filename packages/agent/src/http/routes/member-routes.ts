@@ -253,9 +253,9 @@ function commandRoutes(
       summary: "leave the cluster and shut down the agent",
       answer: leftSchema,
       handle: async () => {
-        const told = await closeAndLeave(node);
+        const reported = await closeAndLeave(node);
         onLeft();
-        return { told };
+        return { told: reported };
       },
     }),
   ];

@@ -411,12 +411,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const delta = store.mutate(mutation, this.#turn(name, context));
     const wanted = store.copies?.wanted;
     const hops = this.#config.newsHops;
-    const told =
+    const notified =
       delta === undefined ? 0 : this.changes.start(name, delta, hops, wanted, false, context);
     this.searches.loaded(name, context);
     if (store.copies?.isEnding !== wasEnding) this.#reviewHandOvers(name, context);
     if (store.copies?.isEnding === true) this.handOvers.beginIfRequested(name, context);
-    notifyApplication(context, { type: "mutated", id, store: name, told });
+    notifyApplication(context, { type: "mutated", id, store: name, told: notified });
   }
 
   // 2. Choose a partner (§1.3).

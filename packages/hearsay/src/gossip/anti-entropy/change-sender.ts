@@ -87,17 +87,17 @@ export class ChangeSender {
     context: InputContext,
   ): number {
     const { unlisted, throttled } = this.#parts;
-    let told = 0;
-    if (count === 0 || unlisted.size === 0) return told;
+    let notified = 0;
+    if (count === 0 || unlisted.size === 0) return notified;
     if (!isOneOfMany && this.#fitsPacket(change)) {
       for (const peer of unlisted.sample(count, except, context.rng)) {
-        if (throttled.send(change, peer, context.effects)) told++;
+        if (throttled.send(change, peer, context.effects)) notified++;
       }
-      return told;
+      return notified;
     }
     const chosen = this.partners.slice(0, count + 1).filter((peer) => peer !== except);
-    for (const peer of chosen.slice(0, count)) if (this.post(change, peer, context)) told++;
-    return told;
+    for (const peer of chosen.slice(0, count)) if (this.post(change, peer, context)) notified++;
+    return notified;
   }
 
   /** Sends an offer in the peer's session. Returns false if the session is full. */

@@ -109,7 +109,7 @@ export class ChangeTree {
     wanted: WantedCopies | undefined,
     context: InputContext,
   ): Map<PeerId, boolean> {
-    const told = new Map<PeerId, boolean>();
+    const notified = new Map<PeerId, boolean>();
     let missing = wanted?.copies ?? 0;
     const isAwaited = missing > 0;
     const isFrequent = isAwaited && context.now - this.awaitedAt < FREQUENT_MS;
@@ -123,11 +123,11 @@ export class ChangeTree {
       const change: Change = { type: "change", store, delta, reach, ticket };
       if (mayHold && missing <= 0) held.push(branch);
       else if (!this.#sender.post(change, peer, context)) continue;
-      told.set(peer, missing > 0);
+      notified.set(peer, missing > 0);
       if (!this.#mayBeSlow(peer)) missing--;
     }
     if (held.length > 0) this.#hold(store, held, delta, context.now);
-    return told;
+    return notified;
   }
 
   /** Sends the batched changes. */

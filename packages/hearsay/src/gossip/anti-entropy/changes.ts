@@ -177,9 +177,9 @@ export class Changes {
 
   /** Posts a change to peers, and returns the number of peers to which it was sent. */
   #postTo(peers: readonly PeerId[], update: News, context: InputContext): number {
-    let told = 0;
-    for (const peer of peers) if (this.sender.post(update, peer, context)) told++;
-    return told;
+    let notified = 0;
+    for (const peer of peers) if (this.sender.post(update, peer, context)) notified++;
+    return notified;
   }
 
   /**

@@ -129,7 +129,7 @@ export class Offers {
     const sender = this.#sender;
     const asked = new Map<PeerId, OfferState>();
     const listed = this.#tree.start(store, bytesOf(offer.delta), wanted, context);
-    let told = listed.size;
+    let notified = listed.size;
     for (const [peer, isAsked] of listed) {
       if (!isAsked) continue;
       asked.set(peer, "waiting");
@@ -142,13 +142,13 @@ export class Offers {
       if (asked.has(peer)) continue;
       const isSent = sender.offer(offer, peer, isOneOfMany, context);
       asked.set(peer, isSent ? "waiting" : "postponed");
-      if (isSent) told++;
+      if (isSent) notified++;
     }
     queue.offers.set(ticket, { ticket, copies, at: context.now, asked, hasWidened: false });
     if (queue.deadline === NEVER) queue.deadline = later(context.now, this.#timeoutMs(queue));
     if (queue.offers.size === 1) this.#widenIfShort(queue, context);
     this.deadline = earlier(this.deadline, queue.deadline);
-    return told;
+    return notified;
   }
 
   /**

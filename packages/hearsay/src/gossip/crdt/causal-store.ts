@@ -69,15 +69,15 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
    * have.
    */
   protected override told(theirs: DotSet): DotSet {
-    const told = this.seen.minus(theirs);
-    told.addAll(this.#gone);
-    return told;
+    const deltaContext = this.seen.minus(theirs);
+    deltaContext.addAll(this.#gone);
+    return deltaContext;
   }
 
   protected override toldOfSome(rows: readonly Row<V>[]): DotSet {
-    const told = DotSet.of(rows);
-    told.addAll(this.#gone);
-    return told;
+    const deltaContext = DotSet.of(rows);
+    deltaContext.addAll(this.#gone);
+    return deltaContext;
   }
 
   protected override toldWithout(refused: readonly Row<V>[], claimed: DotSet): DotSet {
@@ -104,19 +104,23 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
     return this.siblings(key).length < MAX_SIBLINGS ? undefined : "tooManyEntries";
   }
 
-  protected join(fresh: readonly Row<V>[], told: DotSet, listed: readonly Row<V>[]): string[] {
+  protected join(
+    fresh: readonly Row<V>[],
+    deltaContext: DotSet,
+    listed: readonly Row<V>[],
+  ): string[] {
     const changed = new Set<string>();
     const kept = new Set<Row<V>>();
     for (const { replica, number } of listed) {
       const row = this.#live.get(replica)?.get(number);
       if (row !== undefined) kept.add(row);
     }
-    for (const row of this.#among(told)) {
+    for (const row of this.#among(deltaContext)) {
       if (kept.has(row)) continue;
       this.#drop(row);
       changed.add(row.key);
     }
-    this.#gone.addAll(told.minus(DotSet.of([...fresh, ...kept])));
+    this.#gone.addAll(deltaContext.minus(DotSet.of([...fresh, ...kept])));
     for (const row of fresh) {
       const numbers = this.#live.get(row.replica) ?? new Map<number, Row<V>>();
       // Only a faulty or malicious replica uses a dot twice.
@@ -134,11 +138,13 @@ export abstract class CausalStore<V> extends DeltaStore<V> {
    * Returns the rows whose dots are in the set. It iterates over the rows or over the set,
    * whichever is smaller.
    */
-  #among(told: DotSet): Row<V>[] {
-    if (told.size > this.#liveCount) {
-      return [...this.rows()].filter((row) => told.has(row.replica, row.number));
+  #among(deltaContext: DotSet): Row<V>[] {
+    if (deltaContext.size > this.#liveCount) {
+      return [...this.rows()].filter((row) => deltaContext.has(row.replica, row.number));
     }
-    return [...told].flatMap(({ replica, number }) => this.#live.get(replica)?.get(number) ?? []);
+    return [...deltaContext].flatMap(
+      ({ replica, number }) => this.#live.get(replica)?.get(number) ?? [],
+    );
   }
 
   #drop(row: Row<V>): void {

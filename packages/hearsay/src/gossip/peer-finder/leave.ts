@@ -19,7 +19,7 @@ import type { KnownPeers } from "./known-peers.ts";
  * Nodes that a closing gossip node notifies of its departure. Further nodes learn of the departure
  * from the notified nodes.
  */
-const MAX_TOLD = 64;
+const MAX_NOTIFIED = 64;
 const WITNESSES = 4;
 /**
  * The numbers of departures and peers in the first and in the repeated inquiry. Both inquiries fit
@@ -56,7 +56,7 @@ export class Leave {
     const peers = [...names].slice(0, counts.peers).map(([address, name]) => ({ name, address }));
     const waitMs = Math.min(RESPONSE_MS, Math.max(ROUND_TRIP_MS, this.#inquiries.replyMs));
     this.deadline = later(context.now, waitMs);
-    for (const address of [...new Set(addresses)].slice(0, MAX_TOLD)) {
+    for (const address of [...new Set(addresses)].slice(0, MAX_NOTIFIED)) {
       this.#open.add(address);
       const receiver = names.get(address);
       const question = {

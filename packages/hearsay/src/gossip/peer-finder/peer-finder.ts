@@ -406,10 +406,10 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const listed = table.all.filter(
       (seed) => seed.askedAt > -Infinity && ["answered", "untried"].includes(table.outcomeOf(seed)),
     );
-    const told = refusal.isHalted ? [] : [...table.liveContacts, ...known.running, ...listed];
+    const recipients = refusal.isHalted ? [] : [...table.liveContacts, ...known.running, ...listed];
     this.#leave = new Leave(this.#inquiries, known);
     this.#leave.tell(
-      told.map(({ address }) => address).filter((one) => one !== self.address),
+      recipients.map(({ address }) => address).filter((one) => one !== self.address),
       context,
     );
   }

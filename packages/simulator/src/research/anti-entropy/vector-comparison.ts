@@ -99,10 +99,10 @@ export class VectorComparison<V> {
   }
 
   begin(gives: boolean, wants: boolean, turn: StoreTurn): Uint8Array {
-    const told = this.#write({ gives, wants }, true, NOTHING);
+    const withVector = this.#write({ gives, wants }, true, NOTHING);
     // A vector that does not fit into a packet is sent only after the checksums are known to
     // differ.
-    if (told.length <= turn.packetBytes) return told;
+    if (withVector.length <= turn.packetBytes) return withVector;
     return this.#write({ gives, wants }, false, NOTHING);
   }
 

@@ -208,7 +208,7 @@ export function advance(step: RingStep): void {
   if (vote !== undefined) sendStatus(step, vote.candidate, vote.attempt, true);
   watchHolder(step);
   sendSettings(step);
-  if (ring.told.isClosing && hasNoVoteToGiveUp(ring)) {
+  if (ring.reported.isClosing && hasNoVoteToGiveUp(ring)) {
     endCandidacy(ring);
     setLeft(ring, true);
     return;

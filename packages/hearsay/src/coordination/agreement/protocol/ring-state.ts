@@ -207,7 +207,7 @@ export interface OwnRequests {
    * The settings that the node has reported to the leader. They can differ from `wanted` while the
    * node still holds grants.
    */
-  told: MemberSettings;
+  reported: MemberSettings;
   /**
    * Whether the node has asked to be removed. It then does not act until the removal is committed
    * or cancelled.
@@ -513,7 +513,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     },
     strangersFloor: 0,
     wanted: settings,
-    told: settings,
+    reported: settings,
     isRetired: false,
     role: { type: "leaderless" },
     leaderlessSince: now,

@@ -217,7 +217,8 @@ export function refusedUpdate(id: number, message: string, hasRun = false): Upda
 }
 
 function objection({ parts: { name, agreement }, ring, now }: MapStep): string | undefined {
-  const isLeader = ring.role.lead !== undefined && ring.told.isEligible && !ring.wanted.isClosing;
+  const isLeader =
+    ring.role.lead !== undefined && ring.reported.isEligible && !ring.wanted.isClosing;
   const mayAct = agreement.mayAct(ring.name, now) && agreement.cluster.oldMembers.length === 0;
   return isLeader && mayAct && !isResigning(ring)
     ? undefined

@@ -462,8 +462,8 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     this.inquiries.end(process);
     // The notice of a graceful leave is not forwarded, because the membership protocol spreads the
     // leave, and a node that needs evidence of the exit asks for it.
-    const told = notice.hasLeft ? [] : this.#sample(process, informant, call.rng);
-    for (const peer of told) call.effects.send(peer, notice);
+    const recipients = notice.hasLeft ? [] : this.#sample(process, informant, call.rng);
+    for (const peer of recipients) call.effects.send(peer, notice);
     const contact = this.contacts.get(this.#peerOf(process));
     if (contact?.isLinked === true && contact.isCurrent) {
       this.draining.set(process, later(call.now, DRAIN_MS));

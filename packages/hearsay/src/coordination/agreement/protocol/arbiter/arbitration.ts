@@ -151,7 +151,7 @@ function renew(step: RingStep, lead: LeaderState): void {
 }
 
 function votersInSync(step: RingStep, lead: LeaderState): number[] {
-  const { replicated, isCommitted, voterId: own, arbitration, told } = step.ring;
+  const { replicated, isCommitted, voterId: own, arbitration, reported } = step.ring;
   if (replicated === undefined || (isCommitted && replicated.members.length === 0)) return [];
   const listed = new Set(arbitration.leader?.seats);
   const inSync = replicated.members.filter((member) => {
@@ -163,7 +163,7 @@ function votersInSync(step: RingStep, lead: LeaderState): number[] {
   // leaving the ring.
   const healthy = inSync.filter(({ name }) => !step.cluster.isDegraded(name));
   const copies = healthy.filter(({ voterId }) => listed.has(voterId)).length;
-  const awaited = told.isEligible && copies >= 2 && isRecordSufficient(step) ? healthy : inSync;
+  const awaited = reported.isEligible && copies >= 2 && isRecordSufficient(step) ? healthy : inSync;
   return [...new Set([own, ...awaited.map(({ voterId }) => voterId)])];
 }
 
@@ -174,7 +174,10 @@ function votersInSync(step: RingStep, lead: LeaderState): number[] {
 function tryTakeOver(step: RingStep): void {
   const { ring, cluster, now, timing } = step;
   const { leader, seenAt, handedOver } = ring.arbitration;
-  if (ring.role.leader !== undefined || (ring.replicated === undefined && !ring.told.isEligible))
+  if (
+    ring.role.leader !== undefined ||
+    (ring.replicated === undefined && !ring.reported.isEligible)
+  )
     return;
   if (hasJustConceded(step)) return;
   const voterIds = leader?.seats ?? [];

@@ -36,7 +36,7 @@ export function shouldContest(step: RingStep): boolean {
   // Marking a record that is no longer renewed would restart the wait for the takeover.
   if (leader === undefined || leader.isContested === true || seenAt !== now) return false;
   if (!isRecordSufficient(step)) return false;
-  const isFit = ring.told.isEligible && !cluster.isDegraded(self);
+  const isFit = ring.reported.isEligible && !cluster.isDegraded(self);
   return isFit && cluster.isDegraded(leader.coordinator) && isLongLeaderless(step);
 }
 

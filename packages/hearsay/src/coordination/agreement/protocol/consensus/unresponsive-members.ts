@@ -18,7 +18,7 @@ import { isLeased } from "../quorums.ts";
  */
 export function watchDegradedLeader({ ring, cluster, self, now, timing }: RingStep): void {
   if (isLeased(ring.rule) || ring.role.type !== "follower") return;
-  const mayLead = ring.told.isEligible && !cluster.isDegraded(self);
+  const mayLead = ring.reported.isEligible && !cluster.isDegraded(self);
   const dueAt = earlier(ring.campaignAt, later(now, timing.silenceMs));
   setElectionTimer(ring, mayLead && cluster.isDegraded(ring.role.leader) ? dueAt : NEVER);
 }

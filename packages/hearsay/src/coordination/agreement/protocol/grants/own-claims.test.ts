@@ -146,11 +146,11 @@ test("a node that has asked for its removal rejoins only after the removal is co
     takeCommit(step);
     sendSettings(step);
   }
-  expect(step.ring.told.isEligible).toBe(false);
+  expect(step.ring.reported.isEligible).toBe(false);
   takeChange(step, step.change({ removed: [11] }));
   takeCommit(step);
   sendSettings(step);
-  expect(step.ring.told.isEligible).toBe(true);
+  expect(step.ring.reported.isEligible).toBe(true);
 });
 
 test.for(["lock:x", "job:x", "tick:x"])(
@@ -159,13 +159,13 @@ test.for(["lock:x", "job:x", "tick:x"])(
     const step = claiming(key);
     onRingCommand(step, { type: "wish", ring: "r", isEligible: false, weight: 1 });
     sendSettings(step);
-    expect([review(step), step.ring.told.isClosing]).toEqual([
+    expect([review(step), step.ring.reported.isClosing]).toEqual([
       ["ineligible", "ringChanged"],
       false,
     ]);
     close(step);
     sendSettings(step);
-    expect(step.ring.told.isClosing).toBe(true);
+    expect(step.ring.reported.isClosing).toBe(true);
   },
 );
 

@@ -80,25 +80,38 @@ export function reviewClaims(step: RingStep): void {
  */
 export function sendSettings(step: RingStep): void {
   const { ring } = step;
-  const { wanted, told } = ring;
+  const { wanted, reported } = ring;
   if (ring.isRetired && mayCancelRetirement(ring)) endRetirement(ring);
   const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
-  const isEligible = isWanted || (told.isEligible && hasWork(ring));
+  const isEligible = isWanted || (reported.isEligible && hasWork(ring));
   const isClosing = wanted.isClosing && !isEligible;
   const { weight, kept } = wanted;
   const { claimsRows } = ring;
   const isSame =
-    isEligible === told.isEligible &&
-    isClosing === told.isClosing &&
-    claimsRows === (told.claimsRows === true);
+    isEligible === reported.isEligible &&
+    isClosing === reported.isClosing &&
+    claimsRows === (reported.claimsRows === true);
   const process = processOf(step);
-  if (isSame && weight === told.weight && kept === told.kept && process === told.process) return;
+  if (
+    isSame &&
+    weight === reported.weight &&
+    kept === reported.kept &&
+    process === reported.process
+  )
+    return;
   const state: OwnRequests = ring;
-  if (told.isEligible && !isEligible && ring.replicated !== undefined) state.isRetired = true;
-  state.told = { isEligible, weight, isClosing, kept, process, ...(claimsRows && { claimsRows }) };
+  if (reported.isEligible && !isEligible && ring.replicated !== undefined) state.isRetired = true;
+  state.reported = {
+    isEligible,
+    weight,
+    isClosing,
+    kept,
+    process,
+    ...(claimsRows && { claimsRows }),
+  };
   const { leader } = ring.role;
   if (leader === undefined) return;
-  sendTo(step, leader, { type: "wish", settings: ring.told });
+  sendTo(step, leader, { type: "wish", settings: ring.reported });
 }
 
 /**
@@ -116,7 +129,7 @@ function mayCancelRetirement({ kind, rule, wanted, replicated }: RingState): boo
 
 function processOf({ ring, cluster }: RingStep): MemberProcess | undefined {
   const { process: id, hasExternalWork } = cluster;
-  if (ring.told.process !== undefined || id === "") return ring.told.process;
+  if (ring.reported.process !== undefined || id === "") return ring.reported.process;
   return { id, hasDisk: ring.disk.isUsed, hasExternalWork };
 }
 

@@ -43,12 +43,12 @@ function completeTakeOver(step: RingStep, { leader, before, seenAt }: TakeOver):
   // not run again.
   for (const { key, ttlMs } of ring.replicated?.grants.values() ?? [])
     if (ttlMs === 0) ring.replicated?.grants.delete(key);
-  const { voterId, run, told } = ring;
+  const { voterId, run, reported } = ring;
   const own = {
     name: step.self,
     voterId,
     run,
-    weight: told.weight,
+    weight: reported.weight,
     settledWeight: 0,
     isVoter: true,
   };

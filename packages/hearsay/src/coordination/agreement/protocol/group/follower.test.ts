@@ -277,7 +277,7 @@ test.for([false, true])(
   "after a farewell, a node registers again unless it is closing: %s",
   (isClosing) => {
     const step = new LedRing().following("b");
-    step.ring.told = { ...step.ring.told, isClosing };
+    step.ring.reported = { ...step.ring.reported, isClosing };
     onLeaderMessage(step, "b", { ...HEAD, type: "farewell" });
     expect([step.ring.hasLeft, step.sent()]).toMatchObject([
       isClosing,

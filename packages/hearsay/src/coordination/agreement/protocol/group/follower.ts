@@ -83,7 +83,7 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
     case "takeOver":
       return campaignNow(step);
     case "farewell":
-      return ring.told.isClosing ? endRing(step) : register(step, from);
+      return ring.reported.isClosing ? endRing(step) : register(step, from);
     default:
       assertNever(message);
   }
@@ -96,7 +96,7 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
  */
 function onRingEnd(step: RingStep, leader: string): void {
   const { ring } = step;
-  const isOutdated = isLeased(ring.rule) && !ring.told.isClosing;
+  const isOutdated = isLeased(ring.rule) && !ring.reported.isClosing;
   // The missed commits are on the disks of the last members, so this node waits for those members.
   if (isOutdated && isKeptOnDisks(ring)) return;
   if (isOutdated && (ring.replicated?.records.size ?? 0) > 0)
@@ -106,7 +106,7 @@ function onRingEnd(step: RingStep, leader: string): void {
 
 function endRing(step: RingStep): void {
   leaveRing(step);
-  if (step.ring.told.isClosing) setLeft(step.ring, true);
+  if (step.ring.reported.isClosing) setLeft(step.ring, true);
 }
 
 function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnouncement): void {
@@ -128,7 +128,7 @@ function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnounce
 }
 
 function register(step: RingStep, leader: string): void {
-  const { voterId, run, told: settings, floor, strangersFloor, ticks } = step.ring;
+  const { voterId, run, reported: settings, floor, strangersFloor, ticks } = step.ring;
   const claims = Array.from(step.ring.claims.values(), (claim) => reportedClaimOf(step, claim));
   const { id } = statePositionOf(step.ring);
   const floors = { floor, strangersFloor };

@@ -47,7 +47,7 @@ function enrol(step: LedRing, more: Partial<RingRegistration>): void {
     type: "enrol",
     voterId: 2,
     run: 12,
-    settings: step.ring.told,
+    settings: step.ring.reported,
     id: 1,
     floor: 0,
     strangersFloor: 0,
@@ -59,7 +59,7 @@ function enrol(step: LedRing, more: Partial<RingRegistration>): void {
 }
 
 function close(step: LedRing, name: string): void {
-  if (name === "a") step.ring.told = CLOSING;
+  if (name === "a") step.ring.reported = CLOSING;
   onFollowerMessage(step, step.lead, name, { ...HEAD, type: "wish", settings: CLOSING });
   work(step);
 }

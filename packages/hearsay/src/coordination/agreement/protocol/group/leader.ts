@@ -214,7 +214,7 @@ function onAccepted(
   accepted: Accepted,
 ): void {
   const { version, round, stamp, readStamp } = accepted;
-  const seeksSuccessor = !step.ring.told.isEligible || step.cluster.isDegraded(step.self);
+  const seeksSuccessor = !step.ring.reported.isEligible || step.cluster.isDegraded(step.self);
   const isAwaited = lead.reweighedIn.size > 0 || seeksSuccessor;
   const wasSilent = !isAnswering(follower);
   if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) markDue(lead);
@@ -244,7 +244,7 @@ function commit(step: RingStep, lead: LeaderState, replicated: ReplicatedState):
   if (!isChosen) {
     // A leaving leader may exit before the new voters answer. They could then never get the votes
     // of the previous view, so the leader tells them as soon as that view has accepted.
-    const isLeaving = ring.told.isClosing && !lead.isPriorCommitSent && ring.rule !== "arbiter";
+    const isLeaving = ring.reported.isClosing && !lead.isPriorCommitSent && ring.rule !== "arbiter";
     if (!isLeaving || !hasQuorum(step, lead, hasAccepted, [replicated.prior ?? replicated.members]))
       return;
     notePriorCommit(lead);

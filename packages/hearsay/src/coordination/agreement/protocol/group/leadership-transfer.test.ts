@@ -19,7 +19,7 @@ const transfer = (step: LedRing): boolean => transferLeadership(step, step.lead,
 
 test.for([true, false])("the successor is healthy (leader is eligible: %s)", (isEligible) => {
   const step = degraded("ac");
-  step.ring.told = { ...step.ring.told, isEligible };
+  step.ring.reported = { ...step.ring.reported, isEligible };
   expect(transfer(step)).toBe(true);
   expect(step.sent()).toMatchObject([{ to: "b", type: "takeOver" }]);
 });

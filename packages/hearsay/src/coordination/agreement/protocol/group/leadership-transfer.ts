@@ -26,8 +26,8 @@ export function transferLeadership(
   lead: LeaderState,
   replicated: ReplicatedState,
 ): boolean {
-  const { told } = step.ring;
-  if (told.isEligible && !lacksStore(replicated, told))
+  const { reported } = step.ring;
+  if (reported.isEligible && !lacksStore(replicated, reported))
     return transferAsDegraded(step, lead, replicated);
   return lead.writes.length === 0 && transferAsUnfit(step, lead, replicated);
 }
@@ -106,7 +106,7 @@ function successorsOf(
     const follower = followerOf(lead, member);
     if (follower === undefined || listed?.includes(member.voterId) === false) return false;
     if (member.name === self || !isAnswering(follower)) return false;
-    if (ring.told.isEligible && lacksStore(replicated, follower.settings)) return false;
+    if (ring.reported.isEligible && lacksStore(replicated, follower.settings)) return false;
     return follower.settings.isEligible && follower.version >= replicated.position.version;
   });
 }
@@ -123,5 +123,7 @@ function resignFor(step: RingStep, successor: ViewMember): void {
  */
 function isLeavingPair({ ring }: RingStep, members: readonly ViewMember[]): boolean {
   const own = votersOf(members, ({ run }) => run === ring.run);
-  return ring.told.isClosing && isLeased(ring.rule) && own.length === 2 && isQuorum(ring.rule, own);
+  return (
+    ring.reported.isClosing && isLeased(ring.rule) && own.length === 2 && isQuorum(ring.rule, own)
+  );
 }

@@ -64,7 +64,7 @@ test("a new ring consists of its eligible supporters, sorted by name, and has th
     {
       c: { ticks: [takenTick("tick:x", 1000)] },
       b: {},
-      d: { settings: { ...step.ring.told, isEligible: false } },
+      d: { settings: { ...step.ring.reported, isEligible: false } },
       e: { isVote: false },
     },
   );

@@ -217,7 +217,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     }
     // The compacted records may be lost on all nodes. Drop the checkpoint in that case, because
     // otherwise no node could ever be admitted.
-    const lacksRecords = start.prior === undefined && lacksStore(replicated, ring.told);
+    const lacksRecords = start.prior === undefined && lacksStore(replicated, ring.reported);
     let epoch = epochOfTerm(step, start, position.id, lacksRecords);
     if (start.mayLackCommits === true || start.mayLackRows === true)
       epoch &&= { ...epoch, mergedIn: 0 };

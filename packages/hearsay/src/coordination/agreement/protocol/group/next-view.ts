@@ -74,7 +74,7 @@ export function nextView(
   // Absent members may never return, so they must not become the only voters. The leaving members
   // stay until the leases of the absent members have expired.
   const areAbsent = remaining.every((member) => followerOf(lead, member) === undefined);
-  if (remaining.length > 0 && areAbsent && !step.ring.told.isClosing)
+  if (remaining.length > 0 && areAbsent && !step.ring.reported.isClosing)
     return [...replicated.members];
   // Start from the unchanged members, so that a vote that was removed and restored does not count
   // as a change.
@@ -128,7 +128,7 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
   if (isLeased(ring.rule)) {
     // A map's ring grants nothing under a lease, and a closing leader cannot wait for a lease to
     // end.
-    const isUrgent = ring.told.isClosing && ring.kind === "map";
+    const isUrgent = ring.reported.isClosing && ring.kind === "map";
     const isAbsent = !lead.followers.has(name) && (!member.isVoter || !cluster.live.has(name));
     if (!isSilent(step, lead, member)) return isUrgent && isAbsent;
     if (isUrgent) return true;

@@ -28,7 +28,7 @@ const STARTING_LEASES = 2;
  */
 export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = false): void {
   const { ring, cluster, now } = step;
-  const { voterId, formerVoterId, run, told: settings } = ring;
+  const { voterId, formerVoterId, run, reported: settings } = ring;
   sendTo(step, to, {
     type: "status",
     attempt,

@@ -14,7 +14,7 @@ function onDisks(isClosing: boolean): LedRing {
   const step = new LedRing().following("b");
   setKeepsState(step.ring, true);
   for (const { process } of step.replicated.members) Object.assign(process!, { hasDisk: true });
-  step.ring.told = { ...step.ring.told, isClosing };
+  step.ring.reported = { ...step.ring.reported, isClosing };
   return step;
 }
 

@@ -32,7 +32,7 @@ export function storedCopyOf(
 
 /** Whether a node that closes the ring keeps its replicated state. */
 export function keepsState(ring: RingState): boolean {
-  return (ring.told.isClosing || isReopenedTooLate(ring)) && isKeptOnDisks(ring);
+  return (ring.reported.isClosing || isReopenedTooLate(ring)) && isKeptOnDisks(ring);
 }
 
 /**

@@ -250,7 +250,7 @@ function electionOf(situation: Situation): [CandidateFacts, Election] {
     ...closedStatus(ring.name, 1, facts.cluster, facts.timing, NOW),
     rule: String(ring.rule),
     position: statePositionOf(ring),
-    settings: ring.told,
+    settings: ring.reported,
   };
   const answers = new Map<string, RingStatus>();
   for (const [name, answer] of Object.entries<Partial<RingStatus>>({

@@ -90,7 +90,7 @@ export function decideRecovery(
     if (laterStateHolder(ring) !== undefined) return { row: "later state" };
     // After the end of a ring, other members may have bootstrapped a new ring.
     const hasEnded =
-      replicated.members.length === 0 && isOnlyRestored(ring) && ring.told.isEligible;
+      replicated.members.length === 0 && isOnlyRestored(ring) && ring.reported.isEligible;
     if (!hasEnded) return continuation(facts, election, replicated, votes);
   }
   if (!votes.isUnanimous) return { row: "not unanimous" };
