@@ -90,7 +90,7 @@ export class SharedHits {
       () => this.#report("ERR_QUEUE_FULL", full),
     );
     const unhandle = program.node.handle<SentRequest, CountAnswer>(handlerOf(name), (request) => {
-      this.#table.merge(request.key, request.known, this.#clock.heard(request.time));
+      this.#table.merge(request.key, request.known, this.#clock.receive(request.time));
       const stepMs = this.#clock.stepMs() || undefined;
       const isClosing = request.step.type === "read" ? this.#copies.isClosed : undefined;
       return { ...this.#countHere(request), time: this.#clock.reading, stepMs, isClosing };
@@ -241,7 +241,7 @@ export class SharedHits {
       const timed = { ...request, known: this.#table.get(request.key), time: this.#clock.reading };
       const options = { timeoutMs: REQUEST_TIMEOUT_MS };
       const outcome = await node.attemptRequest<CountAnswer>(instance, handler, timed, options);
-      this.#table.merge(request.key, outcome.window, this.#clock.heard(outcome.time));
+      this.#table.merge(request.key, outcome.window, this.#clock.receive(outcome.time));
       return outcome;
     } catch {
       void this.#copies.skipUntilCaughtUp(instance);

@@ -78,7 +78,7 @@ export class WindowClock {
    * Processes a clock reading from another instance. Returns how far the sender's windows must be
    * shifted.
    */
-  heard([startMs, nowMs]: WindowTime): number {
+  receive([startMs, nowMs]: WindowTime): number {
     const differenceMs = Math.trunc(nowMs - this.#origin - this.#platform.now());
     const aheadMs = Math.abs(differenceMs) > TOLERANCE_MS ? differenceMs : 0;
     if (startMs > this.#startMs) return -aheadMs;

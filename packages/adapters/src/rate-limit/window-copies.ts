@@ -239,7 +239,7 @@ export class WindowCopies {
   }
 
   #receive([key, window, time]: Copy): void {
-    this.#table.merge(key, window, this.#clock.heard(time));
+    this.#table.merge(key, window, this.#clock.receive(time));
     // The empty window of a reset is sent to every instance, so it needs no handover.
     if (window.shares.length === 0 || this.#inherited.size >= MAX_CLIENTS) return;
     const counts = countingInstances(key, this.#instances).includes(this.#program.node.name);

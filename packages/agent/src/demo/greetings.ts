@@ -11,7 +11,7 @@ export interface Greeting {
   /** The time of publication, in ms on the monotonic clock. */
   readonly at: number;
   /** The nodes that have received the greeting, each with its latency in ms. */
-  readonly heard: Map<string, number>;
+  readonly received: Map<string, number>;
 }
 
 export class Greetings {
@@ -25,23 +25,23 @@ export class Greetings {
   /** Creates a new greeting for `origin` to publish. */
   begin(origin: string): Greeting {
     const text = `hello ${++this.#count} from ${origin}`;
-    this.#latest = { origin, text, at: performance.now(), heard: new Map() };
+    this.#latest = { origin, text, at: performance.now(), received: new Map() };
     return this.#latest;
   }
 
   /** Records that a node received a greeting. Any greeting but the latest is ignored. */
   receive(observer: string, text: string): void {
     const greeting = this.#latest;
-    if (greeting?.text !== text || greeting.heard.has(observer)) return;
-    greeting.heard.set(observer, Math.round(performance.now() - greeting.at));
+    if (greeting?.text !== text || greeting.received.has(observer)) return;
+    greeting.received.set(observer, Math.round(performance.now() - greeting.at));
   }
 }
 
 /**
  * Formats a line such as `n2 says hello on the topic demo: 5 of 5 heard it, the last after 14 ms.`
  */
-export function greetingText({ origin, heard }: Greeting, listeners: number): string {
-  const last = Math.max(0, ...heard.values());
-  const after = heard.size === 0 ? "" : `, the last after ${last} ms`;
-  return `${origin} says hello on the topic ${DEMO_TOPIC}: ${heard.size} of ${listeners} heard it${after}.`;
+export function greetingText({ origin, received }: Greeting, listeners: number): string {
+  const last = Math.max(0, ...received.values());
+  const after = received.size === 0 ? "" : `, the last after ${last} ms`;
+  return `${origin} says hello on the topic ${DEMO_TOPIC}: ${received.size} of ${listeners} heard it${after}.`;
 }

@@ -127,9 +127,9 @@ class Transcript {
     );
     if (!this.#cluster.greet(node)) throw new CommandError(`${node.name} had already exited`);
     const { running } = this.#model;
-    const { heard, text } = this.#cluster.greetings.latest as Greeting;
+    const { received, text } = this.#cluster.greetings.latest as Greeting;
     const missing = (): string[] => {
-      return running.map(({ name }) => name).filter((name) => !heard.has(name));
+      return running.map(({ name }) => name).filter((name) => !received.has(name));
     };
     const what = (): string => `${missing().join(", ")} did not hear "${text}"`;
     await this.#until(() => missing().length === 0, STEP_TIMEOUT_MS, what);

@@ -90,7 +90,7 @@ export class LabCluster implements WatchedCluster {
       membership: { historyEntries: 0, ...membership },
       // There can be millions of events, so they are counted as they happen and not stored.
       keepEvents: false,
-      onEvent: (event) => this.#hear(event),
+      onEvent: (event) => this.#onEvent(event),
     });
     this.world = this.cluster.world;
   }
@@ -151,7 +151,7 @@ export class LabCluster implements WatchedCluster {
     this.#listener = listener;
   }
 
-  #hear({ at, node, event }: WorldEvent): void {
+  #onEvent({ at, node, event }: WorldEvent): void {
     // Some other events also have a `member`, but report no membership change.
     if (!("member" in event && "reason" in event)) return;
     const { type, member } = event as MembershipEvent;

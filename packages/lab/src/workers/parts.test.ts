@@ -1,13 +1,13 @@
 import { afterEach, expect, it } from "vitest";
 import { Crowd } from "hearsay/sim";
-import { hearParts, withSimulationProgress } from "./parts.ts";
+import { receiveParts, withSimulationProgress } from "./parts.ts";
 import type { Simulated } from "./parts.ts";
 
-afterEach(() => hearParts(undefined));
+afterEach(() => receiveParts(undefined));
 
 it("tells the rounds of a simulation that knows nothing of it", () => {
   const told: Simulated[] = [];
-  hearParts((_, simulated) => void (simulated !== undefined && told.push(simulated)));
+  receiveParts((_, simulated) => void (simulated !== undefined && told.push(simulated)));
   const rounds = withSimulationProgress(() => {
     const crowd = new Crowd({ seed: 1, size: 2, tenants: () => [] });
     let count = 0;

@@ -42,7 +42,7 @@ let reportedAt = 0;
 let listener: PartListener | undefined;
 
 /** Sets the listener for the progress of this thread's jobs. `undefined` removes the listener. */
-export function hearParts(next: PartListener | undefined): void {
+export function receiveParts(next: PartListener | undefined): void {
   listener = next;
 }
 

@@ -13,7 +13,7 @@
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Piscina } from "piscina";
-import { hearParts } from "./parts.ts";
+import { receiveParts } from "./parts.ts";
 import type { PartListener, PartMessage } from "./parts.ts";
 
 /** The function that runs a job. */
@@ -77,11 +77,11 @@ export async function runJobs<Job, Result>(
     await runOnThreads(work, jobs, { order, threads, signal, done, onPart });
     return results;
   }
-  hearParts(onPart);
+  receiveParts(onPart);
   try {
     await runHere(work, jobs, signal, done);
   } finally {
-    hearParts(undefined);
+    receiveParts(undefined);
   }
   return results;
 }

@@ -216,7 +216,7 @@ async function closeStops(fixture: DatagramFixture): Promise<void> {
   await deliver(fixture, a, b, pattern(30));
   a.transport.send(b.address, pattern(31));
   const closing = b.transport.close();
-  const heard = b.recorder.datagrams.length;
+  const received = b.recorder.datagrams.length;
   await closing;
   for (let i = 0; i < 5; i++) {
     a.transport.send(b.address, pattern(32));
@@ -224,7 +224,7 @@ async function closeStops(fixture: DatagramFixture): Promise<void> {
   }
   await b.transport.close();
   await fixture.watch();
-  expectThat(b.recorder.datagrams.length === heard, "a closed transport delivered a datagram");
+  expectThat(b.recorder.datagrams.length === received, "a closed transport delivered a datagram");
   expectThat(a.recorder.datagrams.length === 0, "a closed transport sent a datagram");
 }
 
@@ -261,7 +261,7 @@ async function deliver(
 ): Promise<void> {
   const send = (): void => from.transport.send(to.address, bytes);
   const arrived = (): boolean =>
-    to.recorder.datagrams.some((heard) => sameBytes(heard.bytes, bytes));
+    to.recorder.datagrams.some((received) => sameBytes(received.bytes, bytes));
   send();
   await fixture.until(`a datagram of ${bytes.length} bytes from ${from.address}`, arrived, send);
 }

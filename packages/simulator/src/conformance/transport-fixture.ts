@@ -171,7 +171,7 @@ export class TransportRecorder implements TransportListener {
 
   /** The latest calls of each kind, which show what a case that timed out received instead. */
   get summary(): string {
-    const calls = ({ heard }: StreamRecorder): string => heard.slice(-5).join(", ") || "no call";
+    const calls = ({ events }: StreamRecorder): string => events.slice(-5).join(", ") || "no call";
     const kinds = [
       this.datagrams.map(({ bytes }) => `a datagram of ${bytes.length} bytes`),
       this.dialed.map((stream) => `an outgoing stream (${calls(stream)})`),
@@ -216,7 +216,7 @@ export class StreamRecorder implements StreamListener {
    * The calls in order, as `opened`, `chunk`, `writable`, `ended` or `failed:reason`. Consecutive
    * `chunk` or `writable` calls are recorded once.
    */
-  readonly heard: string[] = [];
+  readonly events: string[] = [];
   readonly #chunks: Uint8Array[] = [];
   received = 0;
   writables = 0;
@@ -232,15 +232,15 @@ export class StreamRecorder implements StreamListener {
   }
 
   get text(): string {
-    return this.heard.join(" ");
+    return this.events.join(" ");
   }
 
   get ends(): number {
-    return this.heard.filter((event) => event === "ended").length;
+    return this.events.filter((event) => event === "ended").length;
   }
 
   get failures(): number {
-    return this.heard.filter((event) => event.startsWith("failed")).length;
+    return this.events.filter((event) => event.startsWith("failed")).length;
   }
 
   /** All bytes received so far. */
@@ -282,7 +282,7 @@ export class StreamRecorder implements StreamListener {
     this.calls++;
     if (this.insideCall !== undefined) this.tooEarly.push(`${event} inside ${this.insideCall}`);
     const repeats = event === "chunk" || event === "writable";
-    if (!repeats || this.heard.at(-1) !== event) this.heard.push(event);
+    if (!repeats || this.events.at(-1) !== event) this.events.push(event);
     this.on(event);
   }
 }

@@ -39,7 +39,7 @@ export async function abortResets(fixture: StreamFixture): Promise<void> {
     await fixture.watch();
     expectThat(one.calls === calls, `the ${side} aborted, but still received ${one.text}`);
     expectThat(
-      other.heard.at(-1) === "failed:reset" && other.failures === 1 && other.ends === 0,
+      other.events.at(-1) === "failed:reset" && other.failures === 1 && other.ends === 0,
       `the ${side} aborted, and its peer received ${other.text}`,
     );
   }
@@ -75,8 +75,8 @@ export async function abortBeforeOpened(fixture: StreamFixture): Promise<void> {
     stream?.abort();
   }
   await fixture.watch();
-  const heard = recorders.map((recorder) => recorder.text).join("");
-  expectThat(heard === "", `received after abort: ${heard}`);
+  const received = recorders.map((recorder) => recorder.text).join("");
+  expectThat(received === "", `received after abort: ${received}`);
 }
 
 export async function lateCallsDoNothing(fixture: StreamFixture): Promise<void> {
@@ -103,7 +103,7 @@ export async function lateCallsDoNothing(fixture: StreamFixture): Promise<void> 
   writeLate(second.near.stream);
   second.near.stream?.abort();
   await fixture.watch();
-  expectThat(second.near.heard.at(-1) === "failed:reset", `received ${second.near.text}`);
+  expectThat(second.near.events.at(-1) === "failed:reset", `received ${second.near.text}`);
 }
 
 function writeLate(stream: TransportStream | undefined): void {
@@ -169,10 +169,10 @@ export async function inUse(fixture: StreamFixture): Promise<void> {
   const b = await fixture.endpoint();
   await expectRejection("bind", bindIgnoring(fixture.make(a.address)), "ERR_ADDRESS_IN_USE");
   const first = dial(b, a.address);
-  await fixture.until("a stream to the first transport", () => first.heard[0] === "opened");
+  await fixture.until("a stream to the first transport", () => first.events[0] === "opened");
   await a.transport.close();
   const successor = await fixture.endpoint(a.address);
   expectThat(successor.address === a.address, `asked for ${a.address}, got ${successor.address}`);
   const second = dial(b, successor.address);
-  await fixture.until("a stream to the successor", () => second.heard[0] === "opened");
+  await fixture.until("a stream to the successor", () => second.events[0] === "opened");
 }

@@ -95,8 +95,8 @@ async function inOrder(fixture: StreamFixture): Promise<void> {
   await fixture.until("the end at the dialer", () => near.ends > 0);
   await fixture.watch();
   expectThat(far.text === "chunk ended", `the acceptor received ${far.text}`);
-  const heard = near.heard.filter((event) => event !== "writable").join(" ");
-  expectThat(heard === "opened ended", `the dialer received ${heard}`);
+  const received = near.events.filter((event) => event !== "writable").join(" ");
+  expectThat(received === "opened ended", `the dialer received ${received}`);
 }
 
 async function halfCloseAndReply(fixture: StreamFixture): Promise<void> {
@@ -139,7 +139,7 @@ async function writeBeforeOpened(fixture: StreamFixture): Promise<void> {
   near.stream?.finish();
   await fixture.until("the end at the acceptor", () => b.recorder.accepted[0]?.ends === 1);
   expectBytes("what was written", (b.recorder.accepted[0] as StreamRecorder).bytes, pattern(400));
-  expectThat(near.heard[0] === "opened", `the dialer received ${near.text}`);
+  expectThat(near.events[0] === "opened", `the dialer received ${near.text}`);
 }
 
 async function writableFollows(fixture: StreamFixture): Promise<void> {

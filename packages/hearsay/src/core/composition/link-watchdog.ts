@@ -72,7 +72,7 @@ interface Watch {
   dueAt: Instant;
   hasTimer: boolean;
   test: StreamId | undefined;
-  heardAt: Instant;
+  receivedAt: Instant;
   sentAt: Instant;
   /** When the peer last sent a ping, which it does when it has received nothing. */
   pingedAt: number;
@@ -121,7 +121,7 @@ export class LinkWatchdog implements StreamOwner {
       dueAt: now,
       hasTimer: false,
       test: undefined,
-      heardAt: now,
+      receivedAt: now,
       sentAt: now,
       pingedAt: -Infinity,
       resumedAt: -Infinity,
@@ -148,13 +148,13 @@ export class LinkWatchdog implements StreamOwner {
     this.#call.host.stalled?.(this.#peers.addressOf(peer), this.#peers.nameOf(peer));
   }
 
-  heardAt(peer: PeerId): number {
-    return this.watches.get(peer)?.heardAt ?? -Infinity;
+  receivedAt(peer: PeerId): number {
+    return this.watches.get(peer)?.receivedAt ?? -Infinity;
   }
 
   /** Whether bytes have arrived recently. */
-  hears(peer: PeerId): boolean {
-    return this.#call.now < this.heardAt(peer) + SILENCE_MS;
+  hasReceivedRecently(peer: PeerId): boolean {
+    return this.#call.now < this.receivedAt(peer) + SILENCE_MS;
   }
 
   /**
@@ -168,7 +168,7 @@ export class LinkWatchdog implements StreamOwner {
     watch.unansweredBytes = 0;
     if (isAnswer || watch.phase !== "idle") return;
     const heartbeatMs = Math.min(this.#heartbeatMs?.(peer) ?? 0, MAX_HEARTBEAT_MS);
-    const overdueAt = watch.heardAt + heartbeatMs + ROUND_TRIP_MS;
+    const overdueAt = watch.receivedAt + heartbeatMs + ROUND_TRIP_MS;
     this.#enter(watch, "sent", Math.max(SILENCE_MS, overdueAt - watch.sentAt));
   }
 
@@ -182,15 +182,15 @@ export class LinkWatchdog implements StreamOwner {
     // Cancel the timer in two cases. A grace period may end later than the next phase would, so its
     // timer would fire too late. On a quiet link, a needless wake-up costs more than setting a new
     // timer.
-    const isQuiet = watch.hasTimer && this.#call.now - watch.heardAt >= RESPONSE_MS;
+    const isQuiet = watch.hasTimer && this.#call.now - watch.receivedAt >= RESPONSE_MS;
     if (watch.phase === "reached" || isQuiet) {
       this.timers.delete(peer);
       watch.hasTimer = false;
     }
     this.#endTest(watch);
     watch.phase = "idle";
-    if (this.#call.now - watch.heardAt >= GIVEN_UP_MS) watch.resumedAt = this.#call.now;
-    watch.heardAt = this.#call.now;
+    if (this.#call.now - watch.receivedAt >= GIVEN_UP_MS) watch.resumedAt = this.#call.now;
+    watch.receivedAt = this.#call.now;
     watch.unansweredBytes += bytes === 0 ? PONG_AFTER_BYTES : bytes;
     const isDue = later(watch.sentAt, RESPONSE_MS) <= this.#call.now;
     if (isDue && watch.unansweredBytes >= PONG_AFTER_BYTES) this.#write(watch, RESET);

@@ -252,7 +252,7 @@ export class Links implements StreamOwner {
    * Call this after the peer has been reached by another path.
    */
   dropIfSilent(peer: PeerId): void {
-    if (this.watchdog.hears(peer)) return;
+    if (this.watchdog.hasReceivedRecently(peer)) return;
     this.watchdog.suspectPath(peer);
     this.drop(peer);
   }
@@ -291,7 +291,8 @@ export class Links implements StreamOwner {
 
   /** Whether a frame from `peer` (by default, from any peer) is incomplete and still arriving. */
   isReceiving(peer?: PeerId): boolean {
-    if (peer !== undefined) return this.frameSince(peer) !== NEVER && this.watchdog.hears(peer);
+    if (peer !== undefined)
+      return this.frameSince(peer) !== NEVER && this.watchdog.hasReceivedRecently(peer);
     for (const linked of this.byPeer.keys()) if (this.isReceiving(linked)) return true;
     return false;
   }

@@ -202,15 +202,16 @@ export class Outbox {
     second: Outgoing | undefined,
   ): Packet | undefined {
     const channels = peer === NO_PEER ? NO_CHANNELS : this.#peers.channelsOf(peer);
-    const hears = this.#audience?.hears(peer) ?? true;
+    const receivesGossip = this.#audience?.hears(peer) ?? true;
     // A probe needs no addressee message, because a ping names its target, and a reply goes to a
     // node that has just sent the request.
-    const isAddressed = !hears || second !== undefined || isProbe(first?.wire.prefix[0]);
+    const isAddressed = !receivesGossip || second !== undefined || isProbe(first?.wire.prefix[0]);
     const addressee = isAddressed ? undefined : this.#addresseeOf(peer);
     const packet = this.packer.fill(
       peer,
       first ?? addressee,
-      (tenant) => hears && includesChannels(channels, this.#channels[tenant] as ChannelSet),
+      (tenant) =>
+        receivesGossip && includesChannels(channels, this.#channels[tenant] as ChannelSet),
       (tenant) => (this.#spent[tenant] ??= []),
       first === undefined ? undefined : (second ?? addressee),
     );

@@ -316,7 +316,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     context: InputContext,
   ): void {
     const { changes, summaries, searches } = this;
-    changes.heard(peer);
+    changes.onReceived(peer);
     switch (message.type) {
       // Step 1: pushed changes, and their confirmations.
       case "change":
@@ -659,7 +659,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   #checkClock({ store, clock }: Seek | Sought, peer: PeerId, now: Instant): void {
     if (clock === undefined || this.store(store) === undefined) return;
-    this.time.heard(this.#peers.nameOf(peer), clock, this.wallMs(now), now);
+    this.time.onReading(this.#peers.nameOf(peer), clock, this.wallMs(now), now);
   }
 
   #setClock(wallMs: number, now: Instant): void {

@@ -66,26 +66,26 @@ export class ByDigest implements Comparison {
   }
 
   answer(bytesRead: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    const heard = readField(MESSAGE, bytesRead);
-    const gained = heard.delta !== undefined && this.#store.merge(heard.delta, turn);
-    const reply = this.#emptyMessage(heard.wants, heard.gives);
-    if (heard.digest === undefined && heard.delta === undefined) {
+    const received = readField(MESSAGE, bytesRead);
+    const gained = received.delta !== undefined && this.#store.merge(received.delta, turn);
+    const reply = this.#emptyMessage(received.wants, received.gives);
+    if (received.digest === undefined && received.delta === undefined) {
       // The message has only a checksum. If it differs from this node's checksum, answer with the
       // whole digest.
       const digest = this.#store.digest(turn);
-      return sameFingerprint(heard, fingerprintOf(digest))
+      return sameFingerprint(received, fingerprintOf(digest))
         ? undefined
         : writeField(MESSAGE, { ...reply, digest });
     }
     // Stop asking when a delta brings nothing new, so that a peer cannot prolong the comparison by
     // falsely setting `more`.
-    const asksOn = heard.more && gained;
-    const isBehind = heard.digest !== undefined && this.#store.isBehind(heard.digest, turn);
-    const digest = heard.gives && (asksOn || isBehind) ? this.#store.digest(turn) : undefined;
+    const asksOn = received.more && gained;
+    const isBehind = received.digest !== undefined && this.#store.isBehind(received.digest, turn);
+    const digest = received.gives && (asksOn || isBehind) ? this.#store.digest(turn) : undefined;
     const maxBytes = Math.max(1, turn.maxBytes - OVERHEAD_BYTES - (digest?.length ?? 0));
     const part =
-      heard.wants && heard.digest !== undefined
-        ? this.#store.delta(heard.digest, limited(turn, maxBytes))
+      received.wants && received.digest !== undefined
+        ? this.#store.delta(received.digest, limited(turn, maxBytes))
         : undefined;
     if (digest === undefined && part === undefined) return undefined;
     return writeField(MESSAGE, { ...reply, digest, delta: part?.bytes, more: part?.more ?? false });

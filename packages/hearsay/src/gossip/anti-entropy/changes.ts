@@ -227,7 +227,7 @@ export class Changes {
   }
 
   /** Records that a message of any type was received from a peer. */
-  heard(peer: PeerId): void {
+  onReceived(peer: PeerId): void {
     this.tree.forget(peer);
   }
 
@@ -236,7 +236,7 @@ export class Changes {
    * answering the first message of a comparison.
    */
   onUnlistedReplica(store: string, peer: PeerId, context: InputContext): void {
-    this.offers.heard(store, peer, context);
+    this.offers.observed(store, peer, context);
     this.multicasts.onUnlisted(store, peer, undefined, context);
   }
 

@@ -34,7 +34,7 @@ export interface RelayedClock {
 
 interface Vote {
   readonly wallMs: number;
-  readonly heardAt: number;
+  readonly receivedAt: number;
   /** The time of the first reading since the clock last jumped. */
   readonly firstAt: number;
   /** Whether any reading since the last jump has been relayed. */
@@ -70,18 +70,18 @@ export class ClockVotes {
   }
 
   has(id: number, now: Instant): boolean {
-    return now - (this.votes.get(id)?.heardAt ?? -Infinity) <= CLOCK_MEMORY_MS;
+    return now - (this.votes.get(id)?.receivedAt ?? -Infinity) <= CLOCK_MEMORY_MS;
   }
 
-  record(id: number, wallMs: number, heardAt: number): void {
+  record(id: number, wallMs: number, receivedAt: number): void {
     const { votes } = this;
     const last = votes.get(id);
     const { firstAt, isRelayed } =
-      last !== undefined && this.agree(originOf(last), wallMs - heardAt)
+      last !== undefined && this.agree(originOf(last), wallMs - receivedAt)
         ? last
-        : { firstAt: heardAt, isRelayed: false };
+        : { firstAt: receivedAt, isRelayed: false };
     votes.delete(id);
-    votes.set(id, { wallMs, heardAt, firstAt, isRelayed });
+    votes.set(id, { wallMs, receivedAt, firstAt, isRelayed });
     if (votes.size > MAX_CLOCKS) votes.delete(votes.keys().next().value as number);
   }
 
@@ -89,15 +89,15 @@ export class ClockVotes {
   merge(clocks: readonly RelayedClock[], now: Instant): void {
     this.relayedSince ??= now;
     for (const { id, wallMs, agoMs } of clocks) {
-      const [last, heardAt] = [this.votes.get(id), now - agoMs];
+      const [last, receivedAt] = [this.votes.get(id), now - agoMs];
       // Each hop makes a reading appear newer by its latency, so `agoMs` is used to order two
       // readings only if the clock has jumped between them.
       const isNewer =
         last === undefined ||
-        (this.agree(originOf(last), wallMs - heardAt)
+        (this.agree(originOf(last), wallMs - receivedAt)
           ? wallMs > last.wallMs
-          : wallMs !== last.wallMs && heardAt > last.heardAt);
-      if (isNewer) this.record(id, wallMs, heardAt);
+          : wallMs !== last.wallMs && receivedAt > last.receivedAt);
+      if (isNewer) this.record(id, wallMs, receivedAt);
     }
   }
 
@@ -108,8 +108,8 @@ export class ClockVotes {
   sample(count: number, now: Instant): RelayedClock[] {
     const running = this.#running();
     const sample: RelayedClock[] = [];
-    for (const [id, { wallMs, heardAt }] of [...this.votes].sort(([a], [b]) => a - b)) {
-      const agoMs = Math.ceil(now - heardAt);
+    for (const [id, { wallMs, receivedAt }] of [...this.votes].sort(([a], [b]) => a - b)) {
+      const agoMs = Math.ceil(now - receivedAt);
       if (sample.length < count && agoMs <= CLOCK_MEMORY_MS) sample.push({ id, wallMs, agoMs });
       else if (!running.has(id)) this.votes.delete(id);
     }
@@ -127,7 +127,7 @@ export class ClockVotes {
   /** Returns whether a recent reading disagrees with the time that has this origin. */
   isDisputed(origin: number, now: Instant): boolean {
     return [...this.votes.values()].some(
-      (vote) => now - vote.heardAt <= RECENT_MS && !this.agree(originOf(vote), origin),
+      (vote) => now - vote.receivedAt <= RECENT_MS && !this.agree(originOf(vote), origin),
     );
   }
 
@@ -141,7 +141,7 @@ export class ClockVotes {
     const counted = new Set<number>();
     let lead = this.agree(wall, origin) ? 1 : -1;
     for (const [id, vote] of this.votes) {
-      if (now - vote.heardAt > CLOCK_MEMORY_MS) continue;
+      if (now - vote.receivedAt > CLOCK_MEMORY_MS) continue;
       counted.add(id);
       if (this.agree(originOf(vote), origin)) ayes.push([id, vote]);
       else lead--;
@@ -151,14 +151,14 @@ export class ClockVotes {
     const running = this.#running();
     for (const id of running) if (!counted.has(id)) lead--;
     const ayesAt = (at: number): number =>
-      ayes.filter(([id, vote]) => vote.firstAt <= at && (at <= vote.heardAt || running.has(id)))
+      ayes.filter(([id, vote]) => vote.firstAt <= at && (at <= vote.receivedAt || running.has(id)))
         .length;
     if (lead + ayesAt(Infinity) > 0) return true;
     // A gossip node does not know which distant nodes are still running. It counts the nodes that
     // were running at the same recent moment, so that a series of short jobs with a wrong clock
     // cannot form a majority.
     const fromAt = Math.max(this.relayedSince ?? Infinity, now - RECENT_MS);
-    return ayes.some(([, { heardAt }]) => heardAt >= fromAt && lead + ayesAt(heardAt) > 0);
+    return ayes.some(([, { receivedAt }]) => receivedAt >= fromAt && lead + ayesAt(receivedAt) > 0);
   }
 
   #running(): Set<number> {
@@ -166,6 +166,6 @@ export class ClockVotes {
   }
 }
 
-function originOf({ wallMs, heardAt }: Vote): number {
-  return wallMs - heardAt;
+function originOf({ wallMs, receivedAt }: Vote): number {
+  return wallMs - receivedAt;
 }

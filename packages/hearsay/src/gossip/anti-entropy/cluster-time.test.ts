@@ -19,7 +19,7 @@ function started(...offsets: number[]) {
     [NOON + world.ms + offMs, (world.ms - suspendedMs) as Instant] as const;
   const show = (from: Machine) => from.time.show(...clocks(from));
   const tell = (from: Machine, to: Machine, shown = show(from)): void =>
-    to.time.heard(from.name, shown, ...clocks(to));
+    to.time.onReading(from.name, shown, ...clocks(to));
   const othersOf = (name: string) => world.live.filter((other) => other.name !== name);
   const talk = (): void => {
     for (const from of world.live) for (const to of othersOf(from.name)) tell(from, to);
@@ -136,7 +136,7 @@ test("messages that have waited during a pause do not set the time back", () => 
 
 test("a single node that reports no age is not followed", () => {
   const { world, a, clocks, errors } = started(0);
-  a.time.heard("other", { wallMs: NOON + world.ms - DAY_MS }, ...clocks(a));
+  a.time.onReading("other", { wallMs: NOON + world.ms - DAY_MS }, ...clocks(a));
   expect(errors()).toEqual([0]);
 });
 

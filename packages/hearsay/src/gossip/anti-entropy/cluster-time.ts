@@ -110,7 +110,7 @@ export class ClusterTime {
    * Records a clock reading from another node, and the readings that a gossip node has relayed with
    * it.
    */
-  heard(
+  onReading(
     node: string,
     shown: ClockReading,
     wallMs: number,

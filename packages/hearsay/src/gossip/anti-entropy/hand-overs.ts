@@ -421,7 +421,7 @@ export class HandOvers {
    * it has replicas.
    */
   #expectsReplicas(store: string, { named, version }: HandOverState): boolean {
-    return this.#isUnheardOf(named) || (version > 0 && this.#searches.isUndecided(store));
+    return this.#isJoinInFlight(named) || (version > 0 && this.#searches.isUndecided(store));
   }
 
   /**
@@ -467,7 +467,7 @@ export class HandOvers {
    * Returns whether a suggested replica is neither a known member nor gone, which means that the
    * gossip about its join is still in flight.
    */
-  #isUnheardOf(name: string): boolean {
+  #isJoinInFlight(name: string): boolean {
     const isMember = this.#parts.replicas.named(name) !== undefined;
     return name !== "" && !isMember && !this.gone.has(name);
   }

@@ -56,7 +56,7 @@ interface OfferQueue {
    * The unlisted members that have compared the store with this node, ordered from the least recent
    * to the most recent.
    */
-  readonly heard: Set<PeerId>;
+  readonly observed: Set<PeerId>;
   /**
    * The unlisted members that were the first to confirm the latest offer. The next offer is sent to
    * them immediately.
@@ -70,7 +70,7 @@ interface OfferQueue {
  * Known replicas that a node without a directory asks for confirmations before it asks other
  * members. Beyond the limit, the replica that has been silent longest is forgotten.
  */
-const MAX_HEARD_REPLICAS = 16;
+const MAX_OBSERVED_REPLICAS = 16;
 /**
  * A peer counts as slow after `times` the average confirmation time, clamped to these bounds.
  * Asking another peer too early costs only one message.
@@ -104,7 +104,7 @@ export class Offers {
       store,
       offers,
       deadline: NEVER,
-      heard: new Set(),
+      observed: new Set(),
       found: [],
       averageMs: 0,
     });
@@ -180,13 +180,13 @@ export class Offers {
    * Records that an unlisted member has compared the store. This shows that the member is a
    * replica, even if it has declined an earlier offer.
    */
-  heard(store: string, peer: PeerId, context: InputContext): void {
-    const heard = this.stores.get(store)?.heard;
-    if (heard === undefined) return;
-    heard.delete(peer);
-    heard.add(peer);
-    const [oldest = peer] = heard;
-    if (heard.size > MAX_HEARD_REPLICAS) heard.delete(oldest);
+  observed(store: string, peer: PeerId, context: InputContext): void {
+    const observed = this.stores.get(store)?.observed;
+    if (observed === undefined) return;
+    observed.delete(peer);
+    observed.add(peer);
+    const [oldest = peer] = observed;
+    if (observed.size > MAX_OBSERVED_REPLICAS) observed.delete(oldest);
     this.appeared(store, peer, ["declined", "ending"], context);
   }
 
@@ -321,11 +321,11 @@ export class Offers {
   }
 
   /** Returns all members that could have the store, starting with the most likely. */
-  #candidates({ store, heard }: OfferQueue): Set<PeerId> {
+  #candidates({ store, observed }: OfferQueue): Set<PeerId> {
     const { peers } = this.#parts;
     return new Set([
       ...this.#tree.candidates(store),
-      ...[...heard].filter((peer) => peers.has(peer)).reverse(),
+      ...[...observed].filter((peer) => peers.has(peer)).reverse(),
       ...this.#sender.partners,
     ]);
   }
@@ -351,7 +351,7 @@ export class Offers {
 }
 
 function forgetReplica(own: OfferQueue, peer: PeerId): void {
-  own.heard.delete(peer);
+  own.observed.delete(peer);
   if (own.found.includes(peer)) own.found = own.found.filter((other) => other !== peer);
 }
 

@@ -187,13 +187,13 @@ export class RangeComparison<E> {
    * @internal
    */
   receive(message: Uint8Array, turn: StoreTurn, takes: boolean, backlog: RangeBacklog): number {
-    const heard = this.#read(message);
-    backlog.gives &&= heard.wants;
-    backlog.wants &&= heard.gives && takes;
-    this.#store.takeAll(heard.entries, turn);
-    const isCopy = this.#beginsCopy(heard, backlog);
-    backlog.add(this.#questionsOf(isCopy ? { ...heard, have: [] } : heard));
-    return heard.entries.length;
+    const received = this.#read(message);
+    backlog.gives &&= received.wants;
+    backlog.wants &&= received.gives && takes;
+    this.#store.takeAll(received.entries, turn);
+    const isCopy = this.#beginsCopy(received, backlog);
+    backlog.add(this.#questionsOf(isCopy ? { ...received, have: [] } : received));
+    return received.entries.length;
   }
 
   /** Returns the next message, which answers as many questions of the backlog as fit. @internal */
@@ -215,8 +215,8 @@ export class RangeComparison<E> {
     const { field, compactField = field } = this.#store;
     const bytes = message.subarray(1);
     if (message[0] === COMPACT_RANGE_TAG) return readCompactRanges(bytes, compactField);
-    const heard = readField(this.#field, bytes);
-    if (RANGE_STRATEGIES[heard.strategy] === "ranges") return heard;
+    const received = readField(this.#field, bytes);
+    if (RANGE_STRATEGIES[received.strategy] === "ranges") return received;
     throw new DecodeError("malformed", "this strategy has no compact encoding");
   }
 
@@ -227,24 +227,29 @@ export class RangeComparison<E> {
       : writeTagged(RANGE_TAG, this.#field, answer.toMessage());
   }
 
-  #reply(heard: RangeMessage<E>, turn: StoreTurn, takes: boolean, isCompact: boolean): RangeReply {
-    const strategy = RANGE_STRATEGIES[heard.strategy] as RangeStrategy;
-    const answer = this.#answer(strategy, heard.wants, heard.gives && takes, turn);
-    this.#store.takeAll(heard.entries, turn);
-    if (heard.wants) this.#returnWhatTheyLack(heard, answer);
+  #reply(
+    received: RangeMessage<E>,
+    turn: StoreTurn,
+    takes: boolean,
+    isCompact: boolean,
+  ): RangeReply {
+    const strategy = RANGE_STRATEGIES[received.strategy] as RangeStrategy;
+    const answer = this.#answer(strategy, received.wants, received.gives && takes, turn);
+    this.#store.takeAll(received.entries, turn);
+    if (received.wants) this.#returnWhatTheyLack(received, answer);
     const ships = strategy === "full" || strategy === "checksum";
     const shipped: Range[] = [];
-    for (const question of this.#questionsOf(heard)) {
+    for (const question of this.#questionsOf(received)) {
       if (ships && question.type === "split") shipped.push(question);
       else {
         const rest = this.#answerQuestion(question, isCompact ? "aligned" : strategy, answer);
         if (rest !== undefined) answer.putOff(rest);
       }
     }
-    if (ships) this.#shipOrWait([...shipped, ...heard.rest], heard, answer);
+    if (ships) this.#shipOrWait([...shipped, ...received.rest], received, answer);
     const payload = answer.isEmpty ? undefined : this.#write(answer, isCompact);
     const isComplete = answer.wants && !answer.isOpen;
-    return { words: payload, isComplete, gives: answer.gives, brought: heard.entries.length };
+    return { words: payload, isComplete, gives: answer.gives, brought: received.entries.length };
   }
 
   #questionsOf({ ask, have, sums }: RangeMessage<E>): RangeQuestion[] {
@@ -467,9 +472,9 @@ export class RangeComparison<E> {
    * Sends the entries of the ranges, or waits for the peer's entries. Entries flow in one direction
    * first: one side sends them, and the receiving side requests each further message.
    */
-  #shipOrWait(ranges: readonly Range[], heard: RangeMessage<E>, answer: RangeAnswer<E>): void {
+  #shipOrWait(ranges: readonly Range[], received: RangeMessage<E>, answer: RangeAnswer<E>): void {
     if (ranges.length === 0) return;
-    if (heard.wants && heard.whole.length === 0) answer.ship(ranges);
+    if (received.wants && received.whole.length === 0) answer.ship(ranges);
     else answer.later(ranges);
   }
 }

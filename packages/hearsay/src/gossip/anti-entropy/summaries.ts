@@ -106,7 +106,7 @@ export class Summaries {
     if (buckets < 1 || !Number.isInteger(buckets))
       throw new DecodeError("malformed", "incomplete checksum");
     const { time, wallMs: ownMs } = turn("", context);
-    time?.heard(peers.nameOf(peer), summary, ownMs, context.now);
+    time?.onReading(peers.nameOf(peer), summary, ownMs, context.now);
     if (!throttled.mayAnswer(context.effects)) return;
     const shared = this.#sharedWith(peer);
     const own = this.#sumsOf(shared, buckets);

@@ -102,7 +102,7 @@ interface HeartbeatRow {
   heartbeat: number;
   state: "alive" | "suspected" | "failed";
   /** The time at which the last heartbeat arrived or the member was added, on the `AwakeClock`. */
-  heardAt: Instant;
+  receivedAt: Instant;
   /** The time after which the member's failure is no longer gossiped (T_cleanup). */
   settledAt: Instant;
   /** Whether the membership protocol has declared the member dead. */
@@ -210,12 +210,12 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     }
   }
 
-  #judgementOf({ name, state, heartbeat, heardAt }: HeartbeatRow, now: Instant): Judgement {
+  #judgementOf({ name, state, heartbeat, receivedAt }: HeartbeatRow, now: Instant): Judgement {
     return {
       name,
       state,
       heartbeat: heartbeat < 0 ? undefined : heartbeat,
-      silentMs: Math.max(0, now - heardAt),
+      silentMs: Math.max(0, now - receivedAt),
       level: this.detector.level(name, now),
       limit: this.detector.limit,
     };
@@ -301,16 +301,16 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
 
   #fail(row: HeartbeatRow, reason: Failed["reason"], now: Instant): Failed {
     row.state = "failed";
-    row.settledAt = later(row.heardAt, CLEANUP * (now - row.heardAt));
+    row.settledAt = later(row.receivedAt, CLEANUP * (now - row.receivedAt));
     this.matrix?.removeVoter(row.name);
     return { type: "judgement", state: "failed", ...this.#facts(row, now), reason };
   }
 
   #facts(
-    { name, heardAt }: HeartbeatRow,
+    { name, receivedAt }: HeartbeatRow,
     now: Instant,
   ): Pick<Failed, "name" | "detector" | "silentMs"> {
-    return { name, detector: this.#config.detector, silentMs: now - heardAt };
+    return { name, detector: this.#config.detector, silentMs: now - receivedAt };
   }
 
   #gossip(awake: Instant, rng: Rng, effects: Effects): void {
@@ -415,7 +415,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
         events.push({ type: "judgement", state: "alive", ...this.#facts(row, now), reason });
       }
       row.state = "alive";
-      row.heardAt = now;
+      row.receivedAt = now;
       this.detector.heard(row.name, now);
     }
     return events;

@@ -56,7 +56,7 @@ export function exponentialPhi(silenceMs: number, meanMs: number): number {
 
 interface Peer {
   readonly intervals: ArrivalWindow;
-  heardAt: Instant;
+  receivedAt: Instant;
 }
 
 /** The statistics of a peer's heartbeat intervals. */
@@ -113,17 +113,17 @@ export class PhiDetector implements SilenceDetector {
     const intervals = new ArrivalWindow(windowSize);
     intervals.add((1 - INITIAL_SPREAD) * initialIntervalMs);
     intervals.add((1 + INITIAL_SPREAD) * initialIntervalMs);
-    this.peers.set(name, { intervals, heardAt: now });
+    this.peers.set(name, { intervals, receivedAt: now });
   }
 
   heard(name: string, now: Instant): void {
     const peer = this.peers.get(name);
     if (peer === undefined) return;
-    const silenceMs = now - peer.heardAt;
+    const silenceMs = now - peer.receivedAt;
     // Heartbeats at the same instant count as one. Long intervals are capped, so that an outage of
     // an hour does not delay the next detection.
     if (silenceMs > 0) peer.intervals.add(Math.min(silenceMs, this.#longestMs(peer)));
-    peer.heardAt = now;
+    peer.receivedAt = now;
   }
 
   /** Stops watching a member. */
@@ -135,7 +135,7 @@ export class PhiDetector implements SilenceDetector {
   level(name: string, now: Instant): number {
     const peer = this.peers.get(name);
     if (peer === undefined) return 0;
-    const silenceMs = Math.max(0, now - peer.heardAt);
+    const silenceMs = Math.max(0, now - peer.receivedAt);
     const { mean, deviation } = peer.intervals;
     return this.#config.model === "exponential"
       ? exponentialPhi(silenceMs, mean)

@@ -292,7 +292,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
           this.#wake(now, rng);
           this.#onMessage(input.message, input.peer, now, rng, effects);
           if (this.activeView.has(input.peer))
-            this.keepAlive?.heard(input.peer, input.message, now);
+            this.keepAlive?.onMessage(input.peer, input.message, now);
         }
         break;
       case "timeout":

@@ -44,7 +44,7 @@ export class KeepAlive {
    * Records a message from a neighbour. Monitoring starts with the first message, which is the
    * message that makes the peer a neighbour.
    */
-  heard(neighbour: PeerId, message: HyParViewMessage, now: Instant): void {
+  onMessage(neighbour: PeerId, message: HyParViewMessage, now: Instant): void {
     const pulse = this.pulses.get(neighbour) ?? { silentAt: now, periodsSinceBeat: 1 };
     const isExchange = message.type === "beat" && message.isAnswer !== undefined;
     const periods = isExchange ? SILENT_PERIODS.afterExchange : SILENT_PERIODS.afterOtherMessage;

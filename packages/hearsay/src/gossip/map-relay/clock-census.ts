@@ -54,6 +54,6 @@ export class ClockCensus {
 
   onClocks(node: string, { own, others }: Clocks, now: Instant): void {
     const relayed = others.filter(({ id }) => id !== this.#id);
-    this.#machine.time.heard(node, own, this.#machine.wallMs(now), now, relayed);
+    this.#machine.time.onReading(node, own, this.#machine.wallMs(now), now, relayed);
   }
 }

@@ -29,7 +29,7 @@ export class CopySource {
   private readonly asked = new Set<PeerId>();
 
   /** Records that the transfer has made progress. */
-  heard(now: Instant): void {
+  onProgress(now: Instant): void {
     this.silentAt = later(now, RESPONSE_MS);
   }
 
@@ -46,7 +46,7 @@ export class CopySource {
     this.waitsUntil = earlier(this.waitsUntil, later(now, LOCAL_WAIT_MS));
     if (best.isRemote && best.status.isLarge === true && now < this.waitsUntil) return NO_PEER;
     this.asked.add(best.peer);
-    this.heard(now);
+    this.onProgress(now);
     return (this.peer = best.peer);
   }
 }

@@ -455,7 +455,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     for (const { store } of message.parts) {
       if (this.distances.of(peer, store)?.hasSource === true) this.#hold(store);
       const source = this.replicas.get(store)?.source;
-      if (source?.peer === peer) source.heard(this.#context.now);
+      if (source?.peer === peer) source.onProgress(this.#context.now);
     }
     this.#comparing = peer;
     const parts = message.parts.filter(({ store }) => this.replicas.has(store));

@@ -42,7 +42,7 @@ export function canReturn(name: string): boolean {
 export class Departures {
   /** The records by process id, ordered from the oldest to the newest. */
   readonly #closed = new Map<number, Closed>();
-  readonly #heard = new Map<Address, Instant>();
+  readonly #receivedAt = new Map<Address, Instant>();
   /**
    * The process that has last identified itself at each address from which a message was received.
    */
@@ -61,7 +61,7 @@ export class Departures {
   }
 
   onSignOfLife(address: Address, now: Instant, run?: number): void {
-    this.#heard.set(address, now);
+    this.#receivedAt.set(address, now);
     if (run !== undefined) this.#runs.set(address, run);
   }
 
@@ -90,7 +90,7 @@ export class Departures {
     // The age of a record does not include its time in transit, so if the order is uncertain, a
     // sign of life from another process overrides the record.
     const margin = run === undefined || this.has(run) ? LINGER_MS : -LINGER_MS;
-    return (this.#heard.get(address) ?? -Infinity) > at + margin ? undefined : at;
+    return (this.#receivedAt.get(address) ?? -Infinity) > at + margin ? undefined : at;
   }
 
   /**
@@ -120,16 +120,16 @@ export class Departures {
    * Enforces `MAX_DEPARTURES`, but keeps the latest evidence about the addresses that are in use.
    */
   trim(inUse: () => readonly Address[], now: Instant): void {
-    if (Math.max(this.#closed.size, this.#heard.size) <= MAX_DEPARTURES) return;
+    if (Math.max(this.#closed.size, this.#receivedAt.size) <= MAX_DEPARTURES) return;
     const kept = new Set(this.latest(MAX_DEPARTURES / 2, inUse, now).map(({ run }) => run));
     const used = new Set(inUse());
     const forgotten = new Set<number>();
-    for (const address of this.#heard.keys()) {
+    for (const address of this.#receivedAt.keys()) {
       if (used.has(address)) continue;
       // Forget the outdated record together with the sign of life, because the record would
       // otherwise apply again.
       if (this.closedAt({ address }) === undefined) forgotten.add(hashOf(address));
-      this.#heard.delete(address);
+      this.#receivedAt.delete(address);
       this.#runs.delete(address);
     }
     for (const [run, { address }] of this.#closed) {

@@ -34,7 +34,7 @@ interface Comparison extends Period {
   ranges: RangeTally[] | undefined;
   readonly wanted: Selection[];
   ticket: number;
-  heardAt: Instant;
+  receivedAt: Instant;
 }
 
 /** A range with at most this many publishers is listed row by row instead of being split. */
@@ -89,7 +89,7 @@ export class Comparisons {
       ranges: undefined,
       wanted: [],
       ticket: 0,
-      heardAt: now,
+      receivedAt: now,
     });
     if (links.isUp(peer)) this.onLinkUp(peer, context);
     else links.open(peer, now, effects);
@@ -119,7 +119,7 @@ export class Comparisons {
   onFetched(ticket: number, isLast: boolean, peer: PeerId, context: RepairContext): void {
     const comparison = this.running.get(peer);
     if (comparison === undefined) return;
-    comparison.heardAt = context.now;
+    comparison.receivedAt = context.now;
     if (isLast && comparison.ticket === ticket) this.#proceed(peer, comparison, context);
   }
 
@@ -137,15 +137,15 @@ export class Comparisons {
 
   /** Ends the comparisons whose request or response was dropped because a link was full. */
   endAbandoned(context: RepairContext): void {
-    for (const [peer, { heardAt }] of this.running) {
-      const isSilent = context.now - heardAt >= ABANDONED_MS;
+    for (const [peer, { receivedAt }] of this.running) {
+      const isSilent = context.now - receivedAt >= ABANDONED_MS;
       if (isSilent && context.effects.isReceiving?.(peer) !== true) this.end(peer, context);
     }
   }
 
   #isBusy({ now, effects }: RepairContext): boolean {
-    for (const [peer, { heardAt }] of this.running) {
-      if (now - heardAt < STALLED_MS || effects.isReceiving?.(peer) === true) return true;
+    for (const [peer, { receivedAt }] of this.running) {
+      if (now - receivedAt < STALLED_MS || effects.isReceiving?.(peer) === true) return true;
     }
     return false;
   }
@@ -156,7 +156,7 @@ export class Comparisons {
     const { horizon, cutoff, ranges = [] } = comparison;
     // Comparisons use even tickets, because the fetches of the hand-over use odd tickets.
     const ticket = (comparison.ticket = this.tickets += 2);
-    comparison.heardAt = now;
+    comparison.receivedAt = now;
     if (comparison.wanted.length > 0) {
       const wanted = new Page(SELECTION, pageBytes).take(comparison.wanted);
       const isBusy = effects.isReceiving?.() === true;

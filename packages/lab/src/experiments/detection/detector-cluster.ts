@@ -73,7 +73,7 @@ export class DetectorCluster implements WatchedCluster {
       wire: "objects",
       network: { latencyMs },
       keepEvents: false,
-      onEvent: (event) => this.#hear(event),
+      onEvent: (event) => this.#onEvent(event),
     });
   }
 
@@ -147,7 +147,7 @@ export class DetectorCluster implements WatchedCluster {
     return [machine, roster];
   }
 
-  #hear({ at, node, event }: WorldEvent): void {
+  #onEvent({ at, node, event }: WorldEvent): void {
     if (event.type !== "judgement") return;
     const { state, name, reason } = event as JudgementEvent;
     const failed = this.#failed.get(node);

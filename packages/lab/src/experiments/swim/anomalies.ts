@@ -105,7 +105,7 @@ export function trouble(lab: WatchedCluster, parameters: AnomalyParameters): Sam
     if (event.type !== "fail") return;
     const crash = crashes.get(about);
     if (crash?.at !== undefined) {
-      if (crash.observers.delete(node)) crash.heard.push(at - crash.at);
+      if (crash.observers.delete(node)) crash.reportedAfterMs.push(at - crash.at);
     } else if (isTroubled.has(about)) counts.ofSick++;
     else if (isTroubled.has(node)) counts.atSick++;
     else counts.atHealthy++;
@@ -123,8 +123,10 @@ export function trouble(lab: WatchedCluster, parameters: AnomalyParameters): Sam
     ofSick: [counts.ofSick],
     healthyHours: [(n - troubled) * hours],
     sickHours: [troubled * hours],
-    firstMs: dead.flatMap(({ heard }) => heard.slice(0, 1)),
-    fullMs: dead.flatMap(({ heard, observers }) => (observers.size === 0 ? heard.slice(-1) : [])),
+    firstMs: dead.flatMap(({ reportedAfterMs }) => reportedAfterMs.slice(0, 1)),
+    fullMs: dead.flatMap(({ reportedAfterMs, observers }) =>
+      observers.size === 0 ? reportedAfterMs.slice(-1) : [],
+    ),
     missed: dead.map(({ observers }) => observers.size),
     messages: [delivered(world.counts) - delivered(before)],
   };
@@ -136,7 +138,7 @@ interface Crash {
   /** The healthy nodes that knew the member and have not yet reported its death. */
   readonly observers: Set<string>;
   /** The time from the crash until each observer reported it. */
-  readonly heard: number[];
+  readonly reportedAfterMs: number[];
 }
 
 function planCrashes(
@@ -148,7 +150,7 @@ function planCrashes(
   const plan = new Map<string, Crash>();
   const victims = Array.from({ length: crashes }, (_, i) => `n${n - 1 - i}`);
   for (const [index, name] of victims.entries()) {
-    const crash: Crash = { at: undefined, observers: new Set(), heard: [] };
+    const crash: Crash = { at: undefined, observers: new Set(), reportedAfterMs: [] };
     plan.set(name, crash);
     world.after((750 * seconds * (index + lab.rng.unit())) / crashes, () => {
       crash.at = world.now;

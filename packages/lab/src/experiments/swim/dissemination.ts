@@ -57,18 +57,19 @@ export function spreadUpdates(
     const { live } = cluster;
     const origin = live[rng.below(live.length)] as string;
     const began = world.now;
-    const heard: number[] = [];
+    const receivedAfterMs: number[] = [];
     lab.listen(({ at, node, about, event }) => {
-      if (about === origin && node !== origin && event.type === "update") heard.push(at - began);
+      if (about === origin && node !== origin && event.type === "update")
+        receivedAfterMs.push(at - began);
     });
     cluster.setTags(origin, new Map([["news", String(i)]]));
     const others = live.length - 1;
-    const all = world.runUntil(() => heard.length >= others, maxMs);
+    const all = world.runUntil(() => receivedAfterMs.length >= others, maxMs);
     lab.listen(undefined);
     sample.reachedAll.push(all ? 1 : 0);
-    const half = heard[Math.ceil(others / 2) - 1];
+    const half = receivedAfterMs[Math.ceil(others / 2) - 1];
     if (half !== undefined) sample.halfMs.push(half);
-    const last = heard.at(-1);
+    const last = receivedAfterMs.at(-1);
     if (all && last !== undefined) {
       sample.allMs.push(last);
       sample.allPeriods.push(last / probeIntervalMs);

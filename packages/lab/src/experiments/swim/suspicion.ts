@@ -54,15 +54,15 @@ export const SUSPICION: Experiment<SuspicionParameters> = {
     const init = { name: "m0", address, peers: new PeerTable(), config, now: 0 as Instant };
     const machine = new Membership({ ...init, firstIncarnation: ONE });
     let now = 0 as Instant;
-    const hear = (message: MembershipMessage): void => {
+    const receive = (message: MembershipMessage): void => {
       const input = { from: addressOf(2), peer: NO_PEER, carrier: "datagram" } as const;
       machine.handle({ type: "message", message, ...input }, now, rng, effects);
       effects.take();
     };
     machine.handle({ type: "start", channels: 0 as ChannelSet }, now, rng, effects);
-    for (let i = 1; i < n; i++) hear(aliveMessage(i));
+    for (let i = 1; i < n; i++) receive(aliveMessage(i));
     for (let accuser = 2; accuser < 3 + confirmations; accuser++) {
-      hear({ type: "suspect", incarnation: ONE, node: SUSPECT, from: `m${accuser}` });
+      receive({ type: "suspect", incarnation: ONE, node: SUSPECT, from: `m${accuser}` });
     }
     while (machine.deadline <= MAX_MS) {
       now = machine.deadline;

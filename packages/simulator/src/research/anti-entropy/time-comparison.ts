@@ -105,28 +105,28 @@ export class TimeComparison<V> {
 
   /** @throws DecodeError */
   answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    const heard = readField(this.#field, bytes);
-    this.#store.takeAll(heard.entries, turn);
-    const flags = { gives: heard.wants, wants: heard.gives };
-    const agrees = sameFingerprint(heard, this.#store.table.tree.total);
+    const received = readField(this.#field, bytes);
+    this.#store.takeAll(received.entries, turn);
+    const flags = { gives: received.wants, wants: received.gives };
+    const agrees = sameFingerprint(received, this.#store.table.tree.total);
     if (agrees) return undefined;
-    const kind = KINDS[heard.kind] as (typeof KINDS)[number];
+    const kind = KINDS[received.kind] as (typeof KINDS)[number];
     switch (kind) {
       case "recent": {
-        const ours = heard.wants ? this.#lacked(heard, turn.maxBytes) : [];
-        return this.#write("recentReply", flags, heard.below, heard.floor, ours);
+        const ours = received.wants ? this.#lacked(received, turn.maxBytes) : [];
+        return this.#write("recentReply", flags, received.below, received.floor, ours);
       }
       case "recentReply":
         return this.#beginFull(flags, turn);
       case "batch": {
-        const ours = heard.wants ? this.#lacked(heard, turn.maxBytes) : [];
-        if (heard.floor === 0 && ours.length === 0) return undefined;
-        const size = Math.min(LARGEST_BATCH, 2 * heard.size);
-        return this.#write("next", flags, heard.floor, 0, ours, size);
+        const ours = received.wants ? this.#lacked(received, turn.maxBytes) : [];
+        if (received.floor === 0 && ours.length === 0) return undefined;
+        const size = Math.min(LARGEST_BATCH, 2 * received.size);
+        return this.#write("next", flags, received.floor, 0, ours, size);
       }
       case "next":
-        if (heard.below === 0 || !heard.wants) return undefined;
-        return this.#batch(flags, heard.below, Math.max(1, heard.size), turn.maxBytes);
+        if (received.below === 0 || !received.wants) return undefined;
+        return this.#batch(flags, received.below, Math.max(1, received.size), turn.maxBytes);
       default:
         return assertNever(kind);
     }

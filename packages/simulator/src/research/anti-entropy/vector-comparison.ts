@@ -108,31 +108,31 @@ export class VectorComparison<V> {
 
   /** @throws DecodeError */
   answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    const heard = readField(this.#field, bytes);
+    const received = readField(this.#field, bytes);
     const store = this.#store;
-    const gained = store.takeAll(heard.entries, turn);
-    const refused = heard.entries.some(({ key }) => store.table.slotOf(key) === undefined);
-    if (!refused) for (const { origin, time } of heard.upTo) store.raise(origin, time);
-    const flags = { gives: heard.wants, wants: heard.gives };
-    if (sameFingerprint(heard, store.table.tree.total)) {
-      for (const { origin, time } of heard.vector) store.raise(origin, time);
+    const gained = store.takeAll(received.entries, turn);
+    const refused = received.entries.some(({ key }) => store.table.slotOf(key) === undefined);
+    if (!refused) for (const { origin, time } of received.upTo) store.raise(origin, time);
+    const flags = { gives: received.wants, wants: received.gives };
+    if (sameFingerprint(received, store.table.tree.total)) {
+      for (const { origin, time } of received.vector) store.raise(origin, time);
       return undefined;
     }
     if (this.#vectorBytes > turn.maxBytes / 4) return this.#beginRanges(flags, turn);
-    const isFirst = !heard.tells && heard.upTo.length === 0 && heard.entries.length === 0;
+    const isFirst = !received.tells && received.upTo.length === 0 && received.entries.length === 0;
     if (isFirst) return this.#write(flags, true, NOTHING);
-    const theirs = new Map(heard.vector.map(({ origin, time }) => [origin, time]));
+    const theirs = new Map(received.vector.map(({ origin, time }) => [origin, time]));
     const mine = store.vector;
     const isBehind =
-      heard.tells && heard.vector.some(({ origin, time }) => time > (mine.get(origin) ?? 0));
+      received.tells && received.vector.some(({ origin, time }) => time > (mine.get(origin) ?? 0));
     const isAhead =
-      heard.tells && [...mine].some(([origin, time]) => time > (theirs.get(origin) ?? 0));
-    if (heard.tells && !isBehind && !isAhead) {
+      received.tells && [...mine].some(([origin, time]) => time > (theirs.get(origin) ?? 0));
+    if (received.tells && !isBehind && !isAhead) {
       turn.drop("vectorsDisagree");
       return this.#beginRanges(flags, turn);
     }
-    const asks = heard.gives && (isBehind || (heard.more && gained));
-    const gives = heard.wants && isAhead;
+    const asks = received.gives && (isBehind || (received.more && gained));
+    const gives = received.wants && isAhead;
     if (!asks && !gives) return undefined;
     return this.#write(flags, asks, gives ? this.#part(theirs, turn.maxBytes) : NOTHING);
   }

@@ -213,8 +213,8 @@ function faultsOf(report: NodeReport, path: TriedPath, reports: readonly NodeRep
       if (packets.sent === 0) return [];
       if (path.heard) return ["udp-one-way"];
       const theirs = reports.find((other) => other.name === name)?.paths;
-      const isHeard = theirs?.some((back) => back.name === report.name && back.heard);
-      return [isHeard ? "udp-out" : "udp-blocked"];
+      const isReceived = theirs?.some((back) => back.name === report.name && back.heard);
+      return [isReceived ? "udp-out" : "udp-blocked"];
     }
     case "closed": {
       // A dead member may have a successor with a different name. Two listed members at one address

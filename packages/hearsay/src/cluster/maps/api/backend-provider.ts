@@ -28,7 +28,7 @@ export interface BackendHost extends GossipBackendDependencies {
    * Called when another node has opened a map with options that need a backend other than a
    * replicated store.
    */
-  heardOf(name: string, options: BackendOptions): void;
+  discovered(name: string, options: BackendOptions): void;
 }
 
 /** The state of a running node's durable maps. */

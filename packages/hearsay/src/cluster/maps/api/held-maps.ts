@@ -34,7 +34,7 @@ export interface HeldMapsDependencies {
   /**
    * Called for a store that another member has open, or that has a snapshot. It may open the store.
    */
-  heardOf(store: string): void;
+  discovered(store: string): void;
   isFull(): boolean;
   /** Whether an open map has a watcher or a policy, which would be lost if the map were closed. */
   isPinned(store: string): boolean;
@@ -74,8 +74,8 @@ export class HeldMaps {
 
   /** Opens the maps that have snapshots on this machine. */
   start(): void {
-    const { host, options, heardOf } = this.#dependencies;
-    if (options.holdAll) host.snapshots?.scan((stores) => stores.forEach((one) => heardOf(one)));
+    const { host, options, discovered } = this.#dependencies;
+    if (options.holdAll) host.snapshots?.scan((stores) => stores.forEach((one) => discovered(one)));
     if (options.holdAll || options.closeUnused === true) this.#sweepLater();
   }
 
@@ -134,8 +134,8 @@ export class HeldMaps {
     let longestMs = 0;
     for (const { store, state } of hosted.all) {
       if (state.reference !== "holdAll") continue;
-      const heardAt = host.store(store)?.heardAt ?? 0;
-      const silentMs = heardAt === 0 ? Infinity : host.now() - heardAt;
+      const receivedAt = host.store(store)?.heardAt ?? 0;
+      const silentMs = receivedAt === 0 ? Infinity : host.now() - receivedAt;
       if (silentMs > longestMs) [oldest, longestMs] = [store, silentMs];
     }
     if (oldest === undefined || longestMs < OUTAGE_MS) return false;
@@ -148,7 +148,7 @@ export class HeldMaps {
    * needed because the directory reports each store only once.
    */
   #retrySoon(): void {
-    const { host, options, heardOf } = this.#dependencies;
+    const { host, options, discovered } = this.#dependencies;
     if (!options.holdAll || this.#isStopped) return;
     this.#cancelRetry ??= host.after(SECOND_MS, () => {
       this.#cancelRetry = undefined;
@@ -156,7 +156,7 @@ export class HeldMaps {
         if (host.otherReplicas(store) !== "idle") this.#removed.delete(store);
       }
       for (const store of host.listedStores) {
-        if (!this.#removed.has(store)) heardOf(store);
+        if (!this.#removed.has(store)) discovered(store);
         if (this.#cancelRetry !== undefined) return;
       }
       if (this.#removed.size > 0) this.#retrySoon();

@@ -114,7 +114,7 @@ export class Maps<Services = unknown> implements Subsystem {
       host,
       hosted: this.#hosted,
       options,
-      heardOf: (store) => this.#heardOf(store),
+      discovered: (store) => this.#discovered(store),
       isFull: () => this.#open.stores.size >= mapLimit(options.config),
       isPinned: (store) => {
         const { shared, backend } = this.#open.stores.get(store) as OpenMap;
@@ -141,8 +141,8 @@ export class Maps<Services = unknown> implements Subsystem {
       contacted: () => readiness.contacted(),
       joined: () => this.#joined(),
       storeOpened: (store, error) => this.#open.storeOpened(store, error),
-      heardOf: (name, wanted) => {
-        if (this.#open.named(name) === undefined) this.#heardOf(name);
+      discovered: (name, wanted) => {
+        if (this.#open.named(name) === undefined) this.#discovered(name);
         else this.#adaptHeld(name, wanted);
       },
     });
@@ -280,7 +280,7 @@ export class Maps<Services = unknown> implements Subsystem {
     const store = await this.#find(name);
     if (store === undefined) return this.#open.named(name) !== undefined;
     this.#held.wanted(store);
-    this.#heardOf(store);
+    this.#discovered(store);
     return true;
   }
 
@@ -305,7 +305,7 @@ export class Maps<Services = unknown> implements Subsystem {
         this.#hosted.changed(event.map);
         return true;
       case "storeUnknown":
-        this.#heardOf(event.store);
+        this.#discovered(event.store);
         return true;
       case "storeSought": {
         const backend = this.#open.stores.get(event.store)?.backend;
@@ -463,7 +463,7 @@ export class Maps<Services = unknown> implements Subsystem {
    * opens the store too, unless the name is open as a different kind. A store of an unknown kind is
    * ignored, because it comes from a later version or from an attacker.
    */
-  #heardOf(store: string): void {
+  #discovered(store: string): void {
     const read = readStoreName(store);
     if (read === undefined) return;
     const { kind, name } = read;

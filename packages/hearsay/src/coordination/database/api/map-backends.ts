@@ -120,7 +120,7 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
     const event = given as DurableEvent;
     if (event.type === "durableSettled") this.#commands?.settle(event);
     else if (event.type === "durableUnknown")
-      this.#dependencies.heardOf(event.map, { durable: true });
+      this.#dependencies.discovered(event.map, { durable: true });
     else if (MIGRATION_EVENTS.has(event.type) && "map" in event)
       this.#durable.get(event.map)?.deliver(event);
     else return this.#updates?.deliver(event) === true;

@@ -208,8 +208,8 @@ export class Sessions {
     for (const quota of session.quotas.values()) bytes += quota.bytes;
     if (bytes < BULK_BYTES) return session.progressAt;
     // In the middle of a frame, the peer's watchdog confirms progress only once a second.
-    const heardAt = Math.max(session.progressAt, this.#links.watchdog.heardAt(peer));
-    return later(heardAt as Instant, RESPONSE_MS);
+    const receivedAt = Math.max(session.progressAt, this.#links.watchdog.receivedAt(peer));
+    return later(receivedAt as Instant, RESPONSE_MS);
   }
 
   arrivingSince(prefix: readonly number[]): Instant {
@@ -217,7 +217,7 @@ export class Sessions {
     let since = NEVER;
     for (const { peer, ackRoute } of this.sessions.values()) {
       const route = ackRoute === NO_PEER ? peer : ackRoute;
-      if (!links.watchdog.hears(route)) continue;
+      if (!links.watchdog.hasReceivedRecently(route)) continue;
       const messageSince = this.reassembly.sinceOfPrefix(peer, prefix);
       since = earlier(since, earlier(messageSince, links.frameSince(route)));
     }
@@ -440,7 +440,7 @@ export class Sessions {
   }
 
   #isMidMessage(peer: PeerId): boolean {
-    const quietMs = this.#call.now - this.#links.watchdog.heardAt(peer);
+    const quietMs = this.#call.now - this.#links.watchdog.receivedAt(peer);
     const isPartial = this.#links.frameSince(peer) !== NEVER || this.reassembly.has(peer);
     return isPartial && quietMs < RESPONSE_MS / 2;
   }

@@ -79,8 +79,8 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     const machine = this.#node.machine();
     if (machine === undefined) return [];
     const unlisted = new Set(machine.unlistedMembers);
-    const heard = unlisted.size === 0 ? [] : (this.store(store)?.holders ?? []);
-    return [...machine.listedHolders(store), ...heard.filter((name) => unlisted.has(name))];
+    const senders = unlisted.size === 0 ? [] : (this.store(store)?.holders ?? []);
+    return [...machine.listedHolders(store), ...senders.filter((name) => unlisted.has(name))];
   }
 
   /** Whether other members have a store open, and whether all of them have declared it idle. */

@@ -44,7 +44,7 @@ export class Pipeline {
 
   readonly id: number;
   readonly backlog: RangeBacklog;
-  heardAt = 0 as Instant;
+  receivedAt = 0 as Instant;
   private sent = 0;
   private received = 0;
   /** The unacknowledged messages, in the order in which they were sent. */

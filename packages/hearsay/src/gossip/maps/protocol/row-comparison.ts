@@ -167,64 +167,65 @@ export class RowComparison implements Comparison {
     count: number | undefined,
   ): Uint8Array[] | undefined {
     const store = this.#store;
-    const heard = this.#renumbered(store.codec.readRowMessage(payload), turn);
-    const { sender, asks, asksContext, ranges, total } = heard;
-    if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
-    turn.time?.heard(sender, heard, turn.wallMs, turn.now);
-    store.heard(sender, heard.wallMs, turn);
-    store.forget(turn, heard.earlyMs);
+    const received = this.#renumbered(store.codec.readRowMessage(payload), turn);
+    const { sender, asks, asksContext, ranges, total } = received;
+    if (received.to !== "" && received.to !== store.map.replica) return undefined;
+    turn.time?.onReading(sender, received, turn.wallMs, turn.now);
+    store.heard(sender, received.wallMs, turn);
+    store.forget(turn, received.earlyMs);
     if (total !== undefined) store.folding?.peerHasTotal(total, turn);
-    if (heard.context !== undefined)
-      store.forgetting.peerHasSeen(heard.comparisonId, heard.context);
-    if (heard.hasWithheld === true) store.lacksLargeRow(heard.comparisonId, turn);
-    this.#rows.peerLimits = heard.sizeLimits;
+    if (received.context !== undefined)
+      store.forgetting.peerHasSeen(received.comparisonId, received.context);
+    if (received.hasWithheld === true) store.lacksLargeRow(received.comparisonId, turn);
+    this.#rows.peerLimits = received.sizeLimits;
     // Another node's pull delivers no rows to this node, so even a full store can answer it.
-    const isPulled = heard.comparisonId < PULL_IDS && !this.#isPull(heard);
+    const isPulled = received.comparisonId < PULL_IDS && !this.#isPull(received);
     if (!isPulled && store.rests(turn)) return undefined;
     const isLarge = payload.length > turn.packetBytes;
-    if (heard.pipeline !== undefined) {
+    if (received.pipeline !== undefined) {
       if (count === undefined) return void turn.drop("unasked");
-      return this.#answerPipelined(heard, heard.pipeline, isLarge, turn, count);
+      return this.#answerPipelined(received, received.pipeline, isLarge, turn, count);
     }
     if (ranges === undefined) {
-      this.#hasEverythingOf(heard, turn);
+      this.#hasEverythingOf(received, turn);
       return undefined;
     }
-    if (this.#wouldReplaceCopy(heard, turn)) return undefined;
+    if (this.#wouldReplaceCopy(received, turn)) return undefined;
     const context = asksContext ? store.map.seenWithin(this.#capacityForContext(turn)) : undefined;
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(context).length;
     const takes = this.#takesRows();
-    const capacity = this.#capacityForAnswer(heard, turn, contextBytes);
+    const capacity = this.#capacityForAnswer(received, turn, contextBytes);
     const { changes } = store;
     // A context changes the comparison id, so no other message may be in flight at the same time.
     const backlog = count === undefined || asksContext ? undefined : new RangeBacklog();
     const reply = this.#ranges.replyCompactly(ranges, capacity, takes, backlog);
-    if (reply.isComplete) this.#hasEverythingOf(heard, turn);
-    else if (!this.#continues(heard, isLarge && reply.brought > 0, changes, turn)) return undefined;
+    if (reply.isComplete) this.#hasEverythingOf(received, turn);
+    else if (!this.#continues(received, isLarge && reply.brought > 0, changes, turn))
+      return undefined;
     if (count !== undefined && backlog?.isEmpty === false) {
       const pipeline = new Pipeline(turn.rng.below(TWO_32), backlog);
-      const first = this.#pipelined(heard, pipeline, reply.words, turn);
-      return [first, ...this.#proceed(heard, pipeline, turn, count - 1)];
+      const first = this.#pipelined(received, pipeline, reply.words, turn);
+      return [first, ...this.#proceed(received, pipeline, turn, count - 1)];
     }
     // A message without ranges tells the peer that it lacks no rows. This node cannot know that if
     // the peer has requested no rows.
     const isFinished = reply.words === undefined && !(asks && reply.gives) && !asksContext;
-    const head = { to: heard.replica, comparisonId: heard.comparisonId, takes };
-    const isPull = this.#isPull(heard);
+    const head = { to: received.replica, comparisonId: received.comparisonId, takes };
+    const isPull = this.#isPull(received);
     return isFinished
       ? undefined
       : [this.#message(turn, { ...head, isPull }, reply.words, context)];
   }
 
   #answerPipelined(
-    heard: RowMessage,
+    received: RowMessage,
     head: PipelineHead,
     isLarge: boolean,
     turn: StoreTurn,
     count: number,
   ): Uint8Array[] | undefined {
     const { transfer, changes } = this.#store;
-    const { sender, ranges } = heard;
+    const { sender, ranges } = received;
     const known = transfer.takePipeline(sender, head.id);
     if (known === undefined && ranges === undefined) return undefined;
     // A new pipeline accepts only the first message of the side that started it.
@@ -236,23 +237,26 @@ export class RowComparison implements Comparison {
       ranges === undefined ? 0 : this.#ranges.receive(ranges, turn, this.#takesRows(), backlog);
     if (backlog.bytes > MAX_BACKLOG_BYTES) return void turn.drop("tooLarge");
     if (pipeline.isComplete) {
-      if (backlog.wants) this.#hasEverythingOf(heard, turn);
-      return ranges && [this.#pipelined(heard, pipeline, undefined, turn)];
+      if (backlog.wants) this.#hasEverythingOf(received, turn);
+      return ranges && [this.#pipelined(received, pipeline, undefined, turn)];
     }
-    if (!this.#continues(heard, isLarge && brought > 0, changes, turn)) return undefined;
-    const answers = this.#proceed(heard, pipeline, turn, count);
+    if (!this.#continues(received, isLarge && brought > 0, changes, turn)) return undefined;
+    const answers = this.#proceed(received, pipeline, turn, count);
     const needsAck = ranges !== undefined && answers.length === 0;
-    return needsAck ? [this.#pipelined(heard, pipeline, undefined, turn)] : answers;
+    return needsAck ? [this.#pipelined(received, pipeline, undefined, turn)] : answers;
   }
 
   /** Returns the next messages that the window allows, and keeps the pipeline. */
-  #proceed(heard: RowMessage, pipeline: Pipeline, turn: StoreTurn, count: number): Uint8Array[] {
+  #proceed(received: RowMessage, pipeline: Pipeline, turn: StoreTurn, count: number): Uint8Array[] {
     const messages: Uint8Array[] = [];
     while (messages.length < count && pipeline.maySend) {
-      const ranges = this.#ranges.proceed(pipeline.backlog, this.#capacityForAnswer(heard, turn));
-      messages.push(this.#pipelined(heard, pipeline, ranges, turn));
+      const ranges = this.#ranges.proceed(
+        pipeline.backlog,
+        this.#capacityForAnswer(received, turn),
+      );
+      messages.push(this.#pipelined(received, pipeline, ranges, turn));
     }
-    this.#store.transfer.keepPipeline(heard.sender, pipeline, turn.now);
+    this.#store.transfer.keepPipeline(received.sender, pipeline, turn.now);
     return messages;
   }
 
@@ -278,18 +282,18 @@ export class RowComparison implements Comparison {
    * Records the progress of an unfinished comparison. Returns false if the comparison is redundant.
    */
   #continues(
-    heard: RowMessage,
+    received: RowMessage,
     hasManyRows: boolean,
     changesBefore: number,
     turn: StoreTurn,
   ): boolean {
     const { search, changes, transfer } = this.#store;
-    if (this.#isRedundant(heard, turn)) return false;
+    if (this.#isRedundant(received, turn)) return false;
     // A new replica sends back outdated rows of frequently written keys. Its source must not
     // mistake those rows for a bulk transfer, because it would then stop serving other nodes.
     if (hasManyRows && (search.isActive || changes !== changesBefore)) {
-      transfer.goesOn(heard.sender, heard.comparisonId, turn.now);
-    } else transfer.answers(heard.sender, heard.comparisonId, turn.now);
+      transfer.goesOn(received.sender, received.comparisonId, turn.now);
+    } else transfer.answers(received.sender, received.comparisonId, turn.now);
     return true;
   }
 
@@ -327,9 +331,11 @@ export class RowComparison implements Comparison {
    * copy. The peer might prefer the new comparison, which would have to search for the remaining
    * rows.
    */
-  #wouldReplaceCopy(heard: RowMessage, { step, now }: StoreTurn): boolean {
+  #wouldReplaceCopy(received: RowMessage, { step, now }: StoreTurn): boolean {
     return (
-      step === 1 && !this.#isPull(heard) && this.#store.transfer.isCopyingTo(heard.sender, now)
+      step === 1 &&
+      !this.#isPull(received) &&
+      this.#store.transfer.isCopyingTo(received.sender, now)
     );
   }
 
@@ -347,17 +353,17 @@ export class RowComparison implements Comparison {
    * duplicated, it is answered twice, with two contexts, and the end of one comparison proves
    * nothing about the context of the other comparison.
    */
-  #renumbered(heard: RowMessage, turn: StoreTurn): RowMessage {
-    if (heard.context === undefined) return heard;
+  #renumbered(received: RowMessage, turn: StoreTurn): RowMessage {
+    if (received.context === undefined) return received;
     const comparisonId =
-      heard.comparisonId < PULL_IDS ? turn.rng.below(PULL_IDS) : ordinaryId(turn);
-    if (this.#isPull(heard)) this.#store.transfer.pulls.set(heard.sender, comparisonId);
-    return { ...heard, comparisonId };
+      received.comparisonId < PULL_IDS ? turn.rng.below(PULL_IDS) : ordinaryId(turn);
+    if (this.#isPull(received)) this.#store.transfer.pulls.set(received.sender, comparisonId);
+    return { ...received, comparisonId };
   }
 
-  #hasEverythingOf(heard: RowMessage, turn: StoreTurn): void {
+  #hasEverythingOf(received: RowMessage, turn: StoreTurn): void {
     const store = this.#store;
-    const { sender, comparisonId, asks } = heard;
+    const { sender, comparisonId, asks } = received;
     store.transfer.ends(sender);
     if (store.transfer.isIncomplete(comparisonId)) {
       // End the search as a full replica does, because this replica has all rows that it can get.
@@ -368,10 +374,10 @@ export class RowComparison implements Comparison {
     const hasContext = store.forgetting.hasContextOf(comparisonId);
     const seen = store.forgetting.seenBefore(comparisonId);
     store.map.noteSeen(seen);
-    store.forgetting.inherit(heard.earlyMs);
-    if (this.#isPull(heard)) {
+    store.forgetting.inherit(received.earlyMs);
+    if (this.#isPull(received)) {
       if (hasContext && !asks && this.#contextFits(turn))
-        store.dropUnseen(seen, heard.earlyMs, turn);
+        store.dropUnseen(seen, received.earlyMs, turn);
       store.transfer.pulls.delete(sender);
       store.search.hasInherited ||= !asks && store.room.shortage === undefined;
     }

@@ -74,15 +74,15 @@ export class Transfer {
 
   /** Keeps a pipeline for its next message. @internal */
   keepPipeline(peer: string, pipeline: Pipeline, now: Instant): void {
-    pipeline.heardAt = now;
+    pipeline.receivedAt = now;
     this.pipelines.set(`${pipeline.id} ${peer}`, pipeline);
     this.prune(now);
   }
 
   /** Whether a peer is receiving a `TableCopy` from this node. @internal */
   isCopyingTo(peer: string, now: Instant): boolean {
-    for (const [key, { id, backlog, heardAt }] of this.pipelines) {
-      const isCopying = backlog.copy !== undefined && now - heardAt < SILENCE_MS;
+    for (const [key, { id, backlog, receivedAt }] of this.pipelines) {
+      const isCopying = backlog.copy !== undefined && now - receivedAt < SILENCE_MS;
       if (isCopying && key === `${id} ${peer}`) return true;
     }
     return false;
@@ -90,8 +90,8 @@ export class Transfer {
 
   /** Forgets the pipelines that their peers have abandoned. @internal */
   prune(now: Instant): void {
-    for (const [key, { heardAt }] of this.pipelines) {
-      if (this.pipelines.size <= MAX_PIPELINES && now - heardAt < MINUTE_MS) return;
+    for (const [key, { receivedAt }] of this.pipelines) {
+      if (this.pipelines.size <= MAX_PIPELINES && now - receivedAt < MINUTE_MS) return;
       this.pipelines.delete(key);
     }
   }

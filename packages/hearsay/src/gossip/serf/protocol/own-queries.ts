@@ -84,10 +84,10 @@ export class OwnQueries {
     const { id } = query;
     const { from } = answer;
     const isAck = (answer.flags & ANSWER_IS_ACK) !== 0;
-    const heard = isAck ? query.acked : query.answered;
+    const received = isAck ? query.acked : query.answered;
     // An answer can arrive several times if it was relayed.
-    if (heard.has(from)) return;
-    heard.add(from);
+    if (received.has(from)) return;
+    received.add(from);
     if (isAck) effects.notify({ type: "serfAck", id, from });
     else effects.notify({ type: "serfAnswer", id, from, payload: payloadOf(answer) });
     if (isAck && query.message.name !== PING_QUERY) return;

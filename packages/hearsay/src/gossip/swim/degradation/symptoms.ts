@@ -52,12 +52,12 @@ const QUIET_PROBES = 6;
 /**
  * In a cluster of three, a healthy peer pings this node at least once in this many probe intervals.
  */
-const UNHEARD_PROBES = 3;
+const NO_MESSAGE_PROBES = 3;
 /**
  * The number of silent members that indicates isolation if, in addition, no message has arrived for
  * three probe intervals.
  */
-const UNHEARD_MEMBERS = 2;
+const NO_MESSAGE_MEMBERS = 2;
 
 export class Symptoms {
   private readonly damping: Damping;
@@ -74,15 +74,15 @@ export class Symptoms {
   private evidence: DegradedReason | undefined;
   private incidentAt = -Infinity;
   private isolatedAt = -Infinity;
-  private heardAt = 0;
+  private receivedAt = 0;
   readonly #halfLifeMs: number;
   readonly #quietMs: number;
-  readonly #unheardMs: number;
+  readonly #noMessageMs: number;
 
   constructor(probeIntervalMs: number) {
     this.#halfLifeMs = Math.max(MINUTE_MS, HALF_LIFE_PROBES * probeIntervalMs);
     this.#quietMs = Math.max(INCIDENT_GAP_MS, QUIET_PROBES * probeIntervalMs);
-    this.#unheardMs = UNHEARD_PROBES * Math.max(MIN_SILENCE_MS, probeIntervalMs);
+    this.#noMessageMs = NO_MESSAGE_PROBES * Math.max(MIN_SILENCE_MS, probeIntervalMs);
     this.damping = new Damping(this.#halfLifeMs);
   }
 
@@ -116,15 +116,15 @@ export class Symptoms {
    * isolation in two cases. A cluster of three has too few peers to reach `SILENT_MEMBERS`. And
    * after an isolation, Lifeguard slows the probes so much that they can miss the next isolation.
    */
-  handleHeard(now: Instant): void {
-    const gapMs = now - this.heardAt;
-    const hasAsked = this.silent.size >= UNHEARD_MEMBERS && this.silentSince >= this.heardAt;
-    const wasIsolated = this.heardAt - this.isolatedAt < this.#halfLifeMs;
-    if ((hasAsked && gapMs >= this.#unheardMs) || (wasIsolated && gapMs >= this.#quietMs)) {
+  handleReceived(now: Instant): void {
+    const gapMs = now - this.receivedAt;
+    const hasAsked = this.silent.size >= NO_MESSAGE_MEMBERS && this.silentSince >= this.receivedAt;
+    const wasIsolated = this.receivedAt - this.isolatedAt < this.#halfLifeMs;
+    if ((hasAsked && gapMs >= this.#noMessageMs) || (wasIsolated && gapMs >= this.#quietMs)) {
       this.evidence ??= "network";
       this.acksInRow = 0;
     }
-    this.heardAt = now;
+    this.receivedAt = now;
   }
 
   handleDirectAck(): void {
@@ -159,7 +159,7 @@ export class Symptoms {
 
   /** Records that this node has refuted a claim that it is suspect or dead. */
   handleRefutation(now: Instant): void {
-    this.handleHeard(now);
+    this.handleReceived(now);
     if (this.evidence === undefined || now - this.incidentAt < INCIDENT_GAP_MS) return;
     // A blocked node reads its acks too late, which looks like isolation.
     const reason = this.loop.isBlocked ? "eventLoop" : this.evidence;

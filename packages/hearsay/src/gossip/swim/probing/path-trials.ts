@@ -110,7 +110,7 @@ interface Trial {
   readonly streamSeq: ProbeSeq;
   stream: TcpPingResult | "taken";
   rttMs: number | undefined;
-  heard: boolean;
+  received: boolean;
   isListening: boolean;
 }
 
@@ -176,7 +176,7 @@ export class PathTrials {
       streamSeq: numbers.next(),
       stream: "notTried",
       rttMs: undefined,
-      heard: false,
+      received: false,
       isListening: false,
     };
     this.trials.set(id, trial);
@@ -193,7 +193,7 @@ export class PathTrials {
     for (const trial of this.trials.values()) {
       const isSmall = trial.small.delete(seq);
       if (!isSmall && !trial.large.delete(seq)) continue;
-      trial.heard = true;
+      trial.received = true;
       if (isSmall) trial.rttMs ??= now - trial.startedAt;
       return this.#settle(trial);
     }
@@ -216,7 +216,7 @@ export class PathTrials {
   handleDatagram(peer: PeerId): void {
     for (const trial of this.trials.values()) {
       if (trial.peer !== peer) continue;
-      trial.heard = true;
+      trial.received = true;
       this.#settle(trial);
     }
   }
@@ -274,7 +274,7 @@ export class PathTrials {
     if (trial.stream === "answered" && member !== undefined && !pinger.udpWatch.isBlocked(member)) {
       pinger.reachableByTcp(member);
     }
-    if (trial.heard || member === undefined) return this.#end(trial);
+    if (trial.received || member === undefined) return this.#end(trial);
     if (trial.stream === "answered") {
       // Ask the member to send a datagram. The request travels over a link, so only hearsay nodes
       // receive it.
@@ -291,9 +291,9 @@ export class PathTrials {
 
   /** Ends the trial if it has nothing more to wait for. */
   #settle(trial: Trial): void {
-    const { small, large, stream, isListening, heard } = trial;
+    const { small, large, stream, isListening, received } = trial;
     const isAnswered = small.size === 0 && large.size === 0 && stream !== "notTried";
-    if (isAnswered || (isListening && heard)) this.#end(trial);
+    if (isAnswered || (isListening && received)) this.#end(trial);
   }
 
   #end(trial: Trial): void {
@@ -302,7 +302,7 @@ export class PathTrials {
     this.deadlines.delete(trial.id);
     const wasTaken = trial.stream === "notTried" && this.#pinger.tcpPinger.isOpen(trial.streamSeq);
     if (trial.stream === "notTried") this.#pinger.endTcpPing(trial.streamSeq);
-    const { id, name, address, small, large, rttMs, heard } = trial;
+    const { id, name, address, small, large, rttMs, received } = trial;
     for (const seq of [...small, ...large]) this.#pinger.numbers.release(seq);
     const sent = trial.isDatagramTried ? PINGS : 0;
     this.#call.effects.notify<PathTried>({
@@ -314,7 +314,7 @@ export class PathTrials {
       largePackets: { sent, answered: sent - large.size },
       rttMs,
       stream: trial.stream !== "notTried" ? trial.stream : wasTaken ? "taken" : "silent",
-      heard,
+      heard: received,
     });
   }
 }

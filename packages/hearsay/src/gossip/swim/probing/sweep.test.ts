@@ -85,7 +85,7 @@ test("a node without any answer suspects the members only after an outage's time
   expect(sweepOf("bc").run(OUTAGE_MS - 5001)).toBe("");
   expect(sweepOf("bc").run(OUTAGE_MS - 5000)).toBe("suspect b@5, suspect c@5");
   const { sweep, run } = sweepOf("bc");
-  sweep.handleHeard(at(1));
+  sweep.handleReceived(at(1));
   expect(run(OUTAGE_MS - 5000)).toBe("");
 });
 

@@ -88,7 +88,7 @@ export class Sweep {
    * The time at which this node last received a message, moved forward by any time for which the
    * node has been delayed since.
    */
-  private heardAt: Instant;
+  private receivedAt: Instant;
   /** Whether this node has reacted to the current majority of suspects. */
   private hasConfirmed = false;
   private running: RunningSweep | undefined;
@@ -101,11 +101,11 @@ export class Sweep {
   constructor(config: SweepConfig, now: Instant, needs: SweepNeeds) {
     this.#config = config;
     this.#needs = needs;
-    this.heardAt = now;
+    this.receivedAt = now;
   }
 
-  handleHeard(now: Instant): void {
-    this.heardAt = now;
+  handleReceived(now: Instant): void {
+    this.receivedAt = now;
   }
 
   /**
@@ -155,7 +155,7 @@ export class Sweep {
    * Repeats the current pass, because this node was delayed by `lateMs` and may have missed acks.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
-    this.heardAt = earlier(later(this.heardAt, lateMs), now);
+    this.receivedAt = earlier(later(this.receivedAt, lateMs), now);
     const sweep = this.running;
     if (sweep === undefined) return;
     if (++sweep.lateWakeUps > PASSES) return this.stop();
@@ -217,7 +217,7 @@ export class Sweep {
     const { startedAt, controlAcks, answered } = sweep;
     const needs = this.#needs;
     const control = controlAcks >= CONTROL_ACKS ? answered[0] : undefined;
-    const isIsolated = now - this.heardAt >= OUTAGE_MS;
+    const isIsolated = now - this.receivedAt >= OUTAGE_MS;
     const isPathTested = (member: Member): boolean =>
       control !== undefined && (needs.usesLink(member) || !needs.usesLink(control));
     const silent = [...this.unanswered].filter(([, one]) => isIsolated || isPathTested(one.member));

@@ -263,8 +263,8 @@ export class ScriptedSessions {
         return links.size >= maxLinks;
       },
       watchdog: {
-        hears: (peer: PeerId) => links.get(peer)?.isHeard === true,
-        heardAt: (peer: PeerId) => links.get(peer)?.heardAt ?? -Infinity,
+        hasReceivedRecently: (peer: PeerId) => links.get(peer)?.isHeard === true,
+        receivedAt: (peer: PeerId) => links.get(peer)?.heardAt ?? -Infinity,
       } as Links["watchdog"],
       isUp: (peer) => links.get(peer)?.isUp === true,
       isDialed: (peer) => links.get(peer)?.isDialed === true,
