@@ -414,8 +414,8 @@ export class Scenario {
     return formatScenario(blocksOf(this.#lines), []);
   }
 
-  #append(...words: readonly (string | false | undefined | readonly string[])[]): this {
-    const texts = words.flatMap((word) => word || []).filter((word) => word !== "");
+  #append(...tokens: readonly (string | false | undefined | readonly string[])[]): this {
+    const texts = tokens.flatMap((word) => word || []).filter((word) => word !== "");
     return this.command(texts.join(" "));
   }
 }

@@ -556,10 +556,10 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   #claim(handling: number, before: readonly string[], now: Instant, effects: Effects): void {
     const row = this.handled.get(handling);
     if (row === undefined) return;
-    const words = this.servers.whyNotServe(row.handler, before, now, effects);
-    if (words === undefined) return notify({ type: "requestGranted", handling }, effects);
+    const reason = this.servers.whyNotServe(row.handler, before, now, effects);
+    if (reason === undefined) return notify({ type: "requestGranted", handling }, effects);
     this.#reply(
-      { type: "refuse", handling, code: "ERR_NO_OWNER", words, hasRun: false },
+      { type: "refuse", handling, code: "ERR_NO_OWNER", words: reason, hasRun: false },
       now,
       effects,
     );
