@@ -221,8 +221,8 @@ export class Changes {
         context,
       );
     }
-    const holder = answer.holder === "" ? peers.nameOf(from) : answer.holder;
-    stores.get(store)?.store.copies?.confirmed(ticket, holder, turn(store, context));
+    const replica = answer.holder === "" ? peers.nameOf(from) : answer.holder;
+    stores.get(store)?.store.copies?.confirmed(ticket, replica, turn(store, context));
     this.offers.answered(store, ticket, from, "confirmed", context);
   }
 
@@ -313,9 +313,9 @@ export class Changes {
     context: InputContext,
   ): Confirmed | Declined {
     const copies = this.#parts.stores.get(store)?.store.copies;
-    const holder = guarded(context, () => copies?.confirm(bytesOf(delta), context.now));
-    if (holder === undefined) return { type: "declined", store, ticket, isEnding: false };
+    const replica = guarded(context, () => copies?.confirm(bytesOf(delta), context.now));
+    if (replica === undefined) return { type: "declined", store, ticket, isEnding: false };
     if (copies?.isEnding === true) return { type: "declined", store, ticket, isEnding: true };
-    return { type: "confirmed", store, ticket, holder };
+    return { type: "confirmed", store, ticket, holder: replica };
   }
 }

@@ -146,29 +146,34 @@ export const OFFER: WireMessage<Offer> = channelMessage<Offer>(ANTI_ENTROPY_CHAN
   ticket: TICKET,
 });
 
-const HOLDER = text(MAX_CONFIRMER_BYTES);
+const REPLICA_NAME = text(MAX_CONFIRMER_BYTES);
 
 export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
   ANTI_ENTROPY_CHANNEL,
   4,
   "confirmed",
-  { store: NAME, ticket: TICKET, holder: HOLDER },
+  { store: NAME, ticket: TICKET, holder: REPLICA_NAME },
   // This codec is hand-written, like the codec of `change`, because the application waits for both
   // messages, and the table-driven code that all messages share is slower.
   (table) => ({
     read(reader) {
       if (!readsHead(reader, 3)) return table.read(reader);
       const store = NAME.read(reader);
-      return { type: "confirmed", store, ticket: TICKET.read(reader), holder: HOLDER.read(reader) };
+      return {
+        type: "confirmed",
+        store,
+        ticket: TICKET.read(reader),
+        holder: REPLICA_NAME.read(reader),
+      };
     },
     write(writer, { store, ticket, holder }) {
       writeArrayHeader(writer, 3);
       NAME.write(writer, store);
       TICKET.write(writer, ticket);
-      HOLDER.write(writer, holder);
+      REPLICA_NAME.write(writer, holder);
     },
     sizeOf: ({ store, ticket, holder }) =>
-      1 + NAME.sizeOf(store) + TICKET.sizeOf(ticket) + HOLDER.sizeOf(holder),
+      1 + NAME.sizeOf(store) + TICKET.sizeOf(ticket) + REPLICA_NAME.sizeOf(holder),
   }),
 );
 
@@ -239,7 +244,7 @@ const TYPES = [
     holders: uint32(),
     refusals: uint32(),
     answers: uint32(),
-    silent: list(HOLDER, MAX_SILENT_NAMES),
+    silent: list(REPLICA_NAME, MAX_SILENT_NAMES),
   }),
   channelMessage<Seek>(
     ANTI_ENTROPY_CHANNEL,
@@ -295,7 +300,7 @@ const TYPES = [
   channelMessage<HandOverHint>(ANTI_ENTROPY_CHANNEL, 14, "handOverHint", {
     store: NAME,
     ticket: TICKET,
-    member: HOLDER,
+    member: REPLICA_NAME,
   }),
 ] as const;
 

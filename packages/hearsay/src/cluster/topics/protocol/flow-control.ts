@@ -16,7 +16,7 @@ import type { TopicSendQueues } from "./send-queues.ts";
 import { isRelay } from "./stream.ts";
 import type { KeptRun } from "./stream.ts";
 import { isFlatGroup } from "./streams.ts";
-import type { RunHolder, TopicStreams } from "./streams.ts";
+import type { BatchHolder, TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./wire.ts";
 
 /**
@@ -25,7 +25,7 @@ import type { PubSubContext } from "./wire.ts";
  */
 const HOLD_MS = CONVERGENCE_MS;
 
-export class FlowControl implements RunHolder {
+export class FlowControl implements BatchHolder {
   readonly #streams: TopicStreams;
   readonly #queues: TopicSendQueues;
   readonly #handOvers: StreamHandOvers;

@@ -41,7 +41,7 @@ export interface TopicRow {
   own: TopicStream | undefined;
 }
 
-export interface RunHolder {
+export interface BatchHolder {
   /**
    * Returns whether a batch that this node has published must stay available although the log is
    * full.
@@ -182,7 +182,7 @@ export class TopicStreams {
   }
 
   /** Enforces the limits of the log. Call this after the latest batches have been sent. */
-  trim(holder: RunHolder, context: PubSubContext): void {
+  trim(holder: BatchHolder, context: PubSubContext): void {
     const { maxCount, maxBytes } = this.#limits;
     for (let run = this.log.first; run !== undefined; run = this.log.first) {
       if (run.position > run.stream.floor) {
@@ -217,7 +217,7 @@ export class TopicStreams {
     this.tidy(topic);
   }
 
-  #evict(run: KeptRun, holder: RunHolder, context: PubSubContext): void {
+  #evict(run: KeptRun, holder: BatchHolder, context: PubSubContext): void {
     const { stream, position, count } = run;
     const bytes = sizeOf(run);
     this.count -= count;

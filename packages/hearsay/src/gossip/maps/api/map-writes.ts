@@ -163,9 +163,9 @@ export class MapWrites {
     const { copies, timeoutMs } = options;
     const ticket = ++this.#tickets;
     const late = (): Error => {
-      const holders = this.#host.replicasOf(store).length;
+      const replicas = this.#host.replicasOf(store).length;
       const lacking = copies === "all" ? "not all replicas" : `fewer than ${copies} other nodes`;
-      const message = `copies: ${lacking} confirmed the write within ${timeoutMs} ms; ${holders} are known to have this name open. The write stays set on this node`;
+      const message = `copies: ${lacking} confirmed the write within ${timeoutMs} ms; ${replicas} are known to have this name open. The write stays set on this node`;
       return new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: copies });
     };
     const kept = new Promise<WriteResult | void>((resolve, reject) => {

@@ -448,12 +448,12 @@ function summaryOf(store: MapStore): StoreSummary {
         .end();
     },
     isDue: () => store.forgetting.wantsContext || store.isLoading,
-    agreed(holder, wallMs, turn) {
-      store.heard(holder, wallMs, turn);
-      store.copies.unreplicated.compared(holder, true, turn.now);
+    agreed(replica, wallMs, turn) {
+      store.heard(replica, wallMs, turn);
+      store.copies.unreplicated.compared(replica, true, turn.now);
       // The fingerprints include `earlyMs`, so the peer has the same value.
       store.forgetting.inherit(store.forgetting.earlyMs);
-      store.nothingMissing(holder, turn, false, false);
+      store.nothingMissing(replica, turn, false, false);
     },
   };
 }
@@ -497,8 +497,8 @@ function successionOf(store: MapStore, rows: RowComparison): StoreSuccession {
     isRequested: () => copies.isFlushing,
     ended: (turn) => copies.handedOver(turn),
     fingerprint: () => store.index.tree.total,
-    pull: (holder, turn) => rows.pull(holder, turn),
-    isPulling: (holder) => pulls.has(holder),
-    endPull: (holder) => void pulls.delete(holder),
+    pull: (replica, turn) => rows.pull(replica, turn),
+    isPulling: (replica) => pulls.has(replica),
+    endPull: (replica) => void pulls.delete(replica),
   };
 }
