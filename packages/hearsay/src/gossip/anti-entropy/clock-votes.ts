@@ -119,9 +119,9 @@ export class ClockVotes {
   /** Returns whether the clock is new, or has jumped, since the last call. */
   markRelayed(id: number): boolean {
     const vote = this.votes.get(id) as Vote;
-    const isNews = !vote.isRelayed;
+    const isNew = !vote.isRelayed;
     vote.isRelayed = true;
-    return isNews;
+    return isNew;
   }
 
   /** Returns whether a recent reading disagrees with the time that has this origin. */

@@ -42,11 +42,11 @@ export class ClockCensus {
     const { votes } = this.#machine.time;
     const all = this.all(now);
     const { own, others } = all;
-    const news = others.filter(({ id }) => votes.markRelayed(id));
+    const updates = others.filter(({ id }) => votes.markRelayed(id));
     const isDisputed = own.ownMs !== undefined || votes.isDisputed(own.wallMs - now, now);
     this.refreshedAt ??= now;
     if (now < later(this.refreshedAt, REFRESH_MS[isDisputed ? "disputed" : "agreed"])) {
-      return news.length === 0 ? undefined : { own, others: news };
+      return updates.length === 0 ? undefined : { own, others: updates };
     }
     this.refreshedAt = now;
     return all;
