@@ -338,7 +338,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return guarded(context, () => summaries.onSummary(message, peer, context));
       // Step 3: a message of a comparison.
       case "talk":
-        return this.#onTalk(message, peer, isPosted, context);
+        return this.#onComparisonMessage(message, peer, isPosted, context);
       // Step 4: the sync request and response of a new replica, and hand-overs.
       case "seek":
         this.#checkClock(message, peer, context.now);
@@ -488,7 +488,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   /**
    * Answers the comparisons in a message. `isPosted` is true if the message arrived in a session.
    */
-  #onTalk(message: Talk, peer: PeerId, isPosted: boolean, context: InputContext): void {
+  #onComparisonMessage(
+    message: Talk,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
     if (isPosted) this.throttled.onPosted(message, peer, context);
     else {
       const answers = message.parts.flatMap((part) => this.#answersTo(part, context) ?? []);

@@ -39,7 +39,7 @@ import type { AntiEntropyMessage, Talk, TalkPart } from "./messages.ts";
 import {
   ENVELOPE_BYTES,
   MAX_IN_FLIGHT_BYTES,
-  MAX_TALKS,
+  MAX_COMPARISON_MESSAGES,
   readFrame,
   sizeOfMessage,
   storeOfFrame,
@@ -199,7 +199,7 @@ export class ThrottledSender {
       if (isPosted) this.post({ type: "talk", parts: [part] }, peer, effects, COMPARISON_FLOW);
       else if (size > capacity) this.send({ type: "talk", parts: [part] }, peer, effects);
       else {
-        if (size > left || packet.length >= MAX_TALKS) flush();
+        if (size > left || packet.length >= MAX_COMPARISON_MESSAGES) flush();
         packet.push(part);
         left -= size;
       }

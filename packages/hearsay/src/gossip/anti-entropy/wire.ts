@@ -92,7 +92,7 @@ const MAX_CONFIRMER_BYTES = 1024;
  * Comparisons in one packet. Further comparisons go in another packet. A packet with more is
  * invalid (`tooMany`).
  */
-export const MAX_TALKS = 256;
+export const MAX_COMPARISON_MESSAGES = 256;
 /**
  * Bytes of one store's payload in a message. A larger payload is invalid (`tooLarge`). The option
  * `maxWordsBytes` sets how much a node reads, and this limit is the greatest value of that option.
@@ -128,7 +128,7 @@ export const TALK_PART: Field<TalkPart> = record<TalkPart>({
 });
 
 export const TALK: WireMessage<Talk> = channelMessage<Talk>(ANTI_ENTROPY_CHANNEL, 1, "talk", {
-  parts: list(TALK_PART, MAX_TALKS),
+  parts: list(TALK_PART, MAX_COMPARISON_MESSAGES),
 });
 
 export const NEWS: WireMessage<News> = channelMessage<News>(ANTI_ENTROPY_CHANNEL, 2, "news", {
@@ -345,7 +345,7 @@ export function storeOfFrame(reader: Reader): string | undefined {
   if (reader.view(PREFIX_BYTES)[PREFIX_BYTES - 1] !== TALK.prefix[PREFIX_BYTES - 1])
     return undefined;
   // Skip three array headers: those of the message, its list of parts, and the first part.
-  for (let depth = 0; depth < 3; depth++) readArrayHeader(reader, MAX_TALKS);
+  for (let depth = 0; depth < 3; depth++) readArrayHeader(reader, MAX_COMPARISON_MESSAGES);
   return NAME.read(reader);
 }
 
