@@ -85,12 +85,12 @@ interface SearchState {
   /** Whether a comparison has begun in this attempt. */
   hasCompared: boolean;
   /**
-   * The observations in the order in which they were made. `suspectedGap` derives the reported
+   * The observations in the order in which they were made. `suspectedIncompleteness` derives the reported
    * reason from them.
    */
   readonly evidence: Set<Evidence>;
   /** The reason why the replica that this node copies may be incomplete. */
-  sourceGap: SearchGap | undefined;
+  sourceIncompleteness: SearchGap | undefined;
   /** The replica with the most writes, if no replica is complete. */
   chosen: PeerId;
   /** The highest row count that a complete replica has reported. */
@@ -259,7 +259,7 @@ export class Searches {
     const search = this.#searchOf(store);
     if (state === undefined || search === undefined) return;
     if (search.isOn()) return this.#conclude(state, search, context);
-    this.#end(state, state.sourceGap, context);
+    this.#end(state, state.sourceIncompleteness, context);
   }
 
   /** Checks whether a loading store has merged the last part of its snapshot. */
@@ -275,7 +275,7 @@ export class Searches {
       notifyApplication(context, { type: "storeSought", store });
     }
     if (isChosen && state?.phase === "asking") {
-      return this.#end(state, suspectedGap(state) ?? inherited(gap), context);
+      return this.#end(state, suspectedIncompleteness(state) ?? inherited(gap), context);
     }
     this.#send(peer, this.#answer(store, peer, context), context, isPosted);
   }
@@ -297,7 +297,7 @@ export class Searches {
     // wait. For a node that starts later, the replica's copy is all the data that the cluster has.
     const before = state.answers.get(peer)?.state;
     const hasWaited = state.hasMetSnapshot || before === "searching" || before === "opening";
-    const sharesGap = state.evidence.size > 0 || hasWaited;
+    const sharesIncompleteness = state.evidence.size > 0 || hasWaited;
     state.answers.set(peer, answer);
     state.unanswered.delete(peer);
     state.hasMetSnapshot ||= isOpeningSnapshot(state, peer);
@@ -307,7 +307,7 @@ export class Searches {
       state.awaited?.add(peer);
       if (state.hasCompared && !isPosted) return;
       state.hasCompared = true;
-      if (sharesGap) state.sourceGap = inherited(gap);
+      if (sharesIncompleteness) state.sourceIncompleteness = inherited(gap);
       search.expect?.(rows);
       return this.#parts.compare([store], peer, context, isPosted);
     }
@@ -486,11 +486,16 @@ export class Searches {
       .filter((peer) => replicas.isMember(peer))
       .sort((a, b) => rowsOf(b) - rowsOf(a));
     if (richest === undefined || rowsOf(richest) <= writesOf(search)) {
-      return this.#end(state, gapOf(state, search), context);
+      return this.#end(state, incompletenessOf(state, search), context);
     }
     state.awaited.add(richest);
     state.chosen = richest;
-    const request: Seek = { type: "seek", store, isChosen: true, gap: gapOf(state, search) ?? "" };
+    const request: Seek = {
+      type: "seek",
+      store,
+      isChosen: true,
+      gap: incompletenessOf(state, search) ?? "",
+    };
     this.#send(richest, request, context, state.tries % THOROUGH_EVERY === 0);
   }
 
@@ -553,7 +558,8 @@ export class Searches {
     const search = this.#searchOf(store);
     const own = this.states.get(store);
     const state = own === undefined ? "complete" : SHOWN_STATE[own.phase];
-    const ended = own && suspectedGap(own) === "unread" ? "unread" : (search?.gap?.() ?? "");
+    const ended =
+      own && suspectedIncompleteness(own) === "unread" ? "unread" : (search?.gap?.() ?? "");
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
     const rows = Math.max(writesOf(search), state === "opening" ? unread : 0);
     return { type: "sought", store, state, rows, gap };
@@ -630,7 +636,7 @@ function noteLoss(state: SearchState, peer: PeerId): void {
  * Returns the reason why the contents may be incomplete. A loss takes precedence over other
  * evidence. Otherwise, the first observation is used.
  */
-function suspectedGap({ evidence }: SearchState): SearchGap | undefined {
+function suspectedIncompleteness({ evidence }: SearchState): SearchGap | undefined {
   const [first] = evidence;
   return evidence.has("lost") || first === "silent" ? "lost" : first;
 }
@@ -639,8 +645,8 @@ function suspectedGap({ evidence }: SearchState): SearchGap | undefined {
  * Returns the reason why the contents may be incomplete, for a search that ends without a complete
  * replica.
  */
-function gapOf(state: SearchState, search: StoreSearch): SearchGap | undefined {
-  return state.mostRows > search.rows() ? "lost" : suspectedGap(state);
+function incompletenessOf(state: SearchState, search: StoreSearch): SearchGap | undefined {
+  return state.mostRows > search.rows() ? "lost" : suspectedIncompleteness(state);
 }
 
 function newSearchState(store: string): SearchState {
@@ -652,7 +658,7 @@ function newSearchState(store: string): SearchState {
     hasMetSnapshot: false,
     hasCompared: false,
     evidence: new Set(),
-    sourceGap: undefined,
+    sourceIncompleteness: undefined,
     chosen: NO_PEER,
     mostRows: 0,
     answers: new Map(),
