@@ -301,7 +301,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   #onTimeout(context: InputContext): void {
     const { now } = context;
     if (now >= this.roundAt) this.#round(context);
-    if (now >= this.tendAt) this.#tendNext(context);
+    if (now >= this.tendAt) this.#maintainNext(context);
     if (now >= this.throttled.deadline) this.throttled.step(context);
     this.searches.timeout(context);
     this.handOvers.timeout(context);
@@ -431,7 +431,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.changes.renew();
     this.throttled.renew(context);
     const chosen = this.hosted.takeTurns(storesPerRound);
-    for (const name of chosen) this.#tend(name, context);
+    for (const name of chosen) this.#maintain(name, context);
     this.summaries.round(context);
     if (this.#unlisted.size === 0) return;
     const neighbours = this.#neighbours;
@@ -649,7 +649,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   /** Runs a store's periodic maintenance, such as removing old tombstones. */
-  #tend(name: string, context: InputContext): void {
+  #maintain(name: string, context: InputContext): void {
     const store = this.store(name);
     store?.tend?.(this.#turn(name, context));
     this.tending.delete(name);
@@ -657,9 +657,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.tendAt = this.tending.size > 0 ? later(context.now, 1) : NEVER;
   }
 
-  #tendNext(context: InputContext): void {
+  #maintainNext(context: InputContext): void {
     const [name = ""] = this.tending;
-    this.#tend(name, context);
+    this.#maintain(name, context);
   }
 
   #checkClock({ store, clock }: Seek | Sought, peer: PeerId, now: Instant): void {

@@ -186,7 +186,7 @@ export class SnapshotLoading {
     else this.step(turn);
   }
 
-  tend(turn: StoreTurn): void {
+  maintain(turn: StoreTurn): void {
     if (this.loaded !== undefined && turn.now >= this.loaded.until) this.takeUp(turn);
   }
 

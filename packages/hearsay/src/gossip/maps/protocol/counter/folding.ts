@@ -90,7 +90,7 @@ export class CounterFolding {
   }
 
   /** Folds the oldest sums if there are too many. Call it in each round. */
-  tend(turn: StoreTurn): void {
+  maintain(turn: StoreTurn): void {
     const store = this.#store;
     if (store.isPartial(turn)) return;
     const total = this.#counter.dueTotal(store.clusterMs(turn) - store.forgetAfterMs);
