@@ -173,7 +173,7 @@ export class SnapshotLoading {
   }
 
   /** Begins to merge the snapshot, if there is one. */
-  takeUp(turn: StoreTurn, endsSearch = false): void {
+  apply(turn: StoreTurn, endsSearch = false): void {
     const { loaded } = this;
     if (loaded === undefined || loaded.phase === "checking") {
       if (endsSearch) this.#store.search.end();
@@ -187,7 +187,7 @@ export class SnapshotLoading {
   }
 
   maintain(turn: StoreTurn): void {
-    if (this.loaded !== undefined && turn.now >= this.loaded.until) this.takeUp(turn);
+    if (this.loaded !== undefined && turn.now >= this.loaded.until) this.apply(turn);
   }
 
   step(turn: StoreTurn): void {
