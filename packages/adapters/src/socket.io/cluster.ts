@@ -404,7 +404,7 @@ export class Cluster {
       const message = decodeMessage(bytes) as Message;
       if (message.type === "ping") this.#send(server, { type: "count", id: message.id, count: 0 });
       else if (message.type === "hello" || message.type === "bye") {
-        this.#recovery?.greeted(message, server);
+        this.#recovery?.receiveGreeting(message, server);
       } else if (message.type === "retired") {
         if (message.isRetired) this.#retired.add(server);
         else this.#retired.delete(server);

@@ -148,7 +148,7 @@ export class Recovery {
     if (peer === undefined && !this.#isClosing) this.#reportUnstamped();
   }
 
-  greeted(greeting: Greeting, server: string): void {
+  receiveGreeting(greeting: Greeting, server: string): void {
     const peer = this.#peers.get(server);
     if (greeting.type === "hello") {
       this.journal.expect(greeting.stamp);

@@ -56,7 +56,7 @@ const CALLED_SEEDS = 3;
  * The number of missing seeds to which `callSeeds` announces this node. An announcement costs only
  * one datagram, and most of these seeds may have been retired.
  */
-const GREETED_SEEDS = 64;
+const ANNOUNCED_SEEDS = 64;
 
 export interface HealerNeeds {
   readonly lost: LostMembers;
@@ -179,7 +179,7 @@ export class Healer {
       this.called.add(address);
       this.#exchange(address, effects);
     }
-    return [...takeRandom(alive, CALLED_SEEDS, rng), ...takeRandom(missing, GREETED_SEEDS, rng)];
+    return [...takeRandom(alive, CALLED_SEEDS, rng), ...takeRandom(missing, ANNOUNCED_SEEDS, rng)];
   }
 
   handleExchanged(exchange: ExchangeId, failed: boolean, now: Instant): void {
