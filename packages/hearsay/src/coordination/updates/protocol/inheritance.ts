@@ -27,7 +27,7 @@ const CHECK_MS = 2;
  * After this time, the ring continues without a replica that has not answered, and reports that
  * replica. The value is half the default timeout of an update.
  */
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 
 /**
  * Starts pulling rows if this node has bootstrapped the ring or has seen another policy. Call this
@@ -62,7 +62,7 @@ export function inherit(step: MapStep): void {
   if (open === undefined) inheritance.startedAt = now;
   const waitedMs = now - inheritance.startedAt;
   const isDone = names.length === 0 && !awaitsSnapshot(step, inheritance, store.changes);
-  if (isDone || (waitedMs >= PATIENCE_MS && !isArriving)) {
+  if (isDone || (waitedMs >= TIMEOUT_MS && !isArriving)) {
     map.inheritance = undefined;
     if (names.length > 0 && !inheritance.isMerged)
       effects.notify<UpdatesEvent>({ type: "updatesMissing", store: map.name, names });
