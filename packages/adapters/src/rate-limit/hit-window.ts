@@ -88,10 +88,10 @@ export function cleared(before: HitWindow | undefined, at: number, now: number):
   return { begunAt: since, endsAt: since, heldUntil: 0, since, keepUntil, shares: [] };
 }
 
-export function added(window: HitWindow, [run, hits, refunds]: Share): HitWindow {
-  const found = window.shares.findIndex(([other]) => other === run);
+export function added(window: HitWindow, [storeId, hits, refunds]: Share): HitWindow {
+  const found = window.shares.findIndex(([other]) => other === storeId);
   if (found < 0 && window.shares.length < MAX_SHARES) {
-    return { ...window, shares: [...window.shares, [run, hits, refunds]] };
+    return { ...window, shares: [...window.shares, [storeId, hits, refunds]] };
   }
   const at = Math.max(0, found);
   const share = window.shares[at] as Share;
@@ -142,11 +142,11 @@ export function merged(one: HitWindow, other: HitWindow): HitWindow {
 function mergedShares(some: readonly Share[], others: readonly Share[]): Share[] {
   const shares = new Map(some.map((share) => [share[0], share]));
   for (const share of others) {
-    const [run, hits, refunds] = share;
-    const known = shares.get(run);
+    const [storeId, hits, refunds] = share;
+    const known = shares.get(storeId);
     if (known !== undefined) {
-      shares.set(run, [run, Math.max(hits, known[1]), Math.max(refunds, known[2])]);
-    } else if (shares.size < 2 * MAX_SHARES) shares.set(run, share);
+      shares.set(storeId, [storeId, Math.max(hits, known[1]), Math.max(refunds, known[2])]);
+    } else if (shares.size < 2 * MAX_SHARES) shares.set(storeId, share);
   }
   return [...shares.values()];
 }

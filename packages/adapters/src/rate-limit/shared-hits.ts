@@ -70,7 +70,7 @@ export class SharedHits {
    */
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
-  readonly #run: string = randomBytes(6).toString("base64url");
+  readonly #storeId: string = randomBytes(6).toString("base64url");
   readonly #clock: WindowClock;
   readonly #table: WindowTable;
   readonly #copies: WindowCopies;
@@ -206,7 +206,7 @@ export class SharedHits {
         "this instance has not reached all other instances yet, and counts without them: call node.start(), and check the seeds or discovery";
       this.#report("ERR_TIMEOUT", text);
     }
-    const request = { key, step, run: this.#run };
+    const request = { key, step, run: this.#storeId };
     const asked: string[] = [];
     for (;;) {
       // Choose again in each iteration, because both counting instances may close during a request,
@@ -230,7 +230,7 @@ export class SharedHits {
    * Sends a read with an empty key, to obtain only the instance state that every response carries.
    */
   #askState(instance: string): Promise<CountAnswer | undefined> {
-    return this.#ask(instance, { key: "", step: { type: "read" }, run: this.#run });
+    return this.#ask(instance, { key: "", step: { type: "read" }, run: this.#storeId });
   }
 
   /** Sends a request to an instance. Resolves with `undefined` if the instance does not respond. */
@@ -268,7 +268,7 @@ export class SharedHits {
     const { window, hits } = this.#countHere(request);
     if (!isRead(step)) this.#copies.share(key, this.#program.node.name);
     if (hits === undefined || (step.type !== "hit" && step.type !== "add")) return hits;
-    const [, own = 0, refunds = 0] = window?.shares.find(([run]) => run === this.#run) ?? [];
+    const [, own = 0, refunds = 0] = window?.shares.find(([run]) => run === this.#storeId) ?? [];
     return { ...hits, total: Math.max(hits.total, (own - refunds) * this.#copies.size) };
   }
 

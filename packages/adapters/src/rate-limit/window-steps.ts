@@ -52,7 +52,7 @@ export interface Outcome {
 export function afterStep(
   window: HitWindow | undefined,
   step: Step,
-  run: string,
+  storeId: string,
   now: number,
 ): Outcome {
   if (step.type === "reset") return { window: cleared(window, now, now) };
@@ -68,23 +68,23 @@ export function afterStep(
       type === "set"
         ? begun(cleared(window, now, now), windowMs, now)
         : (open ?? begun(window, windowMs, now));
-    const changed = added(before, [run, Math.max(0, points), Math.max(0, -points)]);
+    const changed = added(before, [storeId, Math.max(0, points), Math.max(0, -points)]);
     return { window: changed, hits: balanceOf(changed, now) };
   }
   if (step.type === "hit")
-    return afterHit(open ?? begun(window, step.windowMs, now), step, run, now);
+    return afterHit(open ?? begun(window, step.windowMs, now), step, storeId, now);
   if (step.type === "read" || open === undefined || hits?.total === 0) return { window, hits };
-  const refunded = added(open, [run, 0, 1]);
+  const refunded = added(open, [storeId, 0, 1]);
   return { window: refunded, hits: hitsIn(refunded, now) };
 }
 
 function afterHit(
   before: HitWindow,
   { windowMs, penalty }: Hit,
-  run: string,
+  storeId: string,
   now: number,
 ): Outcome {
-  const counted = added(before, [run, 1, 0]);
+  const counted = added(before, [storeId, 1, 0]);
   const hits = hitsIn(counted, now) as Hits;
   const total = Math.max(1, hits.total);
   const isBlocked = penalty?.type === "block" && before.heldUntil !== 0;
@@ -92,7 +92,7 @@ function afterHit(
     return { window: counted, hits: { ...hits, total } };
   }
   if (penalty.type === "block") {
-    const refused = added(before, [run, 0, 0]);
+    const refused = added(before, [storeId, 0, 0]);
     const begins = !isBlocked && penalty.blockMs > 0;
     const window = begins ? held(refused, now + penalty.blockMs) : refused;
     return { window, hits: { ...(hitsIn(window, now) as Hits), total: penalty.limit + 1 } };

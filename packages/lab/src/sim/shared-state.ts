@@ -162,12 +162,12 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
         // The node has left. If it is still running, the check for unfinished writes will fail.
         return expectRefusal(error);
       }
-      const run = `${node.name}.${draw(1e9)}`;
+      const processId = `${node.name}.${draw(1e9)}`;
       for (let i = 0; i < load.writes; i++) {
         // Reuse a key of an earlier process of this node if this process has its last write.
         const inherited = `${node.name}/${draw(load.keys)}`;
         const isOurs = history.isUpToDate(node, inherited);
-        const key = isOurs ? inherited : `${run}/${draw(load.keys)}`;
+        const key = isOurs ? inherited : `${processId}/${draw(load.keys)}`;
         const isDeletion = platform.random() < DELETED;
         const write = history.begin(key, isDeletion ? "delete" : "set");
         const size = load.sizes[draw(load.sizes.length)] as number;

@@ -33,7 +33,7 @@ interface Write {
  * The state of one process of a node: the current writes of each key, and all writes that the
  * process ever had.
  */
-interface Run {
+interface ProcessWrites {
   readonly has: Map<string, ReadonlySet<string>>;
   readonly had: Set<string>;
 }
@@ -43,7 +43,7 @@ export class KeptValues {
   /** The number of changes that were checked. */
   looks = 0;
   readonly #storeOf: StoreOf;
-  readonly #runs = new Map<string, Run>();
+  readonly #processes = new Map<string, ProcessWrites>();
   readonly #writes = new Map<string, Write>();
   /** The writes that a later writer had seen. */
   readonly #seenOver = new Set<string>();
@@ -54,7 +54,7 @@ export class KeptValues {
 
   /** Called when a node starts. Discards the history of its previous process. */
   started(node: string): void {
-    this.#runs.set(node, { has: new Map(), had: new Set() });
+    this.#processes.set(node, { has: new Map(), had: new Set() });
   }
 
   /** Checks an event of a node, and describes the violation, if any. */
@@ -62,17 +62,17 @@ export class KeptValues {
     if (event.type !== "mapChanged") return undefined;
     const { changes, isLocal } = event as Changed;
     const store = this.#storeOf(node);
-    const run = this.#runs.get(node);
-    if (store === undefined || run === undefined) return undefined;
+    const processWrites = this.#processes.get(node);
+    if (store === undefined || processWrites === undefined) return undefined;
     for (const { key } of changes) {
       this.looks++;
-      const before = run.has.get(key) ?? new Set<string>();
+      const before = processWrites.has.get(key) ?? new Set<string>();
       const now = new Set(store.map.siblings(key).map(nameOf));
       if (isLocal) this.#learn(store, key, before);
-      const wrong = this.#wrong(key, before, now, run);
+      const wrong = this.#wrong(key, before, now, processWrites);
       if (wrong !== undefined) return wrong;
-      run.has.set(key, now);
-      for (const write of now) run.had.add(write);
+      processWrites.has.set(key, now);
+      for (const write of now) processWrites.had.add(write);
     }
     return undefined;
   }
@@ -111,7 +111,7 @@ export class KeptValues {
     key: string,
     before: ReadonlySet<string>,
     now: ReadonlySet<string>,
-    { had }: Run,
+    { had }: ProcessWrites,
   ): string | undefined {
     for (const write of before) {
       if (now.has(write) || this.#seenOver.has(write)) continue;
@@ -130,7 +130,7 @@ export class KeptValues {
    * seen.
    */
   #expected(live: readonly string[]): ReadonlyMap<string, string> {
-    const had = new Set(live.flatMap((node) => [...(this.#runs.get(node)?.had ?? [])]));
+    const had = new Set(live.flatMap((node) => [...(this.#processes.get(node)?.had ?? [])]));
     const over = new Set<string>();
     const open = [...had];
     for (let write = open.pop(); write !== undefined; write = open.pop()) {

@@ -14,7 +14,7 @@ interface Publication {
    * The ids of the processes that have received the publication. A process is one lifetime of a
    * node.
    */
-  readonly runs: Set<string>;
+  readonly processIds: Set<string>;
   /** The ids of the latest processes of all nodes at the time of the first delivery. */
   readonly witnesses: readonly string[];
 }
@@ -35,19 +35,19 @@ export class Promises implements Checker {
     this.looks++;
     const { origin, payload } = event as Delivered;
     const what = publicationText(event as Delivered);
-    const run = this.#runOf(node);
+    const processId = this.#processIdOf(node);
     const text = payload.join();
     const got = this.#publications.get(what);
     if (got === undefined) {
       if (origin !== node) return `received ${what}, which ${origin} did not publish`;
-      const witnesses = [...this.#starts.keys()].map((name) => this.#runOf(name));
-      this.#publications.set(what, { payload: text, runs: new Set([run]), witnesses });
+      const witnesses = [...this.#starts.keys()].map((name) => this.#processIdOf(name));
+      this.#publications.set(what, { payload: text, processIds: new Set([processId]), witnesses });
       return undefined;
     }
     if (got.payload !== text)
       return `received ${what} with different bytes than ${origin} published`;
-    if (got.runs.has(run)) return `got ${what} twice`;
-    got.runs.add(run);
+    if (got.processIds.has(processId)) return `got ${what} twice`;
+    got.processIds.add(processId);
     return undefined;
   }
 
@@ -57,15 +57,17 @@ export class Promises implements Checker {
    */
   missing(isThere: (node: string) => boolean): string[] {
     const there = [...this.#starts.keys()].filter(isThere);
-    const runs = new Set(there.map((name) => this.#runOf(name)));
-    return [...this.#publications].flatMap(([what, { runs: having, witnesses }]) => {
-      if (![...having].some((run) => runs.has(run))) return [];
-      const owed = witnesses.filter((run) => runs.has(run) && !having.has(run));
-      return owed.map((run) => `${run} has not received ${what}`);
+    const processIds = new Set(there.map((name) => this.#processIdOf(name)));
+    return [...this.#publications].flatMap(([what, { processIds: having, witnesses }]) => {
+      if (![...having].some((processId) => processIds.has(processId))) return [];
+      const owed = witnesses.filter(
+        (processId) => processIds.has(processId) && !having.has(processId),
+      );
+      return owed.map((processId) => `${processId} has not received ${what}`);
     });
   }
 
-  #runOf(node: string): string {
+  #processIdOf(node: string): string {
     return `${node} run ${this.#starts.get(node) ?? 1}`;
   }
 }

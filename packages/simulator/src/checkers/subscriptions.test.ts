@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type {
   MessagesLost,
-  RunReceived,
+  BatchReceived,
 } from "../../../hearsay/src/cluster/topics/protocol/index.ts";
 import { Subscriptions } from "./subscriptions.ts";
 
@@ -15,7 +15,7 @@ function scene() {
   for (const number of [1, 2]) checker.published("a", { ...STREAM, number }, Uint8Array.of(number));
   const receive = (number: number, byte = number) => {
     const run = { number, count: 1, payloads: Uint8Array.of(1, byte), hops: 1, ageMs: 0 };
-    const event: RunReceived = { type: "runReceived", ...STREAM, ...run };
+    const event: BatchReceived = { type: "runReceived", ...STREAM, ...run };
     return checker.event("b", event);
   };
   return { checker, receive };

@@ -9,7 +9,7 @@
 import { unpackPayloads } from "../../../hearsay/src/cluster/topics/protocol/index.ts";
 import type {
   MessagesLost,
-  RunReceived,
+  BatchReceived,
 } from "../../../hearsay/src/cluster/topics/protocol/index.ts";
 import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
 import type { PublicationId } from "../../../hearsay/src/gossip/broadcast/index.ts";
@@ -70,7 +70,7 @@ export class Subscriptions implements PartChecker {
   event(node: string, event: NodeEvent): string | undefined {
     if (event.type === "messagesLost") this.#onLost(this.#of(node), event as MessagesLost);
     if (event.type !== "runReceived") return undefined;
-    const { origin, epoch, number, payloads } = event as RunReceived;
+    const { origin, epoch, number, payloads } = event as BatchReceived;
     let violation: string | undefined;
     unpackPayloads(payloads, (start, end, index) => {
       const id = { origin, epoch, number: number + index };

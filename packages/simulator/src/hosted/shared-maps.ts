@@ -72,7 +72,7 @@ export class SharedMaps {
   readonly #store: string;
   /** The anti-entropy state machine of each node's latest process. */
   readonly #machines = new Map<string, AntiEntropy>();
-  readonly #runs = new Map<string, number>();
+  readonly #processIds = new Map<string, number>();
   readonly #directories = new Map<string, DirectoryView>();
   readonly #hosted = new Map<string, HostedMaps>();
   readonly #hosts = new Map<string, NodeMapHost>();
@@ -107,15 +107,15 @@ export class SharedMaps {
    * Called when a process of a node starts. `kept` is the snapshot that an earlier process saved.
    */
   started(node: string, kept: Uint8Array | undefined): void {
-    const run = (this.#runs.get(node) ?? 0) + 1;
-    this.#runs.set(node, run);
-    const host = new NodeMapHost<MapSnapshots>(this.#nodeOf(node, run), {
+    const processId = (this.#processIds.get(node) ?? 0) + 1;
+    this.#processIds.set(node, processId);
+    const host = new NodeMapHost<MapSnapshots>(this.#nodeOf(node, processId), {
       read: (store, done) => done(kept === undefined ? "none" : readMapSnapshot(store, kept).saved),
     });
     this.#hosts.set(node, host);
     const maps = new HostedMaps(host, {
       config: CONFIG,
-      replica: () => `${node}.${run}`,
+      replica: () => `${node}.${processId}`,
       everyMs: CLOCK_MS,
       isNodeReady: () => this.#directories.get(node)?.hasOthers === true,
       maxJoinMs: FIRST_JOIN_MS,
@@ -199,13 +199,13 @@ export class SharedMaps {
    * Creates the `MapNode` for one process of a node. Its commands take effect immediately, and its
    * timers stop firing when the process exits.
    */
-  #nodeOf(node: string, run: number): MapNode {
+  #nodeOf(node: string, processId: number): MapNode {
     const world = this.#world;
     if (world === undefined) throw new Error("BUG: no world yet");
     const send: MapNode["send"] = (command) => world.command(node, "antiEntropy", command);
     const after: MapNode["after"] = (ms, callback) => {
       const timer = cancellable(() => {
-        if (this.#runs.get(node) === run && world.isAlive(node)) callback();
+        if (this.#processIds.get(node) === processId && world.isAlive(node)) callback();
       });
       world.after(ms, timer.due);
       return timer.cancel;

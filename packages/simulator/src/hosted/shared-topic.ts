@@ -70,8 +70,8 @@ export class SharedTopic {
     const payload = encodeUtf8(text);
     const payloads = new Uint8Array(packedSize(payload.length));
     packPayload(payload, payloads, 0);
-    const run = { topic: TOPIC, epoch, number, count: 1, payloads };
-    this.#command(node, { type: "publish", ...run, askAfterMs: undefined, trace: undefined });
+    const batch = { topic: TOPIC, epoch, number, count: 1, payloads };
+    this.#command(node, { type: "publish", ...batch, askAfterMs: undefined, trace: undefined });
     this.#numbers.set(node, number);
     this.checker.published(node, { origin, epoch, number }, payload);
   }

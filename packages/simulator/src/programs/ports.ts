@@ -17,18 +17,18 @@ import type { Fleet } from "../world/fleet.ts";
 import type { HostedProgram } from "./hosted-program.ts";
 
 /**
- * @param run a number that no other node has, because nonces must not repeat under one key
+ * @param processId a number that no other node has, because nonces must not repeat under one key
  * @param onClosed called when the node has closed its sockets
  */
 export function virtualPorts(
   program: HostedProgram,
   loop: EventLoop,
   rng: Rng,
-  run: number,
+  processId: number,
   fleet: Fleet,
   onClosed: () => void,
 ): Ports {
-  const nonces = new CountedNonces(run);
+  const nonces = new CountedNonces(processId);
   return {
     clock: loop,
     rng,
@@ -37,7 +37,7 @@ export function virtualPorts(
     transport: (host, port, tcpOnly = false) =>
       program.transport(loop, host, port, tcpOnly, onClosed),
     snapshots: (directory) => program.disk.directory(directory, loop),
-    process: (_, bound) => ({ token: `${run}`, socket: `${program.host.index}@${bound}` }),
+    process: (_, bound) => ({ token: `${processId}`, socket: `${program.host.index}@${bound}` }),
     aead: virtualAead,
     nonces,
     noise: virtualNoise(nonces),

@@ -77,7 +77,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
   #machine: NodeMachine | undefined;
   /** The context of the current tenants. The next field counts the processes that have started. */
   #context: NodeContext | undefined;
-  #run = 0;
+  #processId = 0;
   /**
    * The data that the application had stored at the latest crash. `#oldMemory` is the data at the
    * first crash.
@@ -151,8 +151,13 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
       this.#context = { ...this.#context, memory: this.#recalled(memory) };
     }
     this.#machine = this.#make(this.#context);
-    this.#run++;
-    fleet.counts.start(this.#run > 1, address !== host.address, memory, host.clock.wallMs !== 0);
+    this.#processId++;
+    fleet.counts.start(
+      this.#processId > 1,
+      address !== host.address,
+      memory,
+      host.clock.wallMs !== 0,
+    );
     host.loop.reuse();
     host.attach(this, address);
     this.#rng = host.rng.fork();
@@ -296,9 +301,9 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
    * failure.
    */
   handleLater(input: StreamInput): void {
-    const run = this.#run;
+    const processId = this.#processId;
     const due = (): void => {
-      if (this.#run === run) this.host.loop.take(() => this.handle(input));
+      if (this.#processId === processId) this.host.loop.take(() => this.handle(input));
     };
     this.#around.fleet.timeline.after(0, { due });
   }

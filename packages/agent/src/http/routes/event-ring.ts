@@ -50,7 +50,7 @@ export interface EventRingOptions {
 }
 
 export class EventRing {
-  readonly #run: string = Date.now().toString(36);
+  readonly #processId: string = Date.now().toString(36);
   readonly #maxEvents: number;
   readonly #maxBytes: number;
   readonly #entries: Entry[] = [];
@@ -108,14 +108,14 @@ export class EventRing {
   }
 
   idOf(number: number): string {
-    return `${this.#run}-${number}`;
+    return `${this.#processId}-${number}`;
   }
 
   /** Returns the event number in an id, or `undefined` if this process did not issue the id. */
   numberOf(id: string): number | undefined {
-    const [, run, digits] = /^([0-9a-z]{1,12})-(\d{1,15})$/u.exec(id) ?? [];
+    const [, processId, digits] = /^([0-9a-z]{1,12})-(\d{1,15})$/u.exec(id) ?? [];
     const number = Number(digits);
-    return run === this.#run && number <= this.#newest ? number : undefined;
+    return processId === this.#processId && number <= this.#newest ? number : undefined;
   }
 
   #add(event: Raw): void {

@@ -30,7 +30,7 @@ export class OwnRow {
   private readonly keys = new LazySet<string>();
   private waiting: Set<string> = new LazySet();
   private inFlight: ReadonlySet<string> | undefined;
-  private run = 0;
+  private firstVersion = 0;
   /** The version of the latest multicast, or 0 if the next multicast is a survey. */
   private base = 0;
 
@@ -45,7 +45,12 @@ export class OwnRow {
   }
 
   get row(): DirectoryRow {
-    return { member: this.member, version: this.version, run: this.run, keys: [...this.keys] };
+    return {
+      member: this.member,
+      version: this.version,
+      run: this.firstVersion,
+      keys: [...this.keys],
+    };
   }
 
   isSettled(key: string): boolean {
@@ -62,7 +67,7 @@ export class OwnRow {
     if (!hasRelays) return this.version;
     // The origin need not fetch keys that have not been multicast yet, because their own multicast
     // will reach it. Otherwise, nodes that start together would all request each other's rows.
-    return this.base > this.run ? this.base : 0;
+    return this.base > this.firstVersion ? this.base : 0;
   }
 
   /**
@@ -72,7 +77,7 @@ export class OwnRow {
   raiseAbove(version: number, rng: Rng): void {
     if (this.version > 0 && this.version >= version) return;
     const min = Math.max(this.#epoch * VERSIONS_A_SECOND, version);
-    this.version = this.run = min + 1 + rng.below(VERSIONS_A_SECOND / 2);
+    this.version = this.firstVersion = min + 1 + rng.below(VERSIONS_A_SECOND / 2);
     this.restartSurvey();
   }
 
@@ -97,20 +102,20 @@ export class OwnRow {
    */
   beginMulticast(hidesKeys: boolean): RowChanges {
     const { member, version } = this;
-    const [base, run] = [this.base, this.run];
+    const [base, firstVersion] = [this.base, this.firstVersion];
     if (base === 0 && hidesKeys) {
       this.inFlight = new Set();
-      this.base = run;
-      return { member, version: run, run, keys: [], base, closed: [] };
+      this.base = firstVersion;
+      return { member, version: firstVersion, run: firstVersion, keys: [], base, closed: [] };
     }
     const changed = [...this.waiting];
-    const isWhole = base === 0 || base === run;
+    const isWhole = base === 0 || base === firstVersion;
     const keys = isWhole ? [...this.keys] : changed.filter((key) => this.keys.has(key));
     const closed = isWhole ? [] : changed.filter((key) => !this.keys.has(key));
     this.inFlight = this.waiting;
     this.waiting = new Set();
     this.base = version;
-    return { member, version, run, keys, base, closed };
+    return { member, version, run: firstVersion, keys, base, closed };
   }
 
   endMulticast(): void {

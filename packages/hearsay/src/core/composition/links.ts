@@ -29,7 +29,7 @@ import {
   HAS_HANDSHAKE,
   includesChannels,
   LazyMap,
-  nameWithoutRun,
+  nameWithoutProcessId,
 } from "../kernel/index.ts";
 import { DecodeError, later, NEVER, NO_CHANNELS, NO_PEER, RESPONSE_MS } from "../kernel/index.ts";
 import type { ProcessIdentity } from "../kernel/index.ts";
@@ -445,7 +445,7 @@ export class Links implements StreamOwner {
   /** Handles the hello of a peer that this node has dialed. */
   #onAcceptorHello(link: Link, hello: Hello): void {
     const peer = link.peer as PeerId;
-    if (hello.name !== this.#peers.nameOf(peer) && !this.#isAnyRun(link, hello)) {
+    if (hello.name !== this.#peers.nameOf(peer) && !this.#isAnyProcess(link, hello)) {
       // Another node has taken over this address, and its channels must not be stored as the
       // peer's.
       throw new DecodeError("malformed", `expected a hello from ${this.#peers.nameOf(peer)}`);
@@ -460,9 +460,9 @@ export class Links implements StreamOwner {
    * protocol holds the link. Such protocols identify an unnamed gossip node by its address,
    * regardless of which process is running there.
    */
-  #isAnyRun({ holders, peer }: Link, { name }: Hello): boolean {
+  #isAnyProcess({ holders, peer }: Link, { name }: Hello): boolean {
     const isOwn = [...holders].some((holder) => this.#call.isOwn(holder));
-    return isOwn && nameWithoutRun(name) === this.#peers.nameOf(peer as PeerId);
+    return isOwn && nameWithoutProcessId(name) === this.#peers.nameOf(peer as PeerId);
   }
 
   /** Handles the hello of a peer that has dialed this node. */

@@ -152,7 +152,7 @@ export class TransmitQueue {
     for (const bucket of this.buckets) {
       let at = 0;
       // Taken messages are usually adjacent, so one splice removes a whole batch of them.
-      let run = 0;
+      let batch = 0;
       while (packet.parts.length < packet.maxParts) {
         const next = firstFitting(bucket, at, left - packet.perPart);
         const entry = bucket[next];
@@ -160,22 +160,22 @@ export class TransmitQueue {
           entry !== undefined &&
           entry.packet !== packet.number &&
           (entry.order >= since || entry.key !== "");
-        if (run > 0 && (next > at || !isTaken)) {
-          bucket.splice(at - run, run);
-          at -= run;
-          run = 0;
+        if (batch > 0 && (next > at || !isTaken)) {
+          bucket.splice(at - batch, batch);
+          at -= batch;
+          batch = 0;
           continue;
         }
         if (entry === undefined) break;
         at = next + 1;
         if (!isTaken) continue;
-        run++;
+        batch++;
         entry.packet = packet.number;
         packet.parts.push((entry[OUTGOING] ??= this.#outgoingOf(entry)));
         taken.push(entry);
         left -= entry.size + packet.perPart;
       }
-      if (run > 0) bucket.splice(at - run, run);
+      if (batch > 0) bucket.splice(at - batch, batch);
     }
     this.#markSent(taken, spent);
     return budget - left;
@@ -188,32 +188,32 @@ export class TransmitQueue {
 
   /** Moves sent entries to their next bucket, or removes them after their last transmission. */
   #markSent(taken: readonly Entry[], spent: string[]): void {
-    let run: Entry[] = [];
+    let batch: Entry[] = [];
     for (const entry of taken) {
       entry.sent++;
       if (entry.sent >= entry.transmits) {
         this.#forget(entry);
         if (entry.key !== "") spent.push(entry.key);
       } else {
-        if (run.length > 0 && run[0]?.sent !== entry.sent) {
-          this.#place(run);
-          run = [];
+        if (batch.length > 0 && batch[0]?.sent !== entry.sent) {
+          this.#place(batch);
+          batch = [];
         }
-        run.push(entry);
+        batch.push(entry);
       }
     }
-    if (run.length > 0) this.#place(run);
+    if (batch.length > 0) this.#place(batch);
     if (this.length === 0) this.buckets.length = 0;
   }
 
   /** Inserts a sorted batch of entries into their bucket. */
-  #place(run: readonly Entry[]): void {
-    const first = run[0] as Entry;
-    const last = run.at(-1) as Entry;
+  #place(batch: readonly Entry[]): void {
+    const first = batch[0] as Entry;
+    const last = batch.at(-1) as Entry;
     const bucket = this.#bucket(first.sent);
     const at = position(bucket, first);
-    if (position(bucket, last) === at) bucket.splice(at, 0, ...run);
-    else for (const entry of run) bucket.splice(position(bucket, entry), 0, entry);
+    if (position(bucket, last) === at) bucket.splice(at, 0, ...batch);
+    else for (const entry of batch) bucket.splice(position(bucket, entry), 0, entry);
   }
 
   #bucket(sent: number): Entry[] {

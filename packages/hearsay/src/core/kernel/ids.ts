@@ -23,7 +23,7 @@ export const MAX_NAME_BYTES = 128;
  * address is a different peer.
  * @internal
  */
-export function nameWithoutRun(name: string): string {
+export function nameWithoutProcessId(name: string): string {
   return /^([\d.]+:\d+|\[[\da-f:.]+\]:\d+)#[\da-z]{8}$/.exec(name)?.[1] ?? name;
 }
 

@@ -11,10 +11,10 @@
  * The number of messages in one batch. A batch with more messages is invalid (`outOfRange`). The
  * limit bounds the work that one wire message can cause.
  */
-export const MAX_RUN_MESSAGES = 1024;
+export const MAX_BATCH_MESSAGES = 1024;
 
 /** The maximum size of a batch: `MAX_PAYLOAD_BYTES`, plus three bytes for the length prefix. */
-export const LONGEST_RUN_BYTES: number = (1 << 20) + 3;
+export const LONGEST_BATCH_BYTES: number = (1 << 20) + 3;
 
 /** The top bit of a length's first byte. It says that two more bytes follow. */
 const LONG = 0x80;

@@ -3,7 +3,7 @@
  * inquiries, because a closing node cannot notify every node that remembers it.
  * @module
  */
-import { HASHER, later, nameWithoutRun, RESPONSE_MS } from "../../core/kernel/index.ts";
+import { HASHER, later, nameWithoutProcessId, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "../overlay/index.ts";
 
@@ -36,7 +36,7 @@ export function hashOf(text: string): number {
 
 /** Whether a later process can have the same name. */
 export function canReturn(name: string): boolean {
-  return nameWithoutRun(name) === name;
+  return nameWithoutProcessId(name) === name;
 }
 
 export class Departures {
@@ -46,7 +46,7 @@ export class Departures {
   /**
    * The process that has last identified itself at each address from which a message was received.
    */
-  readonly #runs = new Map<Address, number>();
+  readonly #processIds = new Map<Address, number>();
 
   has(run: number): boolean {
     return this.#closed.has(run);
@@ -62,7 +62,7 @@ export class Departures {
 
   onSignOfLife(address: Address, now: Instant, run?: number): void {
     this.#receivedAt.set(address, now);
-    if (run !== undefined) this.#runs.set(address, run);
+    if (run !== undefined) this.#processIds.set(address, run);
   }
 
   /**
@@ -86,7 +86,7 @@ export class Departures {
     }
     if (at === -Infinity) return undefined;
     if (name !== undefined && !canReturn(name)) return at;
-    const run = this.#runs.get(address);
+    const run = this.#processIds.get(address);
     // The age of a record does not include its time in transit, so if the order is uncertain, a
     // sign of life from another process overrides the record.
     const margin = run === undefined || this.has(run) ? LINGER_MS : -LINGER_MS;
@@ -101,13 +101,13 @@ export class Departures {
     count: number,
     preferred: () => readonly Address[],
     now: Instant,
-    ownRun = 0,
+    ownProcessId = 0,
   ): Departure[] {
     const all = [...this.#closed.values()].reverse();
     const hashes = new Set(all.length > count ? preferred().map(hashOf) : []);
     return [
       ...new Set([
-        ...all.filter(({ run }) => run === ownRun),
+        ...all.filter(({ run }) => run === ownProcessId),
         ...all.filter(({ address }) => hashes.delete(address)),
         ...all,
       ]),
@@ -130,7 +130,7 @@ export class Departures {
       // otherwise apply again.
       if (this.closedAt({ address }) === undefined) forgotten.add(hashOf(address));
       this.#receivedAt.delete(address);
-      this.#runs.delete(address);
+      this.#processIds.delete(address);
     }
     for (const [run, { address }] of this.#closed) {
       if (!kept.has(run) || forgotten.has(address)) this.#closed.delete(run);

@@ -39,7 +39,7 @@ const QUESTION = {
 
 interface InquiriesOptions {
   readonly self: PeerEntry;
-  readonly run: number;
+  readonly processId: number;
   readonly overlay: string;
   readonly known: KnownPeers;
   readonly refusal: RefusalOf05;
@@ -165,8 +165,11 @@ export class PeerInquiries {
   }
 
   #identity(count: number, now: Instant): Identity {
-    const { run, known, seeds } = this.#options;
-    return { run, departures: count === 0 ? [] : known.departures.latest(count, seeds, now, run) };
+    const { processId, known, seeds } = this.#options;
+    return {
+      run: processId,
+      departures: count === 0 ? [] : known.departures.latest(count, seeds, now, processId),
+    };
   }
 
   #refuse(id: ExchangeId, context: FinderContext): void {

@@ -192,9 +192,9 @@ export class KnownPeers {
     return true;
   }
 
-  onSignOfLife(peer: PeerEntry, now: Instant, run?: number): void {
+  onSignOfLife(peer: PeerEntry, now: Instant, processId?: number): void {
     this.#hasHadPeer ||= this.#options.view.members.length > 0;
-    this.departures.onSignOfLife(peer.address, now, run);
+    this.departures.onSignOfLife(peer.address, now, processId);
     if (this.#exited.size > 0) this.#exited.delete(keyOf(peer));
   }
 

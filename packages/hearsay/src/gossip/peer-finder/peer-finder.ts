@@ -69,7 +69,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   readonly name = "inquiries";
   readonly wire: TenantWire = { channel: INQUIRY_CHANNEL, messages: [] };
   readonly #options: FinderOptions;
-  readonly #run: number;
+  readonly #processId: number;
   readonly #inquiries: PeerInquiries;
   readonly #table: SeedTable;
   readonly #search: SeedSearch;
@@ -86,13 +86,13 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   #deadline: Instant = NEVER;
 
   constructor(options: FinderOptions) {
-    const run = (this.#run = hashOf(options.origin) || 1);
+    const run = (this.#processId = hashOf(options.origin) || 1);
     const table = (this.#table = new SeedTable(options));
     this.#options = options;
     this.#formation = new Formation(options.source === "discovery");
     this.#inquiries = new PeerInquiries({
       ...options,
-      run,
+      processId: run,
       seeds: this.#seedAddresses,
       describe: (now) => {
         const { time, maps } = options.describe(now);
@@ -104,7 +104,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     });
     this.#search = new SeedSearch({
       ...options,
-      run,
+      processId: run,
       table,
       inquiries: this.#inquiries,
       onAnswer: (...answer) => this.#onAnswer(...answer),
@@ -397,7 +397,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const own = {
       address: hashOf(self.address),
       name: hashOf(self.name),
-      run: this.#run,
+      run: this.#processId,
       ageMs: 0,
     };
     known.departures.add([own], context.now);

@@ -53,7 +53,7 @@ export interface Round {
 }
 
 interface SeedSearchOptions extends SeedTableOptions {
-  readonly run: number;
+  readonly processId: number;
   readonly table: SeedTable;
   readonly inquiries: PeerInquiries;
   readonly onAnswer: (
@@ -185,7 +185,7 @@ export class SeedSearch {
    */
   ask(seed: Seed, isListed: boolean, start: FinderContext): void {
     const name = seed.reply?.name;
-    const { table, inquiries, known, run, onAnswer, onReplaced } = this.#options;
+    const { table, inquiries, known, processId, onAnswer, onReplaced } = this.#options;
     seed.askedAt = start.now;
     inquiries.ask({ to: seed.address, isJoin: isListed }, start, (result, context) => {
       // Ignore a failure, or the reply of a closed process, if a later inquiry was sent, because
@@ -197,7 +197,7 @@ export class SeedSearch {
       const wasSilent = seed.silentSince !== undefined;
       if (!table.record(seed, result, context.now)) return;
       if (!isListed && result.name !== name) return onReplaced(seed, wasSilent);
-      if (result.phase !== PHASE.ready && result.run < run) this.#leaders.add(seed);
+      if (result.phase !== PHASE.ready && result.run < processId) this.#leaders.add(seed);
       if (result.phase === PHASE.ready && this.round) this.round.hasMetReady = true;
       onAnswer(seed, result, start.now, context);
     });

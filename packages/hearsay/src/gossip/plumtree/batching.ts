@@ -11,7 +11,7 @@
 import { later, NEVER } from "../../core/kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../core/kernel/index.ts";
 import { isLargePayload } from "../broadcast/publication.ts";
-import { MAX_ANNOUNCED, MAX_RUN, singlesOf } from "./wire.ts";
+import { MAX_ANNOUNCED, MAX_ANNOUNCED_RANGE, singlesOf } from "./wire.ts";
 import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
 
 type Effects = TenantEffects<PlumtreeMessage>;
@@ -116,7 +116,7 @@ function follows(range: Range, next: Range): boolean {
     range.isLate === next.isLate &&
     range.isLarge === next.isLarge &&
     range.askAfterMs === next.askAfterMs &&
-    range.more + 1 + next.more <= MAX_RUN
+    range.more + 1 + next.more <= MAX_ANNOUNCED_RANGE
   );
 }
 

@@ -20,7 +20,7 @@ import type { PlumtreeConfig } from "./config.ts";
 import { Plumtree } from "./plumtree.ts";
 import { GOSSIP, PLUMTREE_MESSAGES } from "./wire.ts";
 import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
-import { PLUMTREE_RUNS } from "./wire.ts";
+import { PLUMTREE_BATCHES } from "./wire.ts";
 
 /** One node called `self` with neighbours by letter, and what it does. */
 class Bench {
@@ -35,7 +35,8 @@ class Bench {
     const { peers } = this;
     const known = readers === undefined ? {} : { peers };
     this.machine = new Plumtree({ name: "self", epoch: 1, config, ...known });
-    for (const name of readers ?? "") peers.setChannels(this.peer(name), channelBit(PLUMTREE_RUNS));
+    for (const name of readers ?? "")
+      peers.setChannels(this.peer(name), channelBit(PLUMTREE_BATCHES));
     this.put({ type: "start", channels: 0 as ChannelSet });
     for (const name of neighbours) this.neighbour("neighbourUp", name);
   }

@@ -80,7 +80,13 @@ import { Payloads } from "./payloads.ts";
 import type { HeldPublication } from "./payloads.ts";
 import { ALL_TREES, TreeBorrowing, Trees } from "./trees.ts";
 import type { Tree } from "./trees.ts";
-import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES, PLUMTREE_RUNS, gossipOf, singlesOf } from "./wire.ts";
+import {
+  PLUMTREE_CHANNEL,
+  PLUMTREE_MESSAGES,
+  PLUMTREE_BATCHES,
+  gossipOf,
+  singlesOf,
+} from "./wire.ts";
 import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage, Prune } from "./wire.ts";
 
 /** Options of `Plumtree`. */
@@ -118,7 +124,7 @@ type Arrival = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
 
 const WIRE: TenantWire<PlumtreeMessage> = {
   channel: PLUMTREE_CHANNEL,
-  capabilities: [PLUMTREE_RUNS],
+  capabilities: [PLUMTREE_BATCHES],
   messages: PLUMTREE_MESSAGES,
 };
 
@@ -570,6 +576,6 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   #readsBatches(peer: PeerId): boolean {
-    return this.#peers?.understands(peer, PLUMTREE_RUNS) === true;
+    return this.#peers?.understands(peer, PLUMTREE_BATCHES) === true;
   }
 }

@@ -53,7 +53,7 @@ import type { Publication, Stamped, PublicationId } from "../broadcast/publicati
 
 export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 /** The capability of nodes that can decode batches and announcements of ranges. */
-export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
+export const PLUMTREE_BATCHES: Channel = registeredChannel("plumtreeRuns");
 
 /**
  * Announcements in one message. Further announcements are sent in another message. The limit bounds
@@ -61,7 +61,7 @@ export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
  */
 export const MAX_ANNOUNCED = 1024;
 /** Consecutive publications that one announcement can name. The limit equals that of a batch. */
-export const MAX_RUN = 1024;
+export const MAX_ANNOUNCED_RANGE = 1024;
 
 export interface Gossip extends Message, Publication, Stamped {
   readonly type: "gossip";
@@ -246,7 +246,7 @@ const ANNOUNCEMENT = record<Announcement>(
     tree: TREE,
     isLate: bool(),
     askAfterMs: uint32(),
-    more: int(0, MAX_RUN),
+    more: int(0, MAX_ANNOUNCED_RANGE),
     isLarge: optional(bool()),
   },
   1,

@@ -5,4 +5,4 @@
 export { ReliableBroadcast } from "./reliable-broadcast.ts";
 export type { ReliableBroadcastOptions, ReliableCommand } from "./reliable-broadcast.ts";
 export type { MessagesMissed } from "./losses.ts";
-export { RUN_EPOCH } from "./publisher-record.ts";
+export { PROCESS_EPOCH as RUN_EPOCH } from "./publisher-record.ts";

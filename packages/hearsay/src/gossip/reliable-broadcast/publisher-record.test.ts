@@ -1,13 +1,13 @@
 /** What a node knows about one publisher. */
 import { expect, test } from "vitest";
 import type { Instant } from "../../core/kernel/index.ts";
-import { PublisherRecord, RUN_EPOCH } from "./publisher-record.ts";
+import { PublisherRecord, PROCESS_EPOCH } from "./publisher-record.ts";
 import type { LogEntry } from "./publisher-record.ts";
 
 const NOW = 0 as Instant;
 
 test("postponing shifts the stamps of evicted messages as far as those of kept messages", () => {
-  const record = new PublisherRecord({ origin: "a", epoch: RUN_EPOCH }, 0, NOW);
+  const record = new PublisherRecord({ origin: "a", epoch: PROCESS_EPOCH }, 0, NOW);
   for (const number of [1, 2, 3]) record.add({ number, stamp: 10 * number } as LogEntry, NOW);
   record.shift();
   record.shift();
@@ -17,7 +17,7 @@ test("postponing shifts the stamps of evicted messages as far as those of kept m
 });
 
 test("postponing shifts both stamps of a mark, and leaves a record without messages alone", () => {
-  const record = new PublisherRecord({ origin: "a", epoch: RUN_EPOCH }, 0, NOW);
+  const record = new PublisherRecord({ origin: "a", epoch: PROCESS_EPOCH }, 0, NOW);
   record.postpone(50);
   record.skip([1, 2], [{ first: 1, last: 2, firstStamp: 10, lastStamp: 20 }], NOW);
   record.postpone(100);

@@ -43,10 +43,10 @@ export interface Progress {
 export const POSITIONS_PER_STAMP = 4096;
 
 /** All gossip nodes use the same epoch, because their origin ids are already unique per process. */
-export const RUN_EPOCH = 1;
+export const PROCESS_EPOCH = 1;
 
 export function publisherKey(origin: string, epoch: number): string {
-  return epoch === RUN_EPOCH ? origin : `${epoch}\n${origin}`;
+  return epoch === PROCESS_EPOCH ? origin : `${epoch}\n${origin}`;
 }
 
 export class PublisherRecord implements PublisherId {

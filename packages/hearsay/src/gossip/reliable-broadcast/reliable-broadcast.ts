@@ -65,7 +65,7 @@ import { Losses } from "./losses.ts";
 import { MessageLog } from "./message-log.ts";
 import { highestOf, span } from "./number-ranges.ts";
 import { Obligations } from "./obligations.ts";
-import { RUN_EPOCH } from "./publisher-record.ts";
+import { PROCESS_EPOCH } from "./publisher-record.ts";
 import type { LogEntry, PublisherRecord } from "./publisher-record.ts";
 import { SummaryExchange } from "./summaries.ts";
 import { Uploads } from "./uploads.ts";
@@ -172,7 +172,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       capabilities: [...capabilities, READS_SUMMARIES],
       messages: [...messages, ...own],
     });
-    this.log = new MessageLog({ origin, epoch: RUN_EPOCH }, repair, now);
+    this.log = new MessageLog({ origin, epoch: PROCESS_EPOCH }, repair, now);
     this.clock = new ClusterClock(wallMs, now);
     const { log, clock } = this;
     const links = new LinkLeases();

@@ -83,7 +83,7 @@ export const MAX_RUNS = 32;
  * name and ranges, and the bytes of each range.
  */
 const ORIGIN_BYTES = 16;
-const RUN_BYTES = 10;
+const RANGE_BYTES = 10;
 /**
  * How many numbers above the floor `lowest` tries before it scans all entries. Most gaps are
  * shorter than this.
@@ -120,15 +120,15 @@ class OriginLog {
     return this.kept.get(lowest);
   }
 
-  runs(): number[] {
+  ranges(): number[] {
     const numbers = this.kept.values().map(({ number }) => number);
     numbers.sort((a, b) => a - b);
-    const runs: number[] = [];
+    const ranges: number[] = [];
     for (const number of numbers) {
-      if (runs.at(-1) === number - 1) runs[runs.length - 1] = number;
-      else runs.push(number, number);
+      if (ranges.at(-1) === number - 1) ranges[ranges.length - 1] = number;
+      else ranges.push(number, number);
     }
-    return runs.slice(-2 * MAX_RUNS);
+    return ranges.slice(-2 * MAX_RUNS);
   }
 }
 
@@ -368,13 +368,13 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
 }
 
 function rowOf(origin: string, log: OriginLog): OriginDigest {
-  const ranges = log.runs();
+  const ranges = log.ranges();
   const lowest = ranges.length < 2 * MAX_RUNS ? 0 : (ranges[0] as number) - 1;
   return { origin, epoch: log.epoch, floor: Math.max(log.floor, lowest), ranges };
 }
 
 function sizeOfRow({ origin, ranges }: OriginDigest): number {
-  return utf8Size(origin) + ORIGIN_BYTES + (ranges.length / 2) * RUN_BYTES;
+  return utf8Size(origin) + ORIGIN_BYTES + (ranges.length / 2) * RANGE_BYTES;
 }
 
 /** Whether the sender of a digest wants a publication of this origin. */

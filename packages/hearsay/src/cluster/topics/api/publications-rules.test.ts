@@ -1,7 +1,7 @@
 /** The rules of `Publications`. The test plays the clock, the protocols and the receivers. */
 import { describe, expect, test } from "vitest";
 import type { Delivery } from "../../../gossip/topic/api/topic-options.ts";
-import type { PublishRun } from "../protocol/index.ts";
+import type { PublishBatch } from "../protocol/index.ts";
 import { Publications } from "./publications.ts";
 
 function scripted() {
@@ -20,7 +20,7 @@ function scripted() {
     timers.add(timer);
     return () => timers.delete(timer);
   };
-  const record = (tenant: string, command: Partial<PublishRun> & { ticket?: number }) => {
+  const record = (tenant: string, command: Partial<PublishBatch> & { ticket?: number }) => {
     const { type, topic, number, count, payloads, trace, ticket } = command;
     const words = [tenant, type, topic, number, count && `x${count}`, payloads?.length, trace];
     lines.push([...words, ticket].filter(Boolean).join(" "));
@@ -43,7 +43,7 @@ function scripted() {
     },
     driver: {
       command: record,
-      post: (_: string, command: PublishRun) => record("posted", command),
+      post: (_: string, command: PublishBatch) => record("posted", command),
       whenCaughtUp: (callback: () => void) => callback(),
     },
   };

@@ -27,7 +27,7 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { Instant, Waiter } from "../../../core/kernel/index.ts";
 import {
-  MAX_RUN_MESSAGES,
+  MAX_BATCH_MESSAGES,
   packedSize,
   packPayload,
 } from "../../../gossip/broadcast/packed-payloads.ts";
@@ -66,10 +66,10 @@ const POLL_MS = 200;
  * The maximum size of a batch. A longer burst is split, so that subscribers can start to process it
  * while this node publishes the rest. The size is half of what a socket reads at once.
  */
-const RUN_BYTES: number = 32 << 10;
+const BATCH_BYTES: number = 32 << 10;
 
 const PAYLOADS = /* @__PURE__ */ new Slab();
-const RUNS = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
+const BATCHES = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 
 /** A running node that has topics. */
 export interface TopicNode extends RunningTopics {
@@ -86,7 +86,7 @@ interface Queued extends Waiter<void> {
  * The batch that is being filled with the messages of one burst. The state machine handles a batch
  * as a single input.
  */
-interface OpenRun {
+interface OpenBatch {
   readonly topic: string;
   readonly epoch: number;
   readonly number: number;
@@ -121,7 +121,7 @@ export class Publications {
   #cancelLinkWait: (() => void) | undefined;
   #cancelPoll: (() => void) | undefined;
 
-  #run: OpenRun | undefined;
+  #batch: OpenBatch | undefined;
   #buffer: Uint8Array | undefined;
   #isBurstOpen = false;
   /** The number of messages that this node has published with the delivery `tree`. */
@@ -363,15 +363,15 @@ export class Publications {
     const size = payload === undefined ? 0 : packedSize(payload.length);
     // This is a loop because sending a batch can call a handler that publishes, and so opens a new
     // batch.
-    for (let open = this.#run; open !== undefined; open = this.#run) {
+    for (let open = this.#batch; open !== undefined; open = this.#batch) {
       const isAlike =
         open.topic === topic && open.askAfterMs === askAfterMs && open.trace === trace;
       const isNext = open.epoch === epoch && open.number + open.count === number;
-      const fits = open.count < MAX_RUN_MESSAGES && open.bytes + size <= RUN_BYTES;
+      const fits = open.count < MAX_BATCH_MESSAGES && open.bytes + size <= BATCH_BYTES;
       if (isAlike && isNext && fits && (size === 0) === (open.bytes === 0)) break;
-      this.#sendRun(open.bytes < RUN_BYTES / 2);
+      this.#sendBatch(open.bytes < BATCH_BYTES / 2);
     }
-    if (payload !== undefined && size > RUN_BYTES) {
+    if (payload !== undefined && size > BATCH_BYTES) {
       const payloads = new Uint8Array(size);
       packPayload(payload, payloads, 0);
       return this.command({
@@ -385,10 +385,14 @@ export class Publications {
         trace,
       });
     }
-    const run = (this.#run ??= { topic, epoch, number, askAfterMs, trace, count: 0, bytes: 0 });
-    run.count++;
+    const batch = (this.#batch ??= { topic, epoch, number, askAfterMs, trace, count: 0, bytes: 0 });
+    batch.count++;
     if (payload !== undefined) {
-      run.bytes = packPayload(payload, (this.#buffer ??= new Uint8Array(RUN_BYTES)), run.bytes);
+      batch.bytes = packPayload(
+        payload,
+        (this.#buffer ??= new Uint8Array(BATCH_BYTES)),
+        batch.bytes,
+      );
     }
     if (this.#isBurstOpen) return;
     this.#isBurstOpen = true;
@@ -397,16 +401,16 @@ export class Publications {
 
   readonly #endBurst = (): void => {
     this.#isBurstOpen = false;
-    this.#sendRun(false);
+    this.#sendBatch(false);
   };
 
   /** @param sharesFrame whether another batch follows immediately, and may share the frame */
-  #sendRun(sharesFrame: boolean): void {
-    if (this.#run === undefined) return;
-    const { topic, epoch, number, count, askAfterMs, trace, bytes } = this.#run;
-    this.#run = undefined;
+  #sendBatch(sharesFrame: boolean): void {
+    if (this.#batch === undefined) return;
+    const { topic, epoch, number, count, askAfterMs, trace, bytes } = this.#batch;
+    this.#batch = undefined;
     const packed = bytes === 0 ? undefined : this.#buffer?.subarray(0, bytes);
-    const payloads = packed && RUNS.copyOf(packed);
+    const payloads = packed && BATCHES.copyOf(packed);
     const command = {
       type: "publish",
       topic,
@@ -423,7 +427,7 @@ export class Publications {
   }
 
   async #flushStreams(node: TopicNode, topic: string | undefined): Promise<void> {
-    this.#sendRun(false);
+    this.#sendBatch(false);
     if (!node.directory.isComplete) await this.#until(() => node.directory.isComplete);
     if (this.#host.running === undefined) return;
     this.command({ type: "drain", topic });

@@ -13,7 +13,7 @@ import {
   Waiters,
 } from "../../../core/kernel/index.ts";
 import type { AbortOptions, NodeEvent } from "../../../core/kernel/index.ts";
-import type { MessagesLost, RunReceived, StreamsHandedOver } from "../protocol/index.ts";
+import type { MessagesLost, BatchReceived, StreamsHandedOver } from "../protocol/index.ts";
 import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import type { EventBuffer } from "../../../runtime/events/emitter.ts";
@@ -160,7 +160,7 @@ export class Topics implements Subsystem, TopicOwner {
   deliver(event: NodeEvent): boolean {
     switch (event.type) {
       case "runReceived":
-        this.#open.get((event as RunReceived).topic)?.deliverRun(event as RunReceived);
+        this.#open.get((event as BatchReceived).topic)?.deliverRun(event as BatchReceived);
         return true;
       case "delivered":
         this.#onBroadcast(event as Delivered);

@@ -13,10 +13,10 @@ import { EVERY_ZONE } from "../../../core/multicast/index.ts";
 import type { Branch } from "../../../core/multicast/index.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
 import type { SilentRelays } from "./silent-relays.ts";
-import { ageOf, isRelay, payloadsOf, runAt, streamEndOf } from "./stream.ts";
-import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
+import { ageOf, isRelay, payloadsOf, batchAt, streamEndOf } from "./stream.ts";
+import type { KeptBatch, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubContext, RunMessage } from "./wire.ts";
+import type { PubSubContext, BatchMessage } from "./wire.ts";
 
 /**
  * The largest hop count of a message. Further hops do not increase the count, because the field on
@@ -105,7 +105,7 @@ export class EagerPush {
    * the same message share one encoding of it.
    */
   pump(stream: TopicStream, context: PubSubContext, ignoresCapacity = false): void {
-    let latest: RunMessage | undefined;
+    let latest: BatchMessage | undefined;
     for (const feed of stream.feeds)
       latest = this.#send(stream, feed, context, ignoresCapacity, latest);
   }
@@ -161,8 +161,8 @@ export class EagerPush {
     feed: StreamFeed,
     context: PubSubContext,
     ignoresCapacity: boolean,
-    shared: RunMessage | undefined,
-  ): RunMessage | undefined {
+    shared: BatchMessage | undefined,
+  ): BatchMessage | undefined {
     const queues = this.#queues;
     const { peer, reach, isTree } = feed;
     let message = shared;
@@ -176,16 +176,16 @@ export class EagerPush {
         feed.next = position + 1;
         continue;
       }
-      const run = runAt(stream, feed.next);
+      const batch = batchAt(stream, feed.next);
       if (
-        message?.position !== run.position ||
+        message?.position !== batch.position ||
         message.reach !== reach ||
         message.isTree !== isTree
       ) {
-        message = messageOf(stream, run, feed, context.now);
+        message = messageOf(stream, batch, feed, context.now);
       }
-      queues.post(peer, message, run.length + (run.trace?.length ?? 0), context);
-      feed.next = run.position + run.count;
+      queues.post(peer, message, batch.length + (batch.trace?.length ?? 0), context);
+      feed.next = batch.position + batch.count;
     }
     return message;
   }
@@ -195,19 +195,24 @@ export function feedOf({ feeds }: TopicStream, peer: PeerId): StreamFeed | undef
   return feeds.find((feed) => feed.peer === peer);
 }
 
-function messageOf(stream: TopicStream, run: KeptRun, feed: StreamFeed, now: Instant): RunMessage {
+function messageOf(
+  stream: TopicStream,
+  batch: KeptBatch,
+  feed: StreamFeed,
+  now: Instant,
+): BatchMessage {
   return {
     type: "run",
     stream: stream.name,
-    position: run.position,
-    count: run.count,
-    number: run.number,
-    ageMs: ageOf(run.publishedAt, now),
-    hops: Math.min(run.hops + 1, MAX_HOPS),
+    position: batch.position,
+    count: batch.count,
+    number: batch.number,
+    ageMs: ageOf(batch.publishedAt, now),
+    hops: Math.min(batch.hops + 1, MAX_HOPS),
     askAfterMs: stream.askAfterMs,
     isTree: feed.isTree,
     reach: feed.reach,
-    payloads: payloadsOf(run),
-    trace: run.trace,
+    payloads: payloadsOf(batch),
+    trace: batch.trace,
   };
 }

@@ -26,7 +26,7 @@ export type PubSubCommand =
   | { readonly type: "subscribe"; readonly topic: string; readonly isSubscribed: boolean }
   /** Asks the directory for the subscribers, before the first publication. */
   | { readonly type: "wake" }
-  | PublishRun
+  | PublishBatch
   /** Reports that a message has arrived outside its stream: by flood, rumor or mail. */
   | ({ readonly type: "arrived"; readonly topic: string; readonly number: number } & TopicOrigin)
   /**
@@ -40,7 +40,7 @@ export type PubSubCommand =
    */
   | { readonly type: "handOver"; readonly topic: string | undefined; readonly ticket: number };
 
-export interface PublishRun extends TopicMessages, Traced {
+export interface PublishBatch extends TopicMessages, Traced {
   readonly type: "publish";
   readonly epoch: number;
   /**
@@ -54,7 +54,7 @@ export interface PublishRun extends TopicMessages, Traced {
 /**
  * Reports a received batch. Each message is reported once, in the order in which it was published.
  */
-export interface RunReceived extends TopicMessages, TopicOrigin, Traced {
+export interface BatchReceived extends TopicMessages, TopicOrigin, Traced {
   readonly type: "runReceived";
   /** The packed payloads, which `unpackPayloads` reads. */
   readonly payloads: Uint8Array;
@@ -85,4 +85,4 @@ export interface StreamsHandedOver {
   readonly ticket: number;
 }
 
-export type PubSubEvent = RunReceived | MessagesLost | PubSubProgress | StreamsHandedOver;
+export type PubSubEvent = BatchReceived | MessagesLost | PubSubProgress | StreamsHandedOver;

@@ -32,12 +32,12 @@ interface Expected {
 }
 
 export class ExpectedMessages {
-  private readonly runs = new Fifo<Expected>();
+  private readonly batches = new Fifo<Expected>();
   private readonly awaited = new LazySet<string>();
   private unnamed: Set<string> = new LazySet();
 
   get deadline(): Instant {
-    return this.runs.first?.dueAt ?? NEVER;
+    return this.batches.first?.dueAt ?? NEVER;
   }
 
   /** @param isDue whether this node subscribed early enough to be guaranteed these messages */
@@ -48,7 +48,7 @@ export class ExpectedMessages {
       if (!this.unnamed.delete(key) && isDue) this.awaited.add(key);
     }
     if (this.awaited.size === before) return;
-    this.runs.push({ source, number, count, dueAt: later(now, EXPECTED_MS) });
+    this.batches.push({ source, number, count, dueAt: later(now, EXPECTED_MS) });
   }
 
   onArrived(source: Source, number: number): void {
@@ -60,7 +60,7 @@ export class ExpectedMessages {
 
   timeout({ now, effects }: PubSubContext): void {
     while (this.deadline <= now) {
-      const { source, number, count } = this.runs.shift() as Expected;
+      const { source, number, count } = this.batches.shift() as Expected;
       const numbers = Array.from({ length: count }, (_, i) => number + i);
       const lost = numbers.filter((one) => this.awaited.delete(keyOf(source, one)));
       const [from, to] = [lost[0], lost.at(-1)];

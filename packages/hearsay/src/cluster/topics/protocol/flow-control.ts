@@ -14,7 +14,7 @@ import type { DirectoryView } from "../../../core/kernel/index.ts";
 import type { StreamHandOvers } from "./hand-overs.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
 import { isRelay } from "./stream.ts";
-import type { KeptRun } from "./stream.ts";
+import type { KeptBatch } from "./stream.ts";
 import { isFlatGroup } from "./streams.ts";
 import type { BatchHolder, TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./wire.ts";
@@ -62,15 +62,15 @@ export class FlowControl implements BatchHolder {
     return isStuck && !isRead;
   }
 
-  mustHold(run: KeptRun, context: PubSubContext): boolean {
-    const { stream } = run;
-    const isRecent = context.now - run.publishedAt < HOLD_MS;
-    if (isRecent && run.position > stream.confirmed && stream.feeds.some(isRelay)) {
+  mustHold(batch: KeptBatch, context: PubSubContext): boolean {
+    const { stream } = batch;
+    const isRecent = context.now - batch.publishedAt < HOLD_MS;
+    if (isRecent && batch.position > stream.confirmed && stream.feeds.some(isRelay)) {
       this.#handOvers.confirm(stream, context);
       return true;
     }
     for (const { peer, next } of stream.feeds) {
-      if (next > run.position) continue;
+      if (next > batch.position) continue;
       const state = this.#queues.stateOf(peer);
       if (state === "free" || state === "slow") return true;
     }

@@ -27,7 +27,7 @@ import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import { RUN_MESSAGE } from "./wire.ts";
+import { BATCH_MESSAGE } from "./wire.ts";
 import type { GapEnd, PubSubContext, StreamHead } from "./wire.ts";
 
 /**
@@ -355,7 +355,7 @@ export class Grafts {
  */
 function postpones(gap: Gap, { now, effects }: PubSubContext): boolean {
   const dueAt = earlier(gap.postponedAt, now);
-  const isArriving = (effects.arrivingSince?.(RUN_MESSAGE.prefix) ?? NEVER) <= dueAt;
+  const isArriving = (effects.arrivingSince?.(BATCH_MESSAGE.prefix) ?? NEVER) <= dueAt;
   gap.postponedAt = isArriving ? dueAt : NEVER;
   return isArriving;
 }

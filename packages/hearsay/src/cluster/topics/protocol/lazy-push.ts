@@ -17,7 +17,7 @@ import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.
 import { feedOf } from "./eager-push.ts";
 import type { EagerPush } from "./eager-push.ts";
 import type { SilentRelays } from "./silent-relays.ts";
-import { isRelay, runAt } from "./stream.ts";
+import { isRelay, batchAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./wire.ts";
@@ -133,7 +133,7 @@ export class LazyPush {
    * directly.
    */
   #directPublisher(stream: TopicStream): PeerId | undefined {
-    const isDirect = stream.head > stream.floor && runAt(stream, stream.head).hops === 1;
+    const isDirect = stream.head > stream.floor && batchAt(stream, stream.head).hops === 1;
     return isDirect && stream.treeReach === 0 && this.#streams.topicOf(stream).isFlat
       ? this.#directory.member(stream.name.origin)
       : undefined;

@@ -42,10 +42,10 @@ import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import { EagerPush, feedOf } from "./eager-push.ts";
 import type {
   MessagesLost,
-  PublishRun,
+  PublishBatch,
   PubSubCommand,
   PubSubProgress,
-  RunReceived,
+  BatchReceived,
 } from "./events.ts";
 import { ExpectedMessages } from "./expected-messages.ts";
 import { FlowControl } from "./flow-control.ts";
@@ -58,7 +58,7 @@ import { StreamPublishers } from "./publishers.ts";
 import { StreamRetention } from "./retention.ts";
 import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { SilentRelays } from "./silent-relays.ts";
-import { headNumber, isRelay, runAt } from "./stream.ts";
+import { headNumber, isRelay, batchAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
 import type { LogLimits, TopicRow } from "./streams.ts";
@@ -70,7 +70,7 @@ import type {
   GraftMessage,
   PubSubContext,
   PubSubMessage,
-  RunMessage,
+  BatchMessage,
   SubscriberMessage,
 } from "./wire.ts";
 
@@ -89,7 +89,7 @@ type Effects = PubSubContext["effects"];
  * A relay that receives a batch of at least this size late announces the batch instead of sending
  * it.
  */
-const LARGE_RUN_BYTES: number = 16 << 10;
+const LARGE_BATCH_BYTES: number = 16 << 10;
 
 const FREE: PubSubProgress = { type: "subscribersFree" };
 
@@ -278,7 +278,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
   }
 
-  #publish(command: PublishRun, rng: Rng, context: PubSubContext): void {
+  #publish(command: PublishBatch, rng: Rng, context: PubSubContext): void {
     const { topic, epoch, number, count, payloads, trace } = command;
     const { now } = context;
     const streams = this.streams;
@@ -292,7 +292,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     stream.askAfterMs = command.askAfterMs ?? 0;
     const position = stream.head + 1;
-    const run = {
+    const batch = {
       position,
       count,
       number,
@@ -303,7 +303,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       trace,
     };
     this.eager.refresh(stream);
-    streams.append(stream, run);
+    streams.append(stream, batch);
     this.eager.pump(stream, context);
     this.lazy.note(stream, context);
   }
@@ -396,7 +396,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     for (const stream of streams.all) {
       if (!stream.feeds.some(isRelay)) continue;
       const { head, floor, floorAt } = stream;
-      const grewAt = head > floor ? runAt(stream, head).cameAt : floorAt;
+      const grewAt = head > floor ? batchAt(stream, head).cameAt : floorAt;
       if (context.now - grewAt > CONVERGENCE_MS) continue;
       const changed = eager.reshape(stream, head + 1);
       for (const { peer } of changed) eager.announce(stream, peer, 0, context);
@@ -434,7 +434,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (topic?.isSubscribed !== true) return context.effects.drop("notSubscribed");
     const stream = known ?? streams.add(name, false);
     if (known === undefined) this.publishers.onAdded(stream);
-    if (message.type === "run") this.#onRun(topic, stream, message, peer, context);
+    if (message.type === "run") this.#onBatch(topic, stream, message, peer, context);
     else if (message.type === "gone") this.#onGone(topic, stream, message, peer, context);
     else if (message.type === "have") {
       if (message.head >= stream.head) this.#follow(stream, message, peer, false, context);
@@ -473,10 +473,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     lazy.note(stream, context);
   }
 
-  #onRun(
+  #onBatch(
     topic: TopicRow,
     stream: TopicStream,
-    message: RunMessage,
+    message: BatchMessage,
     peer: PeerId,
     context: PubSubContext,
   ): void {
@@ -526,7 +526,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         : undefined;
     }
     stream.delivered = number + count - 1;
-    effects.notify<RunReceived>({
+    effects.notify<BatchReceived>({
       type: "runReceived",
       topic: name.topic,
       origin: name.origin,
@@ -546,12 +546,12 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
    */
   #isLargeAndLate(
     stream: TopicStream,
-    { payloads }: RunMessage,
+    { payloads }: BatchMessage,
     peer: PeerId,
     { effects }: PubSubContext,
   ): boolean {
     const bytes = payloads?.length ?? 0;
-    if (bytes < LARGE_RUN_BYTES || !this.streams.keepsForLong(bytes)) return false;
+    if (bytes < LARGE_BATCH_BYTES || !this.streams.keepsForLong(bytes)) return false;
     const wasRequested = stream.grafted === peer && this.grafts.has(stream.name.id);
     return wasRequested || (effects.transferMs?.(peer) ?? 0) >= this.lazy.waitOf(stream);
   }
@@ -562,7 +562,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
    */
   #onRepeated(
     stream: TopicStream,
-    message: RunMessage,
+    message: BatchMessage,
     peer: PeerId,
     context: PubSubContext,
   ): void {
@@ -574,7 +574,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       return;
     }
     if (position <= stream.floor) return;
-    const lagMs = context.now - runAt(stream, position).cameAt;
+    const lagMs = context.now - batchAt(stream, position).cameAt;
     if (lagMs < this.lazy.waitOf(stream)) this.#follow(stream, message, peer, false, context);
   }
 
@@ -594,13 +594,13 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   /**
    * Adopts the reach that an edge assigns to this node. The edge must not have skipped any
    * position.
-   * @param hasRun whether a batch follows immediately, so that new receivers need no announcement
+   * @param hasBatch whether a batch follows immediately, so that new receivers need no announcement
    */
   #follow(
     stream: TopicStream,
     edge: Edge,
     peer: PeerId,
-    hasRun: boolean,
+    hasBatch: boolean,
     context: PubSubContext,
   ): void {
     const { eager, grafts, lazy } = this;
@@ -613,7 +613,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (stream.grafted === NO_PEER) stream.graftReach = 0;
     if (Math.max(stream.treeReach, stream.graftReach) === before) return;
     const changed = eager.reshape(stream, stream.head + 1);
-    if (hasRun) return;
+    if (hasBatch) return;
     for (const feed of changed) eager.announce(stream, feed.peer, 0, context);
     lazy.note(stream, context);
   }

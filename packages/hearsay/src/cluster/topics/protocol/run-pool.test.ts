@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { restoreState, saveState, Sfc32 } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant } from "../../../core/kernel/index.ts";
-import { payloadsOf, runAt } from "./stream.ts";
+import { payloadsOf, batchAt } from "./stream.ts";
 import { TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./wire.ts";
 
@@ -48,7 +48,7 @@ test.each([1, 2, 3])("the log keeps its payloads through holds, gaps and restore
     restoreState((streams = logOf(0)), saved);
     for (const stream of streams.all) {
       for (let position = stream.floor + 1; position <= stream.head; position++) {
-        const kept = payloadsOf(runAt(stream, position));
+        const kept = payloadsOf(batchAt(stream, position));
         expect(kept && Buffer.from(kept).toString()).toBe(
           sent.get(`${stream.name.id} ${position}`),
         );
@@ -64,7 +64,7 @@ test("a full log reuses its records and buffers", () => {
   const [records, buffers] = [new Set(), new Set<ArrayBufferLike>()];
   for (let step = 1; step <= 20_000; step++) {
     append(streams, 0, new Uint8Array(100 + ((step * 397) % 900)));
-    const run = runAt(streams.get(0)!, step);
+    const run = batchAt(streams.get(0)!, step);
     records.add(run);
     buffers.add(payloadsOf(run)!.buffer);
   }

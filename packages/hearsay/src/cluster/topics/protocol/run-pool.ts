@@ -7,7 +7,7 @@
  * @see docs/protocols/publish-subscribe.md#the-memory-of-the-log
  * @module
  */
-import type { KeptRun, Run, RunPage, TopicStream } from "./stream.ts";
+import type { KeptBatch, Batch, BatchPage, TopicStream } from "./stream.ts";
 
 /** Pages grow with the log up to this size, so that a short log takes little memory. */
 const PAGE_BYTES = 256 << 10;
@@ -20,7 +20,7 @@ const PAGE_PARTS = 8;
  * The number of spare records that are kept. One batch can evict several smaller batches, whose
  * records are reused for the following batches.
  */
-const SPARE_RUNS = 64;
+const SPARE_BATCHES = 64;
 /**
  * The number of spare pages that are kept. Pages differ in size, so two pages can become empty
  * while one page fills.
@@ -29,17 +29,17 @@ const SPARE_PAGES = 2;
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-export class RunPool {
-  private readonly spareRuns: Mutable<KeptRun>[] = [];
-  private readonly sparePages: RunPage[] = [];
+export class BatchPool {
+  private readonly spareBatches: Mutable<KeptBatch>[] = [];
+  private readonly sparePages: BatchPage[] = [];
   /** The page to which the next payloads are written. */
-  private page: RunPage | undefined = undefined;
+  private page: BatchPage | undefined = undefined;
   private storedBytes = 0;
 
   /** Copies a batch into the pool. */
-  keep(stream: TopicStream, run: Run): KeptRun {
-    const { position, count, number, hops, publishedAt, cameAt, payloads } = run;
-    const kept = this.spareRuns.pop() ?? ({} as Mutable<KeptRun>);
+  keep(stream: TopicStream, batch: Batch): KeptBatch {
+    const { position, count, number, hops, publishedAt, cameAt, payloads } = batch;
+    const kept = this.spareBatches.pop() ?? ({} as Mutable<KeptBatch>);
     kept.stream = stream;
     kept.position = position;
     kept.count = count;
@@ -47,7 +47,7 @@ export class RunPool {
     kept.hops = hops;
     kept.publishedAt = publishedAt;
     kept.cameAt = cameAt;
-    kept.trace = run.trace;
+    kept.trace = batch.trace;
     kept.length = payloads?.length ?? 0;
     kept.page = payloads && this.#store(payloads);
     kept.offset = (kept.page?.used ?? 0) - kept.length;
@@ -55,12 +55,12 @@ export class RunPool {
   }
 
   /** Frees the payloads of a batch. */
-  release(run: KeptRun): void {
-    const { page } = run;
+  release(batch: KeptBatch): void {
+    const { page } = batch;
     if (page === undefined) return;
-    (run as Mutable<KeptRun>).page = undefined;
-    this.storedBytes -= run.length;
-    if (--page.runs > 0 || isLarge(run.length)) return;
+    (batch as Mutable<KeptBatch>).page = undefined;
+    this.storedBytes -= batch.length;
+    if (--page.batches > 0 || isLarge(batch.length)) return;
     page.used = 0;
     if (page !== this.page && this.sparePages.length < SPARE_PAGES) this.sparePages.push(page);
   }
@@ -69,30 +69,30 @@ export class RunPool {
    * Returns the record of a released batch to the pool. There must be no remaining reference to the
    * record.
    */
-  recycle(run: KeptRun): void {
-    if (this.spareRuns.length < SPARE_RUNS) this.spareRuns.push(run);
+  recycle(batch: KeptBatch): void {
+    if (this.spareBatches.length < SPARE_BATCHES) this.spareBatches.push(batch);
   }
 
-  #store(payloads: Uint8Array): RunPage {
+  #store(payloads: Uint8Array): BatchPage {
     const { length } = payloads;
     this.storedBytes += length;
-    if (isLarge(length)) return { bytes: payloads, used: length, runs: 1 };
+    if (isLarge(length)) return { bytes: payloads, used: length, batches: 1 };
     let { page } = this;
     if (page === undefined || page.used + length > page.bytes.length) {
       page = this.page = this.#emptyPage(length);
     }
     page.bytes.set(payloads, page.used);
     page.used += length;
-    page.runs++;
+    page.batches++;
     return page;
   }
 
-  #emptyPage(length: number): RunPage {
+  #emptyPage(length: number): BatchPage {
     const spare = this.sparePages.pop();
     const least = length * PAGE_PARTS;
     if (spare !== undefined && spare.bytes.length >= least) return spare;
     const size = Math.min(PAGE_BYTES, Math.max(least, Math.floor(this.storedBytes / PAGE_PARTS)));
-    return { bytes: new Uint8Array(size), used: 0, runs: 0 };
+    return { bytes: new Uint8Array(size), used: 0, batches: 0 };
   }
 }
 

@@ -13,7 +13,7 @@ import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { StreamEnd, StreamName } from "./wire.ts";
 
 /** A batch of messages that were published together. A batch is never split or joined. */
-export interface Run extends Traced {
+export interface Batch extends Traced {
   readonly position: number;
   readonly count: number;
   readonly number: number;
@@ -27,19 +27,19 @@ export interface Run extends Traced {
  * A batch in the log. `RunPool` reuses the record, so do not keep a reference beyond the current
  * input.
  */
-export interface KeptRun extends Omit<Run, "payloads"> {
+export interface KeptBatch extends Omit<Batch, "payloads"> {
   readonly stream: TopicStream;
-  readonly page: RunPage | undefined;
+  readonly page: BatchPage | undefined;
   readonly offset: number;
   readonly length: number;
 }
 
 /** A buffer with the payloads of several batches. */
-export interface RunPage {
+export interface BatchPage {
   readonly bytes: Uint8Array;
   used: number;
   /** The number of batches in the log that use the page. */
-  runs: number;
+  batches: number;
 }
 
 /** A peer to which this node sends the stream. */
@@ -62,9 +62,9 @@ export interface TopicStream {
    */
   floorNumber: number;
   floorAt: number;
-  /** The batches of this stream that are in the log, starting at the index `firstRun`. */
-  runs: (KeptRun | undefined)[];
-  firstRun: number;
+  /** The batches of this stream that are in the log, starting at the index `firstBatch`. */
+  batches: (KeptBatch | undefined)[];
+  firstBatch: number;
   /** The publisher's `askAfterMs` option, or 0 if the publisher has not set it. */
   askAfterMs: number;
   /**
@@ -100,8 +100,8 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     floor: 0,
     floorNumber: 0,
     floorAt: -Infinity,
-    runs: [],
-    firstRun: 0,
+    batches: [],
+    firstBatch: 0,
     askAfterMs: 0,
     treeReach: 0,
     graftReach: 0,
@@ -120,34 +120,34 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
  * Returns the batch that contains a position. The position must be above `floor` and at most
  * `head`.
  */
-export function runAt({ runs, firstRun }: TopicStream, position: number): KeptRun {
-  let high = runs.length - 1;
-  const last = runs[high] as KeptRun;
+export function batchAt({ batches, firstBatch }: TopicStream, position: number): KeptBatch {
+  let high = batches.length - 1;
+  const last = batches[high] as KeptBatch;
   if (last.position <= position) return last;
-  for (let low = firstRun; low < high;) {
+  for (let low = firstBatch; low < high;) {
     const middle = (low + high + 1) >>> 1;
-    if ((runs[middle] as KeptRun).position <= position) low = middle;
+    if ((batches[middle] as KeptBatch).position <= position) low = middle;
     else high = middle - 1;
   }
-  return runs[high] as KeptRun;
+  return batches[high] as KeptBatch;
 }
 
 /** Returns a view of a batch's payloads, which is valid until the batch is evicted. */
-export function payloadsOf({ page, offset, length }: KeptRun): Uint8Array | undefined {
+export function payloadsOf({ page, offset, length }: KeptBatch): Uint8Array | undefined {
   return page?.bytes.subarray(offset, offset + length);
 }
 
 /** The publisher's number of the message at `head`. */
 export function headNumber(stream: TopicStream): number {
   if (stream.floor === stream.head) return stream.floorNumber;
-  const { number, count } = runAt(stream, stream.head);
+  const { number, count } = batchAt(stream, stream.head);
   return number + count - 1;
 }
 
 /** Describes the head of a stream. The stream must have at least one position. */
 export function streamEndOf(stream: TopicStream, now: Instant): StreamEnd {
   const { head, floor, floorAt } = stream;
-  const publishedAt = floor === head ? floorAt : runAt(stream, head).publishedAt;
+  const publishedAt = floor === head ? floorAt : batchAt(stream, head).publishedAt;
   return { stream: stream.name, head, number: headNumber(stream), ageMs: ageOf(publishedAt, now) };
 }
 

@@ -8,14 +8,17 @@ import { Fifo, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { groupTree, MAX_DIRECT } from "../../../core/multicast/index.ts";
 import type { MulticastTree } from "../../../core/multicast/index.ts";
-import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "../../../gossip/broadcast/packed-payloads.ts";
-import { RunPool } from "./run-pool.ts";
+import {
+  LONGEST_BATCH_BYTES,
+  MAX_BATCH_MESSAGES,
+} from "../../../gossip/broadcast/packed-payloads.ts";
+import { BatchPool } from "./run-pool.ts";
 import { newStream } from "./stream.ts";
-import type { KeptRun, Run, TopicStream } from "./stream.ts";
+import type { KeptBatch, Batch, TopicStream } from "./stream.ts";
 import type { GapEnd, PubSubContext, StreamName } from "./wire.ts";
 
 /** An estimate of the memory that a batch takes in addition to its payloads. */
-const RUN_OVERHEAD_BYTES = 256;
+const BATCH_OVERHEAD_BYTES = 256;
 
 export interface LogLimits {
   readonly maxCount: number;
@@ -46,7 +49,7 @@ export interface BatchHolder {
    * Returns whether a batch that this node has published must stay available although the log is
    * full.
    */
-  mustHold(run: KeptRun, context: PubSubContext): boolean;
+  mustHold(batch: KeptBatch, context: PubSubContext): boolean;
 }
 
 export class TopicStreams {
@@ -55,16 +58,16 @@ export class TopicStreams {
   readonly #trees = new LazyMap<string, MulticastTree>();
   private readonly rows = new Map<string, TopicRow>();
   private readonly streams = new Map<number, TopicStream>();
-  private readonly pool = new RunPool();
+  private readonly pool = new BatchPool();
   /**
    * The batches of all streams, oldest first. The queue can include batches that `skip` has already
    * removed from their streams.
    */
-  private readonly log = new Fifo<KeptRun>();
+  private readonly log = new Fifo<KeptBatch>();
   private count = 0;
   private bytes = 0;
   /** This node's own batches that have left the log but are still held, oldest first. */
-  private readonly held = new Fifo<KeptRun>();
+  private readonly held = new Fifo<KeptBatch>();
   private heldCount = 0;
   private heldBytes = 0;
   /** The streams that have recently lost their last batch, or never had a batch, oldest first. */
@@ -156,13 +159,13 @@ export class TopicStreams {
     return stream;
   }
 
-  append(stream: TopicStream, run: Run): void {
+  append(stream: TopicStream, batch: Batch): void {
     if (stream.floor === stream.head) this.idle.delete(stream);
-    const kept = this.pool.keep(stream, run);
-    stream.runs.push(kept);
-    stream.head += run.count;
+    const kept = this.pool.keep(stream, batch);
+    stream.batches.push(kept);
+    stream.head += batch.count;
     this.log.push(kept);
-    this.count += run.count;
+    this.count += batch.count;
     this.bytes += sizeOf(kept);
   }
 
@@ -172,9 +175,9 @@ export class TopicStreams {
    */
   skip(stream: TopicStream, { position, number, ageMs }: GapEnd, now: Instant): void {
     while (stream.floor < stream.head) {
-      const run = this.#dropFirst(stream);
-      this.count -= run.count;
-      this.bytes -= sizeOf(run);
+      const batch = this.#dropFirst(stream);
+      this.count -= batch.count;
+      this.bytes -= sizeOf(batch);
     }
     stream.head = stream.floor = position;
     stream.floorNumber = number;
@@ -184,23 +187,23 @@ export class TopicStreams {
   /** Enforces the limits of the log. Call this after the latest batches have been sent. */
   trim(holder: BatchHolder, context: PubSubContext): void {
     const { maxCount, maxBytes } = this.#limits;
-    for (let run = this.log.first; run !== undefined; run = this.log.first) {
-      if (run.position > run.stream.floor) {
-        if (this.count - run.count < maxCount && this.bytes <= maxBytes) break;
-        this.#evict(run, holder, context);
+    for (let batch = this.log.first; batch !== undefined; batch = this.log.first) {
+      if (batch.position > batch.stream.floor) {
+        if (this.count - batch.count < maxCount && this.bytes <= maxBytes) break;
+        this.#evict(batch, holder, context);
       }
       this.log.shift();
-      if (run.position <= run.stream.floor) this.pool.recycle(run);
+      if (batch.position <= batch.stream.floor) this.pool.recycle(batch);
     }
-    for (let run = this.held.first; run !== undefined; run = this.held.first) {
-      const { stream, count } = run;
-      const bytes = sizeOf(run);
+    for (let batch = this.held.first; batch !== undefined; batch = this.held.first) {
+      const { stream, count } = batch;
+      const bytes = sizeOf(batch);
       // The limit is three times the size of the log, because the rest of the log and the batches
       // in progress can still be added after publishers have started to wait.
       const fits =
-        this.heldCount - count <= 3 * Math.max(maxCount, MAX_RUN_MESSAGES) &&
-        this.heldBytes - bytes <= 3 * Math.max(maxBytes, LONGEST_RUN_BYTES);
-      if (fits && holder.mustHold(run, context)) break;
+        this.heldCount - count <= 3 * Math.max(maxCount, MAX_BATCH_MESSAGES) &&
+        this.heldBytes - bytes <= 3 * Math.max(maxBytes, LONGEST_BATCH_BYTES);
+      if (fits && holder.mustHold(batch, context)) break;
       this.held.shift();
       this.heldCount -= count;
       this.heldBytes -= bytes;
@@ -217,31 +220,31 @@ export class TopicStreams {
     this.tidy(topic);
   }
 
-  #evict(run: KeptRun, holder: BatchHolder, context: PubSubContext): void {
-    const { stream, position, count } = run;
-    const bytes = sizeOf(run);
+  #evict(batch: KeptBatch, holder: BatchHolder, context: PubSubContext): void {
+    const { stream, position, count } = batch;
+    const bytes = sizeOf(batch);
     this.count -= count;
     this.bytes -= bytes;
     // A stream cannot have holes, so a batch that follows a held batch is held too.
-    const isHeld = stream.isOwn && (position > stream.floor + 1 || holder.mustHold(run, context));
+    const isHeld = stream.isOwn && (position > stream.floor + 1 || holder.mustHold(batch, context));
     if (!isHeld) return void this.#dropFirst(stream);
-    this.held.push(run);
+    this.held.push(batch);
     this.heldCount += count;
     this.heldBytes += bytes;
   }
 
-  #dropFirst(stream: TopicStream): KeptRun {
-    const run = stream.runs[stream.firstRun] as KeptRun;
-    stream.runs[stream.firstRun++] = undefined;
-    stream.floor += run.count;
-    stream.floorNumber = run.number + run.count - 1;
-    stream.floorAt = run.publishedAt;
-    this.pool.release(run);
-    if (2 * stream.firstRun < stream.runs.length) return run;
-    stream.runs = stream.runs.slice(stream.firstRun);
-    stream.firstRun = 0;
-    if (stream.runs.length === 0) this.idle.add(stream);
-    return run;
+  #dropFirst(stream: TopicStream): KeptBatch {
+    const batch = stream.batches[stream.firstBatch] as KeptBatch;
+    stream.batches[stream.firstBatch++] = undefined;
+    stream.floor += batch.count;
+    stream.floorNumber = batch.number + batch.count - 1;
+    stream.floorAt = batch.publishedAt;
+    this.pool.release(batch);
+    if (2 * stream.firstBatch < stream.batches.length) return batch;
+    stream.batches = stream.batches.slice(stream.firstBatch);
+    stream.firstBatch = 0;
+    if (stream.batches.length === 0) this.idle.add(stream);
+    return batch;
   }
 }
 
@@ -256,6 +259,6 @@ export function isFlatGroup(subscribers: readonly PeerId[], directory: Directory
   );
 }
 
-function sizeOf({ length, trace = "" }: KeptRun): number {
-  return RUN_OVERHEAD_BYTES + length + trace.length;
+function sizeOf({ length, trace = "" }: KeptBatch): number {
+  return BATCH_OVERHEAD_BYTES + length + trace.length;
 }

@@ -38,7 +38,10 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
-import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "../../../gossip/broadcast/packed-payloads.ts";
+import {
+  LONGEST_BATCH_BYTES,
+  MAX_BATCH_MESSAGES,
+} from "../../../gossip/broadcast/packed-payloads.ts";
 
 /**
  * Identifies a stream: the messages that one process publishes on one topic. Positions in a stream
@@ -58,7 +61,7 @@ export interface Edge {
   readonly reach: number;
 }
 
-export interface RunMessage extends Edge, Traced {
+export interface BatchMessage extends Edge, Traced {
   readonly type: "run";
   readonly stream: StreamName;
   readonly position: number;
@@ -131,7 +134,7 @@ interface StreamAckMessage {
 }
 
 /** The messages that a subscriber receives about a stream. */
-export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamMulticastMessage;
+export type SubscriberMessage = BatchMessage | HaveMessage | GoneMessage | StreamMulticastMessage;
 
 export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamAckMessage;
 
@@ -148,20 +151,20 @@ const stream = record<StreamName>({
   epoch: uint32(),
 });
 
-export const RUN_MESSAGE: MessageType<RunMessage> = channelMessage<RunMessage>(
+export const BATCH_MESSAGE: MessageType<BatchMessage> = channelMessage<BatchMessage>(
   CHANNEL,
   64,
   "run",
   {
     stream,
     position: count,
-    count: int(0, MAX_RUN_MESSAGES),
+    count: int(0, MAX_BATCH_MESSAGES),
     number: count,
     ageMs: count,
     hops: uint16(),
     askAfterMs: uint32(),
     ...edge,
-    payloads: bytes(LONGEST_RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
+    payloads: bytes(LONGEST_BATCH_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
     trace: traceField(),
   },
   undefined,
@@ -169,7 +172,7 @@ export const RUN_MESSAGE: MessageType<RunMessage> = channelMessage<RunMessage>(
 );
 
 export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
-  RUN_MESSAGE,
+  BATCH_MESSAGE,
   channelMessage<HaveMessage>(CHANNEL, 65, "have", {
     stream,
     head: count,

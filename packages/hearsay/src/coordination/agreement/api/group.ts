@@ -249,10 +249,10 @@ export class Group {
   /** Returns the member that holds the grant for a key, as far as this node knows. */
   holderOf(key: string): string | undefined {
     const replicated = this.mayAct ? this.state?.replicated : undefined;
-    const run = replicated?.grants.get(key)?.run;
-    return run === undefined
+    const processId = replicated?.grants.get(key)?.run;
+    return processId === undefined
       ? undefined
-      : replicated?.members.find((member) => member.run === run)?.name;
+      : replicated?.members.find((member) => member.run === processId)?.name;
   }
 
   /**

@@ -133,8 +133,8 @@ export class RowTicks {
     const { signal } = controller;
     this.#review(call);
     await within(this.#groups.readiness.contacted(), { signal });
-    const run = group.state?.run ?? `${this.#rng.below(TWO_32)}.${this.#rng.below(TWO_32)}`;
-    const claimant = `${host.need().membership.local.name}:${run}:${this.#groups.nextId()}`;
+    const processId = group.state?.run ?? `${this.#rng.below(TWO_32)}.${this.#rng.below(TWO_32)}`;
+    const claimant = `${host.need().membership.local.name}:${processId}:${this.#groups.nextId()}`;
     await this.#sleep(call, group.headStartMs(name));
     const route = await this.#route(call);
     if (route === "ringThenRow") {

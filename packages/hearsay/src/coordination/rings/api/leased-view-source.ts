@@ -57,18 +57,18 @@ export class LeasedViewSource {
 
   #make({ accepted, committed, isMember }: Sources, refusal: Halt | undefined): CurrentOwners {
     const self = this.#self;
-    const run = isMember ? this.#group.state?.run : undefined;
+    const openingId = isMember ? this.#group.state?.run : undefined;
     const named = accepted.filter(({ name }) => isMember || name !== self);
     const view = ownersAmong([...new Map(named.map((member) => [member.name, member])).values()]);
     if (refusal !== undefined) return { view: { owners: view.owners, refusal }, earlier: [] };
     const isSettled = accepted.every(({ weight, settledWeight }) => weight === settledWeight);
     const own = accepted.filter(({ name }) => name === self);
-    if (accepted === committed && isSettled && own.every((member) => member.run === run)) {
+    if (accepted === committed && isSettled && own.every((member) => member.run === openingId)) {
       return { view, earlier: [] };
     }
     return {
       view,
-      earlier: [...new Set([accepted, committed])].map((one) => safeViewOf(one, self, run)),
+      earlier: [...new Set([accepted, committed])].map((one) => safeViewOf(one, self, openingId)),
     };
   }
 }
@@ -80,13 +80,15 @@ export class LeasedViewSource {
 function safeViewOf(
   members: readonly ViewMember[],
   self: string,
-  run: number | undefined,
+  openingId: number | undefined,
 ): OwnerView {
-  const hasOtherRun = members.some((member) => member.name === self && member.run !== run);
+  const hasOtherOpening = members.some(
+    (member) => member.name === self && member.run !== openingId,
+  );
   return ownersAmong(
     members.map(({ name, weight, settledWeight }) => {
       if (name !== self) return { name, weight: Math.max(weight, settledWeight) };
-      return { name, weight: hasOtherRun ? 0 : Math.min(weight, settledWeight) };
+      return { name, weight: hasOtherOpening ? 0 : Math.min(weight, settledWeight) };
     }),
   );
 }

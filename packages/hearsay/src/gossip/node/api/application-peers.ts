@@ -3,7 +3,7 @@
  * after its address, without the per-process suffix that its name has on the wire.
  * @module
  */
-import { nameWithoutRun, NO_PEER, wiring } from "../../../core/kernel/index.ts";
+import { nameWithoutProcessId, NO_PEER, wiring } from "../../../core/kernel/index.ts";
 import type {
   Address,
   AddressParts,
@@ -22,7 +22,7 @@ export class ApplicationPeers implements Peers {
   }
 
   nameOf(peer: PeerId): string {
-    return nameWithoutRun(this.#table.nameOf(peer));
+    return nameWithoutProcessId(this.#table.nameOf(peer));
   }
 
   firstNamed(name: string): PeerId {

@@ -18,7 +18,7 @@ import type { CompositionConfig } from "../../../core/composition/index.ts";
 import {
   checkNames,
   MAX_NAME_BYTES,
-  nameWithoutRun,
+  nameWithoutProcessId,
   optionError,
 } from "../../../core/kernel/index.ts";
 import type {
@@ -280,7 +280,7 @@ export function makeGossipMachine(
     crossZoneBytesSent: () => crossZoneBytes,
     peers: () =>
       view.members.map((peer) => ({
-        name: nameWithoutRun(peers.nameOf(peer)),
+        name: nameWithoutProcessId(peers.nameOf(peer)),
         address: peers.addressOf(peer),
       })),
   };

@@ -35,7 +35,7 @@ import { checkGossipDiscovery } from "./gossip-discovery.ts";
 import type { GossipMapsOptions } from "./gossip-map-options.ts";
 
 /** The length of the per-process suffix that `originOfRun` appends to a name. */
-const RUN_ID_LENGTH = 9;
+const PROCESS_SUFFIX_LENGTH = 9;
 
 /** Options of `createGossip`. */
 export interface GossipOptions<
@@ -165,8 +165,8 @@ function group(): OptionRow<undefined> {
 export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<FilledGossipOptions>(
   {
     name: option.parsed<string | undefined>(
-      `a string of 1 to ${MAX_NAME_BYTES - RUN_ID_LENGTH} bytes`,
-      (_, name) => checkNodeName(name, MAX_NAME_BYTES - RUN_ID_LENGTH),
+      `a string of 1 to ${MAX_NAME_BYTES - PROCESS_SUFFIX_LENGTH} bytes`,
+      (_, name) => checkNodeName(name, MAX_NAME_BYTES - PROCESS_SUFFIX_LENGTH),
       undefined,
     ),
     bind: NETWORK_ROWS.bind,

@@ -9,7 +9,7 @@ import {
   HearsayError,
   Latch,
   later,
-  nameWithoutRun,
+  nameWithoutProcessId,
   optionError,
   within,
 } from "../../../core/kernel/index.ts";
@@ -506,7 +506,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
         node.seeds.command({ type: "review" });
         const { name } = event as NeighbourEvent;
         if (typeof name !== "string") break;
-        return this.#emitter.emit({ ...event, name: nameWithoutRun(name) } as NodeEvent);
+        return this.#emitter.emit({ ...event, name: nameWithoutProcessId(name) } as NodeEvent);
       }
       default:
     }

@@ -3,7 +3,7 @@
  * so this class only attaches the application to that replica.
  * @module
  */
-import { HearsayError, nameWithoutRun, optionError } from "../../../core/kernel/index.ts";
+import { HearsayError, nameWithoutProcessId, optionError } from "../../../core/kernel/index.ts";
 import type { MapRelayCommand } from "../../map-relay/index.ts";
 import type { BackendListener, MapBackend } from "../../maps/api/map-backend.ts";
 import type {
@@ -38,7 +38,7 @@ export class RelayBackend implements MapBackend {
   }
 
   get replicas(): readonly string[] {
-    return this.#dependencies.host.replicasOf(this.#name).map(nameWithoutRun);
+    return this.#dependencies.host.replicasOf(this.#name).map(nameWithoutProcessId);
   }
 
   get isLoading(): boolean {

@@ -39,7 +39,7 @@ export const MAX_GENERATION = 4_060_000_000;
  * The number of generations that stay available if the clock is past `MAX_GENERATION`. No node
  * restarts this often.
  */
-const MANY_RUNS = 1_000_000;
+const RESERVED_GENERATIONS = 1_000_000;
 /**
  * No owner can reach a greater version by writing: 2⁴⁸ takes nine years at a million writes a
  * second.
@@ -58,7 +58,7 @@ export class OwnState {
 
   constructor({ name, epoch, table, reporter, config }: OwnStateOptions) {
     this.#name = name;
-    this.generation = Math.min(epoch, MAX_GENERATION - MANY_RUNS);
+    this.generation = Math.min(epoch, MAX_GENERATION - RESERVED_GENERATIONS);
     this.#table = table;
     this.#reporter = reporter;
     this.#config = config;

@@ -150,8 +150,8 @@ export class OwnerState {
 
   /** Merges a received delta. Returns the changed keys, or the reason why the delta was refused. */
   apply(delta: OwnerDelta, limits: StateConfig, now: Instant): KeyChange[] | DeltaRefusal {
-    const isNewRun = delta.generation > this.generation;
-    const known = isNewRun ? 0 : this.version;
+    const isNewGeneration = delta.generation > this.generation;
+    const known = isNewGeneration ? 0 : this.version;
     if (delta.generation < this.generation || delta.upTo <= known) return "staleDelta";
     if (delta.from > known) return "gapInDelta";
     if (!isOrdered(delta)) return "disorderedDelta";
@@ -159,7 +159,7 @@ export class OwnerState {
     // Keys that arrived from other nodes in the meantime may have been deleted, and their
     // tombstones removed.
     const isOutrun = delta.from === 0 && known < delta.floor;
-    const replaces = isNewRun || delta.whole || isOutrun;
+    const replaces = isNewGeneration || delta.whole || isOutrun;
     const received = replaces
       ? delta.entries
       : delta.entries.filter((entry) => entry.version > known);
@@ -168,7 +168,7 @@ export class OwnerState {
     const changes: KeyChange[] = [];
     for (const { key, version, value, ttlMs } of received) {
       const before = old === undefined ? this.entries.get(key) : old.get(key);
-      if (!isNewRun && before?.version === version) {
+      if (!isNewGeneration && before?.version === version) {
         this.put(before);
         continue;
       }
@@ -180,7 +180,7 @@ export class OwnerState {
     for (const before of old?.values() ?? []) {
       if (!this.entries.has(before.key)) changes.push({ before, after: undefined });
     }
-    if (isNewRun) this.floor = 0;
+    if (isNewGeneration) this.floor = 0;
     this.generation = delta.generation;
     this.version = delta.upTo;
     this.raiseFloor(delta.floor);

@@ -442,12 +442,19 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
         effects.drop("stateFull");
         continue;
       }
-      const isNewRun = (this.table.get(owner)?.generation ?? generation) < generation;
+      const isNewGeneration = (this.table.get(owner)?.generation ?? generation) < generation;
       const outcome = this.table.change(owner, generation, (state) => {
         return state.apply(delta, this.#config, now);
       });
       if (typeof outcome === "string") effects.drop(outcome);
-      else this.reporter.report(owner, outcome, isNewRun ? "restarted" : "deleted", now, effects);
+      else
+        this.reporter.report(
+          owner,
+          outcome,
+          isNewGeneration ? "restarted" : "deleted",
+          now,
+          effects,
+        );
     }
   }
 }

@@ -804,15 +804,15 @@ export class Claims implements SuspicionEffects {
     source: ClaimSource,
   ): void {
     const self = this.#local.member;
-    const isOfEarlierRun = claim === "alive" || was > self.incarnation;
+    const isOfEarlierProcess = claim === "alive" || was > self.incarnation;
     if (!this.#local.raiseAbove(was)) return this.drop("incarnationsExhausted");
     this.#spread(self.aliveClaim);
-    if (isOfEarlierRun) {
+    if (isOfEarlierProcess) {
       this.#call.effects.signal({ type: "outdated", peer: self.peer, epoch: self.incarnation });
     }
     // A refutation is a sign that this node is slow.
     this.#health.change(1);
-    if (!isOfEarlierRun) this.#symptoms?.handleRefutation(this.#call.now);
+    if (!isOfEarlierProcess) this.#symptoms?.handleRefutation(this.#call.now);
     const reason = { type: "refuting", claim, was, by, from: this.#informant(source) } as const;
     this.#emit("alive", self, reason);
   }

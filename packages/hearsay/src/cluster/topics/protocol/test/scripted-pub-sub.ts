@@ -5,8 +5,8 @@
 import { NEVER, Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, PeerId, SessionEnd } from "../../../../core/kernel/index.ts";
 import { packedSize, packPayload, PubSub } from "../index.ts";
-import type { PublishRun, PubSubCommand, PubSubConfig, PubSubEvent } from "../index.ts";
-import type { HaveMessage, PubSubMessage, RunMessage } from "../wire.ts";
+import type { PublishBatch, PubSubCommand, PubSubConfig, PubSubEvent } from "../index.ts";
+import type { HaveMessage, PubSubMessage, BatchMessage } from "../wire.ts";
 
 export const PUBLISHER = 20;
 export const STREAM = { id: 7, topic: "t", origin: `n${PUBLISHER}`, epoch: 1 };
@@ -154,7 +154,7 @@ export class ScriptedPubSub {
   }
 
   /** Publishes `batches` batches. */
-  publish(batches = 1, more: Partial<PublishRun> = {}): this {
+  publish(batches = 1, more: Partial<PublishBatch> = {}): this {
     const { count = 1 } = more;
     const usual = { topic: "t", epoch: 1, count, payloads: packed(count), askAfterMs: undefined };
     for (let i = 0; i < batches; i++, this.#number += count) {
@@ -167,7 +167,7 @@ export class ScriptedPubSub {
     return this.handle({ type: "message", peer, message, isPosted: true });
   }
 
-  batch(peer: number, position: number, more: Partial<RunMessage> = {}): this {
+  batch(peer: number, position: number, more: Partial<BatchMessage> = {}): this {
     const { count = 1 } = more;
     const edge = { isTree: true, reach: 0, hops: 2, askAfterMs: 0, ageMs: 0 };
     const batch = { stream: STREAM, position, number: 100 + position, count };
