@@ -1,6 +1,6 @@
 /**
  * Runs seeds of the agreement campaign on the sources, and prints a line for each failure. Each
- * seed has a history of general faults and a history of starts.
+ * seed generates two histories: one with general faults, and one that tests how a cluster starts.
  *
  *     npm run campaign:agreement -- 1..1000
  *     npm run campaign:agreement -- 17 52 --print          also prints the failing histories

@@ -1,9 +1,10 @@
 /**
- * Prepares a clone: checks the version of Node, installs the dependencies of the lock file, and
- * builds. It prints one line for each step, and nothing if all is up to date.
+ * Prepares a clone: checks the version of Node, installs the dependencies from the lock file, and
+ * builds. It prints one line for each step, and nothing if everything is up to date.
  *
- * It runs before anything is installed, and must tell users of an old Node what is wrong. So it
- * only uses Node's own modules, and syntax that an old Node understands.
+ * It runs before anything is installed, and must be able to tell users that their Node is too old.
+ * It therefore uses only Node's built-in modules, and only syntax that old versions of Node
+ * understand.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -17,20 +18,25 @@ export const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
 
 const MINIMUM_NODE = [20, 19];
 
-/** The workspaces whose dependencies the build needs. The other workspaces only add test tools and frameworks. */
+/**
+ * The workspaces whose dependencies the build needs. The other workspaces only add test tools and
+ * frameworks.
+ */
 const BUILD_WORKSPACES = ["hearsay", "simulator", "terminal", "lab", "agent", "pages"].map(
   (name) => `packages/${name}`,
 );
 
 /**
  * @typedef {"build" | "development"} Purpose
- *   `build` is enough to run and to pack hearsay. `development` adds the test tools, and checks types.
+ *   `build` is enough to run and pack hearsay. `development` also installs the test tools and
+ *   checks types.
  */
 
 /**
- * Installs and builds what is out of date. Exits the process when a step fails.
+ * Installs and builds whatever is out of date. Exits the process if a step fails.
  * @param {Purpose} [purpose]
- * @param {readonly string[]} [parts] The arguments of `bundle.mjs`; by default it bundles everything.
+ * @param {readonly string[]} [parts] The arguments for `bundle.mjs`. By default, all parts are
+ * bundled.
  */
 export function bootstrap(purpose = "development", parts = []) {
   install(purpose);
@@ -67,8 +73,9 @@ export function isSupported(version) {
 function installDependencies(purpose) {
   if (isInstalled(purpose)) return;
   say(`Installing ${purpose === "build" ? "the build tools" : "all dependencies"} (npm ci) ...`);
-  // `--include=dev`: with NODE_ENV=production npm would not install the compiler.
-  // `--ignore-scripts`: `prepare` would build, and the caller does that next.
+  // `--include=dev` is needed because npm would otherwise skip the compiler when
+  // NODE_ENV=production. `--ignore-scripts` keeps `prepare` from building, because the caller
+  // builds next.
   const flags = [
     "--include=dev",
     "--ignore-scripts",
@@ -104,7 +111,7 @@ function isInstalled(purpose) {
  *   version?: string, integrity?: string, optional?: boolean, devOptional?: boolean,
  *   dependencies?: Record<string, string>, devDependencies?: Record<string, string>,
  * }} Locked
- * @typedef {Record<string, Locked>} Lock Packages by the path they are installed at.
+ * @typedef {Record<string, Locked>} Lock The packages, keyed by their installation path.
  */
 
 /**
@@ -116,7 +123,8 @@ function readLock(path) {
 }
 
 /**
- * The part of a lock file that some workspaces need: the workspaces and their transitive dependencies.
+ * The part of a lock file that some workspaces need: the workspaces and their transitive
+ * dependencies.
  * @param {readonly string[]} workspaces
  * @param {Lock} lock
  * @returns {Lock}
@@ -137,15 +145,15 @@ export function neededBy(workspaces, lock) {
 }
 
 /**
- * Whether the installed packages are those of the lock file. It compares contents, because a
- * checkout changes the times of files.
+ * Whether the installed packages match the lock file. It compares contents instead of modification
+ * times, because a checkout changes those times.
  * @param {Lock} installed
  * @param {Lock} wanted
  * @returns {boolean}
  */
 export function satisfies(installed, wanted) {
   return Object.entries(wanted).every(([path, { version, integrity, optional, devOptional }]) => {
-    // The root is not installed, and optional packages are often another platform's.
+    // The root package is never installed, and optional packages are often for another platform.
     if (path === "" || optional || devOptional) return true;
     const found = installed[path];
     return found !== undefined && found.version === version && found.integrity === integrity;
@@ -157,9 +165,9 @@ export function satisfies(installed, wanted) {
  * @param {readonly string[]} [parts]
  */
 export function build(purpose, parts = []) {
-  // Only a first build takes long enough for a message.
+  // Only the first build is slow enough to need a message.
   if (!existsSync(join(root, "packages", "agent", "dist"))) say("Building ...");
-  // `tsc -b` needs a tenth of a second if all is up to date.
+  // `tsc -b` takes only a tenth of a second if everything is up to date.
   if (purpose === "development") buildStep([compiler, "-b", "tsconfig.build.json"]);
   buildStep([join(root, "scripts", "bundle.mjs"), ...parts]);
 }
@@ -174,7 +182,7 @@ export function buildStep(args) {
 }
 
 /**
- * Runs a step quietly, and prints its output if it fails.
+ * Runs a command without showing its output, and returns its exit status and its output.
  * @param {string} command
  * @param {string[]} args
  */
@@ -194,9 +202,9 @@ function run(command, args) {
 }
 
 /**
- * Runs npm in the root, and exits the process if npm fails.
+ * Runs npm in the repository root, and exits the process if npm fails.
  * @param {string[]} args
- * @param {string} failure The message in that case.
+ * @param {string} failure The message to print if npm fails.
  */
 export function npm(args, failure) {
   const { status, output } = run(process.platform === "win32" ? "npm.cmd" : "npm", args);
@@ -205,7 +213,7 @@ export function npm(args, failure) {
 
 /** @param {string} text */
 function say(text) {
-  // On stderr, so that `npm start --silent -- … > file` writes only the program's output.
+  // Use stderr, so that `npm start --silent -- … > file` writes only the program's output.
   process.stderr.write(`${text}\n`);
 }
 

@@ -1,10 +1,10 @@
 /**
- * Discards incremental state of the compiler that could give a wrong result.
+ * Discards incremental compiler state that could give a wrong result.
  *
  * `tsc -b` stores errors in its `.tsbuildinfo` files, and does not notice every effect of an
- * install. It can repeat an error that a missing package caused after that package has been installed.
+ * install. It can therefore keep reporting a missing package after that package has been installed.
  *
- * `bootstrap.mjs` imports this file, so the same limits on modules and syntax apply.
+ * `bootstrap.mjs` imports this file, so the same restrictions on modules and syntax apply.
  * @module
  */
 import { existsSync, readdirSync, readFileSync, statSync, unlinkSync } from "node:fs";
@@ -14,7 +14,8 @@ import { join } from "node:path";
 const STORED_ERROR = '"messageKey":';
 
 /**
- * Removes each `.tsbuildinfo` file of the workspaces that holds an error, or is older than the last install.
+ * Removes each `.tsbuildinfo` file of the workspaces that holds an error, or is older than the last
+ * install.
  * @param {string} root
  */
 export function discardStaleBuildInfo(root) {

@@ -1,8 +1,9 @@
 /**
- * Decides whether a test file needs a build. In doubt it does, because it could test a stale one.
+ * Decides whether a test file needs a build. When in doubt, the answer is yes, because the file
+ * could otherwise test a stale build.
  *
- * Tests in `packages/` import sources. They reach built code only through another process or thread,
- * through an import that vitest does not resolve, or by reading built files.
+ * Tests in `packages/` import the sources. They reach built code only through another process or
+ * thread, through an import that vitest does not resolve, or by reading built files.
  * @module
  */
 import { existsSync, readFileSync } from "node:fs";
@@ -12,9 +13,9 @@ import { root } from "./bootstrap.mjs";
 const REACHES_BUILD =
   /"node:(?:child_process|cluster|module|worker_threads)"|\bimport\((?!")|["/](?:build|dist)["/]|from "@hearsay\/(?:adapters|agent|lab)/u;
 const IMPORT = /(?:from |import[ (])"(\.{1,2}\/|@hearsay\/terminal\/)([^"]+)"/gu;
-/** Imports of types, and comments. */
+/** Matches type imports and comments, which load nothing at run time. */
 const NOT_RUN = /^import type [^;]+;|^ *(?:\/\/|\/?\*).*/gmu;
-/** The library never loads its own build, and neither do the helpers of the gate. */
+/** The library never loads its own build, and neither does `scripts/gate.mjs`. */
 const SELF_CONTAINED =
   /^packages\/(?:hearsay|simulator)\/src\/(?!.*\btest[./])|^scripts\/gate\.mjs$/u;
 

@@ -1,6 +1,6 @@
 /**
- * Writes the `dist/` of each package, unless it is up to date. It reads only sources. Arguments choose some of
- * the parts: `node scripts/bundle.mjs agent pages`.
+ * Writes the `dist/` folder of each package, unless it is up to date. It reads only sources.
+ * Arguments select parts, as in `node scripts/bundle.mjs agent pages`.
  * @see docs/internals/conventions.md#packaging
  * @module
  */
@@ -10,7 +10,10 @@ import { adapters, agent, lab, library } from "./bundle/packages.mjs";
 import { playground } from "./bundle/pages.mjs";
 
 const LIBRARY = ["hearsay", "simulator"];
-/** Each part is made `from` the sources of some packages, and written into the first of them. */
+/**
+ * Each part is built from the sources of the packages in `from`, and is written into the first of
+ * those packages.
+ */
 const PARTS = new Map([
   ["library", { bundle: library, from: LIBRARY }],
   ["lab", { bundle: lab, from: ["lab", "terminal"] }],

@@ -1,8 +1,9 @@
 /**
- * Records which functions of the TypeScript sources this process calls, for `checks/rules/uncalled.mjs`.
+ * Records which functions of the TypeScript sources this process calls, for
+ * `checks/rules/uncalled.mjs`.
  *
- * Vitest's own coverage needs its module runner, which would need a second and slower run of all
- * simulations. This recorder measures the run that takes place anyway.
+ * Vitest's own coverage needs its module runner, which would require a second, slower run of all
+ * simulations. This recorder measures the regular test run instead.
  * @module
  */
 import { appendFileSync } from "node:fs";
@@ -20,7 +21,7 @@ await session.post("Profiler.enable");
 await session.post("Profiler.startPreciseCoverage", { callCount: false, detailed: false });
 
 /**
- * Whether each function that is in the file already has been called.
+ * For each function that has already been written to the file, whether it was recorded as called.
  * @type {Map<string, boolean>}
  */
 const saved = new Map();

@@ -1,11 +1,13 @@
 /**
- * What the scripts of campaigns have in common: ranges of seeds, a summary and the exit code.
+ * The code that all campaign scripts share: it parses ranges of seeds, prints a summary and sets
+ * the exit code.
  * @module
  */
 
 /**
  * @param {string[]} ranges Seeds, or ranges such as `1..200`.
- * @param {(seed: number) => Promise<string[]>} runSeed Returns the names of the checkers that failed.
+ * @param {(seed: number) => Promise<string[]>} runSeed Returns the names of the checkers that
+ * failed.
  */
 export async function runSeeds(ranges, runSeed) {
   const seeds = ranges.flatMap((range) => {

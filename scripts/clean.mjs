@@ -1,4 +1,5 @@
-// `npm run clean`: removes what builds wrote, for when a deleted source left its output behind.
+// `npm run clean` removes all build output. Use it when a deleted source file has left its output
+// behind.
 import { rmSync } from "node:fs";
 import { root } from "./bootstrap.mjs";
 import { outputFolders } from "./build-info.mjs";

@@ -1,7 +1,7 @@
 /**
  * Prepares a clone for the rest of a script in `package.json`:
  *
- *     node scripts/ensure.mjs compiler && …       installs the build tools, which can also run the sources
+ *     node scripts/ensure.mjs compiler && …       installs the tools that build and run sources
  *     node scripts/ensure.mjs bundles && …        also builds the packages, without checking types
  *     node scripts/ensure.mjs dependencies && …   installs everything, including the test tools
  * @module

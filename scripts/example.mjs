@@ -1,4 +1,5 @@
-// `npm run example NAME`: from a fresh clone to a running example. Without a name, it lists the examples.
+// `npm run example NAME` runs an example, after installing and building if necessary. Without a
+// name, it lists the examples.
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { bootstrap, root } from "./bootstrap.mjs";

@@ -1,8 +1,10 @@
 /**
- * Ports for tests, checks and benches whose programs cannot choose a free one themselves.
+ * Allocates ports for tests, checks and benchmarks whose programs cannot choose a free port
+ * themselves.
  *
- * They are below those that the system gives out, so no other socket gets one before it is used, or while its program restarts.
- * Each process takes its ports from blocks of its own. It holds a block by listening on the block's first port until it ends.
+ * The ports lie below the system's ephemeral range, so no other socket is assigned one of them
+ * before it is used, or while its program restarts. Each process takes its ports from its own
+ * blocks. It reserves a block by listening on the block's first port until it exits.
  * @module
  */
 import { createSocket } from "node:dgram";
@@ -15,7 +17,8 @@ const PORTS_OF_A_BLOCK = 100;
 const ports = freePorts();
 
 /**
- * A port that is free for TCP and UDP on 127.0.0.1, and that no running process has got from this function.
+ * Returns a port that is free for TCP and UDP on 127.0.0.1, and that this function has not given to
+ * any running process.
  * @returns {Promise<number>}
  */
 export async function freePort() {
@@ -27,7 +30,8 @@ export async function freePort() {
 /** @returns {AsyncGenerator<number, undefined>} */
 async function* freePorts() {
   for (let i = 0; i < BLOCKS; i++) {
-    // Not always the lowest block: programs of the process that had it before may still be ending.
+    // Do not always start with the lowest block, because programs of its previous owner may still
+    // be shutting down.
     const first = FIRST_PORT + ((process.pid + i) % BLOCKS) * PORTS_OF_A_BLOCK;
     const lock = await listenOn(first);
     if (lock === undefined) continue;

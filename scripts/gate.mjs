@@ -1,9 +1,10 @@
 /**
- * What tests and checks need to know about the run that they are in.
+ * Tells tests and checks whether they are part of the gate (the checks that every change must pass)
+ * or of a nightly run.
  *
- * The gate fails only when a change is wrong: its seeds are fixed, and it asks whether something
- * happens, not how soon. The nightly run has fresh seeds, full sizes and bounds on time.
- * `HEARSAY_NIGHTLY=<seed>` makes any run a nightly one.
+ * The gate must fail only when a change is wrong. Its seeds are therefore fixed, and it checks
+ * whether something happens, not how soon. The nightly run uses fresh seeds, full sizes and time
+ * limits. `HEARSAY_NIGHTLY=<seed>` turns any run into a nightly run.
  * @module
  */
 import { existsSync } from "node:fs";
@@ -19,11 +20,13 @@ export const isNightly = given !== "";
 /** The seed of property tests and fuzzing, and the first seed of campaigns. */
 export const SEED = isNightly ? Number(given) : 1;
 
-/** How long a test waits for something that must happen. Only a test that fails waits so long. */
+/**
+ * How long a test waits for something that must happen. Only a failing test reaches this timeout.
+ */
 export const PATIENCE_MS = 30_000;
 
 /**
- * A size, such as a number of runs, that is smaller in the gate.
+ * Chooses a size, such as a number of runs, that is smaller in the gate than in the nightly run.
  * @template T
  * @param {T} gate
  * @param {T} nightly
@@ -37,9 +40,10 @@ export function sized(gate, nightly) {
 const TURNS = 7;
 
 /**
- * Whether to run a case or a size that takes minutes. A complete nightly run has time for only one
- * group of them, which its seed selects. A step or a file that runs alone has all groups.
- * @param {number} turn The group. Any index will do, because it wraps around.
+ * Whether to run a case or a size that takes minutes. Such cases are divided into groups, and a
+ * complete nightly run has time for only one group, which its seed selects. A nightly step or file
+ * that is run on its own runs all groups.
+ * @param {number} turn The group. Any index is valid, because it wraps around.
  * @returns {boolean}
  */
 export function hasTurn(turn) {
@@ -47,11 +51,12 @@ export function hasTurn(turn) {
 }
 
 /**
- * Seeds for a claim that must hold with every seed. `HEARSAY_SEEDS` overrides their number, and
- * leaves out the regressions, so that one seed can be repeated alone.
- * @param {number} gate How many the gate runs.
- * @param {number} nightly How many the nightly run does.
- * @param {readonly number[]} [regressions] Seeds that once failed. The gate and the nightly run both add them.
+ * Returns the seeds for an assertion that must be true with every seed. `HEARSAY_SEEDS` overrides
+ * the number of seeds and leaves out the regressions, so that a single seed can be repeated.
+ * @param {number} gate The number of seeds in the gate.
+ * @param {number} nightly The number of seeds in the nightly run.
+ * @param {readonly number[]} [regressions] Seeds that have failed in the past. The gate and the
+ * nightly run both add them.
  * @returns {number[]}
  */
 export function seeds(gate, nightly, regressions = []) {
@@ -62,10 +67,10 @@ export function seeds(gate, nightly, regressions = []) {
 }
 
 /**
- * A bound on real time that is part of a claim. A busy machine can miss any such bound, so only the
- * nightly run holds the code to it.
+ * Returns a real-time limit that is part of an assertion. A busy machine can miss any such limit,
+ * so only the nightly run enforces it.
  * @param {number} ms
- * @param {number} [patienceMs] What the gate allows at least.
+ * @param {number} [patienceMs] The minimum time that the gate allows.
  * @returns {number}
  */
 export function promptly(ms, patienceMs = PATIENCE_MS) {
@@ -73,8 +78,9 @@ export function promptly(ms, patienceMs = PATIENCE_MS) {
 }
 
 /**
- * Options of a node on real sockets: `createNode({ ...LOOPBACK, name })`. The preset `local` gives
- * a join one second and a ping 200 ms, which a busy machine can miss.
+ * Options for a node on real sockets: `createNode({ ...LOOPBACK, name })`. The gate extends the
+ * timeouts, because the preset `local` allows one second for a join and 200 ms for a ping, which a
+ * busy machine can exceed.
  */
 export const LOOPBACK = /** @type {const} */ ({
   bind: "127.0.0.1:0",
@@ -85,7 +91,7 @@ export const LOOPBACK = /** @type {const} */ ({
 /**
  * Whether tests must be skipped because this machine lacks something. With `CI=true` it throws
  * instead.
- * @param {string | undefined} why What is missing; `undefined` if nothing is.
+ * @param {string | undefined} why A description of what is missing, or `undefined` if nothing is.
  * @returns {boolean}
  */
 export function lacks(why) {
@@ -97,10 +103,10 @@ export function lacks(why) {
 
 /**
  * Like `lacks`, for a program on the PATH: `test.skipIf(lacksProgram("zsh"))`. `.ci/run` must
- * install it.
+ * install the program.
  * @param {string} program
- * @param {string} [source] The package that has it.
- * @param {string} [distribution] Where that package is from.
+ * @param {string} [source] The package that provides the program.
+ * @param {string} [distribution] The distribution that provides that package.
  * @returns {boolean}
  */
 export function lacksProgram(program, source = program, distribution = "Debian") {

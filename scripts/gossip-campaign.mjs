@@ -5,7 +5,10 @@
  *     npm run campaign:gossip -- 17 52 --print          also prints the failing histories
  *     npm run campaign:gossip -- 138 --wide             runs the wide plan of a seed
  *     npm run campaign:gossip -- 252 --basic            runs the basic plan of a seed
- *     npm run campaign:gossip -- 1..200 --create-node   runs the aged scenes on `createNode`
+ *     npm run campaign:gossip -- 1..200 --create-node   tests the topics of `createNode`
+ *
+ * With `--create-node`, the plans contain only the "aged" scenes: a cluster with many past
+ * processes, short jobs and partitions.
  * @see docs/campaigns.md
  * @module
  */

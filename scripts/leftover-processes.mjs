@@ -1,8 +1,9 @@
 /**
  * Fails a test run that leaves a process behind, and kills that process.
  *
- * Descendants inherit a variable with a random value, so they are found even if they are detached or orphaned. A test that gives
- * a child an environment of its own should pass the variable on. The check needs Linux's `/proc`, and finds nothing elsewhere.
+ * Descendants inherit an environment variable with a random value, so they are found even if they
+ * are detached or orphaned. A test that gives a child its own environment should pass that variable
+ * on. The check needs Linux's `/proc`, and finds nothing on other systems.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -15,7 +16,8 @@ export const RUN_VARIABLE = "TEST_RUN_ID";
 /**
  * Marks all processes that this process starts from now on.
  * @param {number} [graceMs] How long the processes of a successful run may take to exit.
- * @returns {(status: number) => Promise<number>} Takes the exit status of the run, and returns the final status.
+ * @returns {(status: number) => Promise<number>} A function that takes the exit status of the run,
+ * and returns the final status.
  */
 export function guardAgainstLeftovers(graceMs = PATIENCE_MS) {
   const id = randomUUID();
@@ -42,7 +44,8 @@ export function guardAgainstLeftovers(graceMs = PATIENCE_MS) {
 
 /**
  * @param {string} id
- * @returns {string[]} The ids of the run's processes. Zombies have no environment, and do not count.
+ * @returns {string[]} The ids of the run's processes. Zombies have no environment, and do not
+ * count.
  */
 function marked(id) {
   if (process.platform !== "linux") return [];

@@ -25,7 +25,8 @@ function createPoolWorker({ execArgv, env }) {
     stdio: ["ignore", "pipe", "pipe", "ipc"],
     serialization: "advanced",
   });
-  // Not inherited, so that tests behave the same with and without a terminal.
+  // The output is piped instead of inherited, so that tests behave the same with and without a
+  // terminal.
   child.stdout?.on("data", (bytes) => process.stdout.write(bytes));
   child.stderr?.on("data", (bytes) => process.stderr.write(bytes));
   const spawned = once(child, "spawn");
@@ -40,7 +41,8 @@ function createPoolWorker({ execArgv, env }) {
       await spawned;
     },
     async stop() {
-      // The tests have finished, and a node that they have left open would handle SIGTERM.
+      // Use SIGKILL, because the tests have finished, and a node that they have left open would
+      // intercept SIGTERM.
       if (child.kill("SIGKILL")) await once(child, "exit");
     },
   };

@@ -5,7 +5,7 @@
 import { init, runBaseTests, setupEnvironment } from "vitest/worker";
 
 if (process.send === undefined) throw new Error("only network-pool.mjs starts this program");
-// Bound now, because tests of process managers replace `process.send`.
+// Keep the original function, because tests of process managers replace `process.send`.
 const send = process.send.bind(process);
 
 // Open sockets must not keep the worker running after vitest was killed.

@@ -1,5 +1,5 @@
 /**
- * Runs before each test file that computes, and fails the file if it uses a real socket. Such a test
+ * Runs before each CPU-bound test file, and fails the file if it uses a real socket. Such a test
  * would depend on real time while other tests keep all cores busy.
  * @module
  */

@@ -1,11 +1,14 @@
 /**
- * Runs a command in a new network namespace, so that a test in real time never gets the packets of
- * another test that has used the same port. The namespace ends with its last process.
+ * Runs a command in a new network namespace, so that a real-time test never receives the packets of
+ * another test that has used the same port. The namespace is deleted when its last process exits.
  * @module
  */
 import { spawnSync } from "node:child_process";
 
-/** Loopback, and a private address for nodes that look for one. No route leads out. */
+/**
+ * Sets up loopback, and a private address for nodes that look for one. There is no route out of the
+ * namespace.
+ */
 const SET_UP = [
   "ip link set lo up",
   "ip link add eth0 type veth peer name eth1",
@@ -17,7 +20,10 @@ const SET_UP = [
 
 const AS_ROOT = ["unshare", "--net", "sh", "-c", SET_UP, "sh"];
 
-/** Other users need a user namespace too. They keep their id, and drop its capabilities after the set-up. */
+/**
+ * Users other than root also need a user namespace. They keep their user ID, and drop the
+ * namespace's capabilities after the setup.
+ */
 const AS_USER = [
   ["unshare", "--map-current-user", "--keep-caps", ...AS_ROOT.slice(1)],
   ["setpriv", "--inh-caps=-all", "--ambient-caps=-all"],
@@ -27,7 +33,8 @@ const AS_USER = [
 let prefix;
 
 /**
- * The words to put before a command. There are none if the system allows no namespace.
+ * Returns the command prefix that creates the namespace. It is empty if the system does not allow
+ * namespaces.
  * @returns {readonly string[]}
  */
 export function ownNetwork() {

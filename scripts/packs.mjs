@@ -1,5 +1,6 @@
 /**
- * `npm run packs`: builds a clone, without installing the test tools, and writes a pack of each published package to `dist/packs`.
+ * `npm run packs` builds a clone without installing the test tools, and writes a tarball of each
+ * published package to `dist/packs`.
  * @module
  */
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
@@ -9,7 +10,8 @@ import { bootstrap, buildStep, compiler, npm, root } from "./bootstrap.mjs";
 const PUBLISHED = ["hearsay", "adapters", "agent", "lab"];
 
 bootstrap("build");
-// The lab ships a declaration from its `build/`, where the agent's compiler also looks for it.
+// The lab ships a declaration file from its `build/` folder, where the compiler also looks for it
+// when it builds the agent.
 buildStep([compiler, "-b", "packages/lab/tsconfig.src.json", "--noCheck"]);
 const folder = join(root, "dist", "packs");
 rmSync(folder, { recursive: true, force: true });

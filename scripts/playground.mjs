@@ -1,5 +1,6 @@
 /**
- * `npm run playground`: serves the playground on this machine until Ctrl-C. Its folder works on any web server.
+ * `npm run playground` serves the playground on this machine until Ctrl-C. The playground consists
+ * of static files, so any web server can serve its folder.
  */
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";

@@ -1,4 +1,5 @@
-// The script `prepare`: npm and pnpm run it to build an install from git (docs/internals/conventions.md#installs-from-git).
+// The `prepare` script, which npm and pnpm run to build an install from git
+// (docs/internals/conventions.md#installs-from-git).
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { build, install, root } from "./bootstrap.mjs";
@@ -16,11 +17,12 @@ if (process.env["npm_config_global"] && !hasCompiler) {
   process.exit(1);
 }
 
-// An install provides the compiler before it runs this script. These commands do not.
+// `npm install` provides the compiler before it runs this script, but these commands do not.
 if (!hasCompiler && ["run", "run-script", "pack"].includes(command)) install("build");
 discardStaleBuildInfo(root);
 
 // `npx hearsay` in a clone links this package, which runs `prepare` each time.
 const isBuilt = existsSync(join(root, "packages", "agent", "dist", "hearsay.js"));
-// The root package has the first three parts. In a clone, `npx hearsay sim` needs the lab.
+// The root package contains the first three parts. The lab is built too, because `npx hearsay sim`
+// needs it in a clone.
 if (command !== "exec" || !isBuilt) build("build", ["library", "adapters", "agent", "lab"]);

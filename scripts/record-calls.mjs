@@ -1,5 +1,6 @@
 /**
- * A setup file: if `HEARSAY_CALLS` names a folder, the calls of each test file are saved there.
+ * A vitest setup file. If `HEARSAY_CALLS` names a folder, the function calls of each test file are
+ * recorded there.
  * @module
  */
 import { afterAll } from "vitest";

@@ -1,5 +1,5 @@
 /**
- * For `node --import`: registers the hooks of `source-hooks.mjs`.
+ * Registers the hooks of `source-hooks.mjs` when it is loaded with `node --import`.
  * @module
  */
 import modules from "node:module";

@@ -1,8 +1,9 @@
 /**
- * `npm run release -- VERSION` does all of a release but the upload (docs/releasing.md). It sets the versions, dates the
- * changelogs, builds, packs, tries the packs, commits and tags. If a step fails, it restores every file.
+ * `npm run release -- VERSION` performs every step of a release except the upload
+ * (docs/releasing.md). It sets the versions, dates the changelogs, builds, packs, tests the
+ * tarballs, commits and tags. If a step fails, it restores every file.
  *
- * With `--tagged` it makes the packs of a release that is already committed, and changes nothing else.
+ * With `--tagged`, it packs a release that is already committed, and changes nothing else.
  * @module
  */
 import { spawn, spawnSync } from "node:child_process";
@@ -20,9 +21,12 @@ import {
   withVersion,
 } from "./versions.mjs";
 
-/** Each comes after those that it depends on: this is the order of the upload. */
+/** The packages in upload order: each package comes after its dependencies. */
 const PUBLISHED = ["hearsay", "lab", "agent", "adapters"].map((name) => `packages/${name}`);
-/** Files that may name the current version. Changelogs and baselines name earlier ones. */
+/**
+ * The files that may contain the current version. Changelogs and baselines are excluded, because
+ * they refer to earlier versions.
+ */
 const VERSIONED = [
   "*package.json",
   "package-lock.json",
@@ -33,7 +37,7 @@ const VERSIONED = [
 ];
 const PACKS = "dist/release";
 
-/** @type {Map<string, string>} What the files that were changed held before. */
+/** @type {Map<string, string>} The original contents of the files that have been changed. */
 const originals = new Map();
 
 const args = process.argv.slice(2);
@@ -79,7 +83,7 @@ function refuseOrGoOn() {
   if (changes !== "") fail(`The working tree has changes: commit or remove them.\n${changes}`);
   if (isTagged) return;
   if (git("tag", "--list", tag) !== "") fail(`The tag ${tag} exists: choose another version.`);
-  // Fails now, and not after the build, if git does not know the user.
+  // If git does not know the user, fail here instead of after the build.
   git("var", "GIT_COMMITTER_IDENT");
 }
 
@@ -106,9 +110,9 @@ function nameRepository() {
 
 function commitAndTag() {
   const message = `Release ${version}`;
-  // With paths, a commit that fails leaves the index as it was.
+  // Name the paths, so that a failed commit leaves the index unchanged.
   git("commit", "--message", message, "--", ...originals.keys());
-  // If the tag fails, the commit is taken back.
+  // If tagging fails, undo the commit.
   process.prependOnceListener("exit", () => originals.size > 0 && git("reset", "--quiet", "HEAD~"));
   git("tag", "--annotate", "--message", message, tag);
   originals.clear();

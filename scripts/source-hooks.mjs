@@ -1,5 +1,5 @@
 /**
- * Module hooks with which Node.js imports the TypeScript sources, compiled in memory.
+ * Module hooks that let Node.js import the TypeScript sources by compiling them in memory.
  * @see https://nodejs.org/api/module.html#customization-hooks
  * @module
  */

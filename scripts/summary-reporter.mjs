@@ -1,10 +1,11 @@
 /**
  * Prints `N passed, N failed` (and `, N skipped`) as the very last line of a test run, for people
- * who look at the end of a log and for the CI script that adds such lines up. Above it are the names of
- * the tests that failed, and the most expensive test files, so that a quick file that has become slow is noticed.
+ * who look at the end of a log and for the CI script that adds up such lines. Above that line it
+ * lists the failed tests, and also the most expensive test files, so that someone notices when a
+ * quick file becomes slow.
  *
- * A file that cannot be imported, a hook that throws and an error nobody caught each count as one
- * failure: a run that lost its tests must never look green.
+ * A file that cannot be imported, a hook that throws and an uncaught error each count as one
+ * failure, because a run whose tests did not execute must never look successful.
  * @module
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -17,13 +18,19 @@ import { fileURLToPath } from "node:url";
  * @typedef {{ file: string, cpuMs: number, wallMs: number }} Cost
  */
 
-/** A row for each test file: its CPU time and wall time in milliseconds, and its path. */
+/**
+ * This file has a row for each test file, with its CPU time and wall time in milliseconds, and its
+ * path.
+ */
 const COSTS_FILE = fileURLToPath(new URL("../build/test-times.tsv", import.meta.url));
 
-/** Files that take less are not listed as slow. */
+/** Files that take less time than this are not listed as slow. */
 const SLOW_MS = 5000;
 const MAX_LISTED = 5;
-/** At the end of a log, where the details of more would push the first out of sight. */
+/**
+ * The maximum number of failures that are named at the end of a log. Further failures are only
+ * counted, because their details would scroll the first ones out of sight.
+ */
 export const MAX_NAMED_FAILURES = 20;
 
 export default class SummaryReporter {
@@ -35,8 +42,8 @@ export default class SummaryReporter {
   #failures = [];
 
   onInit() {
-    // Other reporters and vitest itself may still print after `onTestRunEnd`, but nothing prints
-    // after exit. A run that never ended (a crash, a signal) has failed.
+    // Print on exit, because other reporters and vitest itself may still print after
+    // `onTestRunEnd`. A run that never finished, after a crash or a signal, counts as failed.
     process.once("exit", () => {
       if (this.#expensive.length > 0) {
         process.stdout.write(`Most expensive test files:\n  ${this.#expensive.join("\n  ")}\n`);
@@ -88,7 +95,7 @@ export function tally(modules, unhandled) {
 }
 
 /**
- * A name for each failure.
+ * Returns a one-line description of each failure.
  * @param {readonly Tested[]} modules
  * @param {readonly unknown[]} unhandled
  * @returns {string[]}
@@ -105,7 +112,7 @@ export function failures(modules, unhandled) {
     for (const test of module.children.allTests()) {
       const { state, errors: [error] = [] } = test.result();
       const why = error === undefined ? "" : `: ${firstLine(error)}`;
-      // `pending` is a test that never ended.
+      // A test that is still `pending` never finished.
       if (state === "pending") names.push(`${file} > ${test.fullName}: did not end`);
       if (state === "failed") names.push(`${file} > ${test.fullName}${why}`);
     }
@@ -113,7 +120,7 @@ export function failures(modules, unhandled) {
   return names;
 }
 
-/** @param {unknown} error What vitest reports of one, or any other value. */
+/** @param {unknown} error An error as vitest reports it, or any other value. */
 function firstLine(error) {
   const message =
     typeof error === "object" && error !== null && "message" in error ? error.message : error;

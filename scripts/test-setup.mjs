@@ -1,6 +1,6 @@
 /**
- * Runs before each test file: one seed for all property tests, one patience for all polls, no
- * simulation that outlives its file, and a record of the file's CPU time.
+ * Runs before each test file. It sets one seed for all property tests and one default timeout for
+ * all polls, stops simulations that outlive their file, and records the file's CPU time.
  * @module
  */
 import fc from "fast-check";
@@ -9,7 +9,7 @@ import { PATIENCE_MS, SEED } from "./gate.mjs";
 
 fc.configureGlobal({ seed: SEED });
 
-// For summary-reporter.mjs. Wall time says little on a busy machine.
+// summary-reporter.mjs reports the CPU time, because wall time means little on a busy machine.
 const cpuBefore = process.cpuUsage();
 // oxlint-disable-next-line no-empty-pattern -- vitest reads the fixtures from this pattern
 afterAll(({}, file) => {
@@ -17,11 +17,12 @@ afterAll(({}, file) => {
   Object.assign(file.meta, { cpuMs: (user + system) / 1000 });
 });
 
-// `expect.poll` takes its default from vitest.config.ts. These two have no such option.
+// `expect.poll` takes its default timeout from vitest.config.ts, but these two functions have no
+// such option.
 for (const name of /** @type {const} */ (["waitFor", "waitUntil"])) {
   /** @type {(look: any, options: object) => Promise<any>} */
   const wait = vi[name];
-  // Test files share a process.
+  // Do not wrap a function twice, which could happen because test files share a process.
   if (wait.name === "patiently") continue;
   vi[name] = function patiently(/** @type {unknown} */ look, options = {}) {
     const own = typeof options === "number" ? { timeout: options } : options;
@@ -29,8 +30,9 @@ for (const name of /** @type {const} */ (["waitFor", "waitUntil"])) {
   };
 }
 
-// A simulated cluster advances through a `MessageChannel` while anything waits for it. A loop that a
-// test has left behind would slow down all later files in this process.
+// A simulated cluster advances through a `MessageChannel` as long as anything waits for it. The
+// channels are closed after each file, because a loop that a test has left running would slow down
+// all later files in this process.
 const HostChannel = MessageChannel;
 /** @type {Set<InstanceType<typeof MessageChannel>>} */
 const channels = new Set();

@@ -1,10 +1,10 @@
 /**
- * `npm test -- <args>` prepares a fresh clone and runs tests. Arguments go to vitest.
+ * `npm test -- <args>` prepares a fresh clone and runs tests. The arguments are passed to vitest.
  *
- * Without a file or a project in them, only the quick tests run. The modes `quick` and `slow` are
- * those of `vitest.config.ts`; `npm run test:slow` and `npm run test:all` name theirs.
- * If they name files, it builds only if one of the files needs a build.
- * A run that leaves a process behind fails.
+ * If the arguments name no file and no project, only the quick tests run. The modes `quick` and
+ * `slow` are defined in `vitest.config.ts`, and `npm run test:slow` and `npm run test:all` select
+ * their own modes. If the arguments name files, the script builds only if one of those files needs
+ * a build. A run that leaves a process behind fails.
  * @module
  */
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { guardAgainstLeftovers } from "./leftover-processes.mjs";
 import { runChild } from "./run-child.mjs";
 
 install();
-// Not at the top of this file: `install` installs vitest.
+// vitest is imported dynamically, because it may not exist until `install` has run.
 const { createVitest, parseCLI } = await import("vitest/node");
 const args = process.argv.slice(2);
 const { filter, options } = parseCLI(["vitest", "run", ...args]);
@@ -22,7 +22,7 @@ const selects = filter.length > 0 || options.project !== undefined || options.mo
 const mode = selects ? [] : ["--mode", "quick"];
 if (filter.length === 0 || (await selectionNeedsBuild())) bootstrap();
 else console.error("No build: the selected tests use only the sources.");
-// `run`: once, never the watch mode, whether or not the output is a terminal.
+// `run` keeps vitest out of watch mode, whether or not the output is a terminal.
 const program = join(root, "node_modules", "vitest", "vitest.mjs");
 runChild([program, "run", ...mode, ...args], root, guardAgainstLeftovers());
 

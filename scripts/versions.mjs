@@ -1,5 +1,5 @@
 /**
- * What a release changes in files, as functions from text to text.
+ * The edits that a release makes to files, as pure functions from text to text.
  * @module
  */
 
@@ -16,10 +16,10 @@ const RELEASED = /^## (?<version>\S+), \d{4}-\d\d-\d\d$/mu;
 const OURS = /^(?:hearsay$|@hearsay\/)/u;
 
 /**
- * Why this version cannot be the next release.
+ * Explains why a version cannot be the next release.
  * @param {string} version
- * @param {readonly string[]} changelogs Their texts.
- * @returns {string | undefined} A sentence.
+ * @param {readonly string[]} changelogs The texts of the changelogs.
+ * @returns {string | undefined} An error message, or undefined if the version is acceptable.
  */
 export function refusalOf(version, changelogs) {
   if (!VERSION.test(version)) {
@@ -45,7 +45,7 @@ export function lastRelease(changelog) {
 function isAbove(version, other) {
   const [ours = [], theirs = []] = [version, other].map((one) => one.replace("-", ".").split("."));
   const at = ours.findIndex((part, index) => part !== theirs[index]);
-  // 1.0.0 is above 1.0.0-rc, and 1.0.0-rc.1 is too.
+  // Both 1.0.0 and 1.0.0-rc.1 are greater than 1.0.0-rc.
   if (at === -1) return ours.length === 3 && theirs.length > 3;
   const [a = "", b] = [ours[at], theirs[at]];
   if (b === undefined) return at > 3;
@@ -55,7 +55,8 @@ function isAbove(version, other) {
 }
 
 /**
- * Gives the open section its version and date. A changelog without one gets a section that says so.
+ * Gives the "Not yet released" section its version and date. A changelog without such a section
+ * gets a new one, which says that only the version has changed.
  * @param {string} changelog
  * @param {string} version
  * @param {string} date
@@ -67,12 +68,13 @@ export function dated(changelog, version, date) {
 }
 
 /**
- * Sets the version of our packages in a manifest, a lock file, or a text that names a pack or an image.
+ * Sets the version of our packages in a manifest, in a lock file, or in a text that names a tarball
+ * or a container image.
  * @param {string} file
  * @param {string} text
  * @param {string} from
  * @param {string} to
- * @returns {string} `text` itself if it names none of them.
+ * @returns {string} The new text, or `text` unchanged if it names none of our packages.
  */
 export function withVersion(file, text, from, to) {
   if (!/(?:^|\/)package(?:-lock)?\.json$/u.test(file)) {
@@ -85,7 +87,7 @@ export function withVersion(file, text, from, to) {
   const locked = Object.entries(json.packages ?? {});
   const workspaces = locked.filter(([path]) => !path.includes("node_modules/"));
   for (const manifest of [json, ...workspaces.map(([, entry]) => entry)]) {
-    // A lock file leaves out a name that is the folder's.
+    // A lock file omits a package's name if it equals the name of the package's folder.
     if (manifest.version === from && OURS.test(manifest.name ?? "hearsay")) manifest.version = to;
     for (const kind of [
       "dependencies",
@@ -102,9 +104,10 @@ export function withVersion(file, text, from, to) {
 }
 
 /**
- * npm accepts provenance only if the manifest names the repository whose workflow has built the package.
+ * Adds the `repository` field to a manifest. npm accepts provenance only if the manifest names the
+ * repository whose workflow has built the package.
  * @param {string} manifest
- * @param {string} address Such as `https://HOST/OWNER/NAME`.
+ * @param {string} address The URL of the repository, such as `https://HOST/OWNER/NAME`.
  * @param {string} directory
  */
 export function withRepository(manifest, address, directory) {
@@ -113,7 +116,7 @@ export function withRepository(manifest, address, directory) {
 }
 
 /**
- * The tag on npm. `npm install` takes `latest`, so a pre-release gets another.
+ * Returns the npm dist-tag of a version. `npm install` uses `latest`, so a pre-release gets `next`.
  * @param {string} version
  */
 export function distTag(version) {

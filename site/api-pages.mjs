@@ -1,5 +1,6 @@
 /**
- * Puts TypeDoc's pages into the site: a first page that lists the modules by tier, and on each name's page its tier and its import.
+ * Copies TypeDoc's pages into the site. It adds an index page that lists the modules by tier, and
+ * adds the tier and the import statement to the page of each name.
  * @module
  */
 import { cpSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
@@ -13,7 +14,7 @@ const TIERS = {
 };
 
 /**
- * @param {string} from Where TypeDoc has written.
+ * @param {string} from The folder with TypeDoc's output.
  * @param {string} to
  * @throws Error if a name has no page
  */
@@ -25,7 +26,7 @@ export function writeApiPages(from, to) {
       (file) => /^(?:classes|functions|interfaces|type-aliases|variables)$/u.test(dirname(file)),
     );
     for (const { name, tier, isType } of names) {
-      // Of two names that differ only in case, TypeDoc gives one a number.
+      // If two names differ only in case, TypeDoc appends a number to one of the file names.
       const own = files.filter((file) => basename(file, ".md").replace(/-\d$/u, "") === name);
       if (own.length === 0) throw new Error(`${name} of ${specifier} has no page`);
       const line = `import ${isType ? "type " : ""}{ ${name} } from "${specifier}"`;

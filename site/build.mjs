@@ -1,11 +1,13 @@
 /**
- * Builds the documentation as a site: `npm run site`, then `npm run site:preview`.
+ * Builds the documentation as a site of static files, which any web server can serve. Use
+ * `npm run site`, and then `npm run site:preview`.
  *
- *     docs/, README.md, …  ──▶ pages.mjs, front-page.mjs ──┐
- *     the entry points ──▶ TypeDoc ──▶ api-pages.mjs ──────┴▶ build/pages ──▶ VitePress ──▶ dist/, plain files for any web server
+ *     docs/, README.md, … ──▶ pages.mjs, front-page.mjs ─┐
+ *     the entry points ──▶ TypeDoc ──▶ api-pages.mjs ────┴─▶ build/pages ──▶ VitePress ──▶ dist/
  *
- * The site's tools are installed here on the first run, apart from the repository's: they need an older TypeScript, and a clone
- * that runs tests does not need them. With `--if-missing`, an existing site is left as it is.
+ * The first run installs the site's tools in this folder, separately from the repository's tools,
+ * because they need an older TypeScript, and because a clone that only runs tests does not need
+ * them. With `--if-missing`, an existing site is not rebuilt.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -30,7 +32,7 @@ function run(command, args) {
 }
 
 const tool = (/** @type {string} */ name) => join(site, "node_modules", ".bin", name);
-// npm writes this file last.
+// npm writes this file last, so it marks a complete installation.
 if (!existsSync(join(site, "node_modules", ".package-lock.json"))) {
   run("npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error"]);
 }
@@ -41,10 +43,10 @@ rmSync(join(site, "build"), { recursive: true, force: true });
 run("npm", ["--prefix", "..", "run", "build", "--silent"]);
 run(tool("typedoc"), ["--logLevel", "Warn"]);
 writePages(join(site, "build/pages"));
-// It reads the build when it is imported.
+// This module is imported only after the build, because it reads the build output when it loads.
 const { writeApiPages } = await import("./api-pages.mjs");
 writeApiPages(join(site, "build/api"), join(site, "build/pages/api"));
-// VitePress copies this folder as it is.
+// VitePress copies the `public` folder into the site unchanged.
 cpSync(
   join(site, "../packages/pages/dist/playground"),
   join(site, "build/pages/public/playground"),

@@ -1,10 +1,13 @@
 /**
- * The front page. Its picture, its rule for choosing a node, its two uses, its program and its figures come from the README.
+ * Generates the front page. The picture, the rule for choosing a node, the two use cases, the first
+ * program and the figures all come from the README.
  * @module
  */
 import { posix } from "node:path";
 
-/** VitePress does not bundle the hero's image, so the file must be copied to the root of the site. */
+/**
+ * VitePress does not bundle the hero's image, so the file must be copied to the root of the site.
+ */
 export const HERO_PICTURE = "docs/pictures/gossip/spread.svg";
 
 /** @param {string} readme */
@@ -42,7 +45,7 @@ function waysIn(readme) {
   return ways;
 }
 
-/** @param {string} readme The README, with the links of the site. */
+/** @param {string} readme The README, with its links already rewritten for the site. */
 export function frontPage(readme) {
   const head = {
     layout: "home",
@@ -67,7 +70,7 @@ export function frontPage(readme) {
     },
     features: waysIn(readme),
   };
-  // JSON is YAML.
+  // The front matter can be written as JSON, because JSON is valid YAML.
   return `---
 ${JSON.stringify(head)}
 ---

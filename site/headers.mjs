@@ -1,5 +1,5 @@
 /**
- * A plugin for TypeDoc: the header of a file documents its main export.
+ * A TypeDoc plugin that uses the header of a file as the documentation of its main export.
  * @module
  */
 import { readFileSync } from "node:fs";
@@ -42,7 +42,8 @@ export function load(app) {
 }
 
 /**
- * A table of the values of a union of texts that have comments of their own, such as error codes.
+ * Builds a table of the members of a string literal union that have their own comments, such as
+ * error codes.
  * @param {any} declaration A node of TypeScript's syntax tree.
  */
 function valuesOf({ type }) {
@@ -60,7 +61,7 @@ function valuesOf({ type }) {
   return shown.length === 0 ? "" : ["| Value | Meaning |", "| --- | --- |", ...shown].join("\n");
 }
 
-/** What the methods of well-known symbols are for. */
+/** The default descriptions of methods that are named by well-known symbols. */
 const SYMBOLS = new Map([
   ["[iterator]", "For `for … of`."],
   ["[asyncIterator]", "For `for await`."],

@@ -1,5 +1,6 @@
 /**
- * The modules of the API reference, the stable ones first, each with the names that it documents. Needs a build.
+ * Lists the modules of the API reference, starting with the stable modules, and the names that each
+ * module documents. This file needs a build.
  * @module
  */
 import { entryPointsOf, homesOf } from "../checks/rules/api-report.mjs";
@@ -16,7 +17,7 @@ export const MODULES = entryPoints
       return isOffered && home?.specifier === specifier && home.name === name;
     });
     const isStable = own.some(({ tier }) => tier === "stable");
-    // Its folder on the site, below `api/`.
+    // This is the module's folder on the site, below `api/`.
     const folder = specifier.replace("@hearsay/", "");
     return { specifier, source, folder, isStable, names: own };
   })

@@ -1,8 +1,10 @@
 /**
- * Makes the site's pages of the repository's Markdown files, which stay readable where they are.
+ * Generates the site's pages from the repository's Markdown files, which remain readable in the
+ * repository.
  *
- * Folders stay the same, so relative links do, too. A link to a source file leads to a page that shows it; `README.md` is the page
- * of its folder. The one at the root becomes the overview, because the site has a front page of its own.
+ * The folder structure is preserved, so relative links keep working. A link to a source file leads
+ * to a page that shows the file. A `README.md` becomes the index page of its folder, except for the
+ * root README, which becomes the overview because the site has its own front page.
  * @module
  */
 import {
@@ -22,7 +24,10 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 
 const OWN = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md"];
 
-/** It links to some 200 source files, whose pages would take most of the time of a build. */
+/**
+ * The source links on this page are dropped. It links to about 200 source files, whose pages would
+ * take most of the build time.
+ */
 const FIXED_LIMITS = "docs/fixed-limits.md";
 
 /** @param {string} pages */
@@ -96,7 +101,8 @@ function markdownIn(folder) {
 }
 
 /**
- * Replaces the targets of links outside of code. A link whose target is `undefined` becomes its text.
+ * Replaces the targets of all links outside code. If `targetOf` returns `undefined`, the link is
+ * replaced with its text.
  * @param {string} markdown
  * @param {(target: string) => string | undefined} targetOf
  */
@@ -105,7 +111,7 @@ function eachLink(markdown, targetOf) {
   const link = /(?<text>!?\[(?:[^[\]]|`[^`]*`)*\])\((?<target>[^)\s]+)\)/gu;
   /** @type {string[]} */
   const kept = [];
-  // A character for private use marks where code was.
+  // Hide code behind placeholders that are marked with a private-use Unicode character.
   const hidden = markdown.replaceAll(code, (text) => `\uE000${kept.push(text) - 1}\uE000`);
   const replaced = hidden.replaceAll(link, (_, text, target) => {
     const found = targetOf(target);
@@ -118,7 +124,7 @@ function eachLink(markdown, targetOf) {
 }
 
 /**
- * Shows the name of a file above its text.
+ * Shows the file name of a titled code block above the block.
  * @param {string} markdown
  */
 function withTitles(markdown) {
@@ -127,8 +133,9 @@ function withTitles(markdown) {
 }
 
 /**
- * In the repository, a link whose text ends with a scene, such as `#crash`, leads to the instructions for the playground. On the site,
- * it opens the scene. The target keeps VitePress's router from treating the playground as one of its pages.
+ * Rewrites links to playground scenes. In the repository, a link whose text ends with a scene, such
+ * as `#crash`, leads to the instructions for the playground. On the site, it opens the scene. The
+ * `target` attribute keeps VitePress's router from treating the playground as one of its own pages.
  * @param {string} markdown
  */
 function withScenes(markdown) {

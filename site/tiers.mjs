@@ -1,5 +1,6 @@
 /**
- * A plugin for TypeDoc: modules have the names under which programs import them, and list their exports by tier. Internals are left out.
+ * A TypeDoc plugin that names each module by its import specifier, and groups its exports by tier.
+ * Internal exports are left out.
  * @module
  */
 import { Comment, CommentTag, Converter, ReflectionKind } from "typedoc";
@@ -13,9 +14,10 @@ const KINDS = new Map([
 
 /** @param {import("typedoc").Application} app */
 export function load(app) {
-  // A low priority: TypeDoc's own handlers and headers.mjs have then settled the comments.
+  // The low priority makes this handler run after TypeDoc's own handlers and headers.mjs have
+  // finished with the comments.
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, sortIntoTiers, -1000);
-  // An empty comment of a function would hide that of its signature in the module's list.
+  // A function's empty comment would hide the comment of its signature in the module's list.
   app.converter.on(Converter.EVENT_END, ({ project }) => {
     for (const one of project.getReflectionsByKind(ReflectionKind.Function)) {
       if (one.comment?.summary.length === 0) delete one.comment;
@@ -44,7 +46,8 @@ function sortIntoTiers(context) {
       putInto(`${tier === "stable" ? "Stable" : "Building blocks:"} ${kind}`, child);
       const members = child.children ?? [];
       for (const member of members.filter(isAdvanced)) putInto("Advanced methods", member);
-      // What a program gets from its node is made by the node.
+      // Hide the constructors, because programs get these objects from their node and never
+      // construct them.
       const made = members.find((member) => member.kindOf(ReflectionKind.Constructor));
       if (made && found.specifier === "hearsay" && child.name !== "HearsayError") {
         project.removeReflection(made);

@@ -1,5 +1,6 @@
 /**
- * TypeDoc's options: a page for each name, of each entry point that offers some.
+ * TypeDoc's options. They generate one page for each name, for every entry point that has public
+ * names.
  * @module
  */
 import { OptionDefaults } from "typedoc";

@@ -29,7 +29,8 @@ export function treeFiles(repository) {
 }
 
 /**
- * `origin/main` if it exists, so that commits on `main` count until they are pushed.
+ * Returns the branch to compare with: `origin/main` if it exists, so that commits on `main` count
+ * as changes until they are pushed, and otherwise `main`.
  * @param {string} repository
  * @returns {string}
  */

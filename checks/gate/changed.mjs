@@ -1,5 +1,6 @@
 /**
- * Checks a change: types, the quick scans, the quick tests, and the slow tests of the changed features.
+ * Checks a change: types, the quick scans, the quick tests, and the slow tests of the changed
+ * features.
  *
  *     npm run check:changed              the changes since `origin/main`, or else since `main`
  *     npm run check:changed -- HEAD      only the changes that are not committed
@@ -16,7 +17,10 @@ import { PassedSteps } from "./passed-steps.mjs";
 import { changeStages } from "./plans.mjs";
 import { conclude, print, runStages } from "./runner.mjs";
 
-/** The tests in `interop/` are left to the gate, because they need programs that npm does not install. */
+/**
+ * The tests in `interop/` are left to the gate, because they need programs that npm does not
+ * install.
+ */
 const SLOW_TEST = /(?:\.slow|^fuzz\/src\/fuzz)\.test\.ts$/u;
 
 const { values, positionals } = parseArgs({

@@ -1,10 +1,14 @@
 /**
- * Runs the gate, in stages, and stops after the first stage that fails. The log ends with the names of what failed, and the sum:
- * `N passed, N failed`. Run it: `npm run check` or `.ci/run` for the gate, `npm run test:nightly` for all in full.
- * Arguments select steps by name, as in `npm run test:nightly -- "slow tests" site`; `--list` prints the names.
- * Outside CI, or with `--resume`, it skips the steps that have passed on the same tree, unless they are named.
+ * Runs the gate (the checks that every change must pass) in stages, and stops after the first stage
+ * that fails. The log ends with the names of the failures and the totals: `N passed, N failed`.
  *
- * It and its imports use only Node's own modules, because the first steps install everything else.
+ * Use `npm run check` or `.ci/run` for the gate, and `npm run test:nightly` for all checks at full
+ * size. Arguments select steps by name, as in `npm run test:nightly -- "slow tests" site`, and
+ * `--list` prints the names. Outside CI, or with `--resume`, steps that have already passed on the
+ * same working tree are skipped, unless an argument names them.
+ *
+ * This script and its imports use only Node's built-in modules, because the first steps install all
+ * other dependencies.
  * @module
  */
 import { randomInt } from "node:crypto";
@@ -32,10 +36,10 @@ else conclude(await (values.nightly ? withSeed(run) : run()));
 function runAll() {
   const resumes = values.resume || process.env["CI"] !== "true";
   const passed = resumes ? new PassedSteps(root, process.env) : undefined;
-  // For `pack` of packages.mjs.
+  // `pack` in packages.mjs caches its tarballs in this folder.
   shareFolder("GATE_PACKS");
   if (values.nightly) {
-    // For `hasTurn` of gate.mjs.
+    // With this setting, `hasTurn` in gate.mjs selects only one group of the longest cases.
     process.env["HEARSAY_TURNS"] ||= "one";
     shareFolder("HEARSAY_CALLS");
   }
@@ -53,8 +57,8 @@ function runAsked() {
 }
 
 /**
- * Gives all steps a temporary folder.
- * @param {string} variable The environment variable that names it.
+ * Creates a temporary folder that all steps share.
+ * @param {string} variable The environment variable that receives the path of the folder.
  */
 function shareFolder(variable) {
   const folder = (process.env[variable] = mkdtempSync(join(tmpdir(), "hearsay-ci-")));
@@ -62,7 +66,8 @@ function shareFolder(variable) {
 }
 
 /**
- * Draws the seed of a nightly run, unless one is given, and prints it before and after the run.
+ * Picks a random seed for a nightly run, unless `HEARSAY_NIGHTLY` gives one, and prints the seed
+ * before and after the run.
  * @param {typeof run} work
  */
 async function withSeed(work) {

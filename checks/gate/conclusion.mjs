@@ -1,6 +1,7 @@
 /**
- * The end of CI's log, which is all that many readers see: how each step went, the figures, the names of what failed, and the
- * sum. In the sum, `passed` counts tests only, and `failed` counts every failure: of a test, a scan or a tool.
+ * Builds the summary at the end of the CI log, which is all that many readers see: the result of
+ * each step, the measurements, the names of the failures, and the totals. In the totals, `passed`
+ * counts only tests, whereas `failed` counts every failure of a test, a scan or a tool.
  * @module
  */
 import { MAX_NAMED_FAILURES } from "../../scripts/summary-reporter.mjs";
@@ -14,23 +15,28 @@ import { MAX_NAMED_FAILURES } from "../../scripts/summary-reporter.mjs";
  *   prepares?: boolean,
  *   hasOwnNetwork?: boolean,
  * }} Step
- *   `counts` when its output ends in a line `N passed, N failed` or `N files scanned, N failed`; otherwise only its
- *   exit status is known.
- *   `needsPassed` when `0 passed` is a failure: a test run that found no tests.
- *   `prepares` when later steps need the files that it writes, so that every run repeats it.
- *   `hasOwnNetwork` when it runs in a network namespace, from which it cannot reach a registry.
+ *   `counts` is true if the step's output ends with a line `N passed, N failed` or
+ *   `N files scanned, N failed`. Otherwise only its exit status is known.
+ *   `needsPassed` is true if `0 passed` is a failure, because the test run found no tests.
+ *   `prepares` is true if later steps need the files that the step writes, so it is never skipped.
+ *   `hasOwnNetwork` is true if the step runs in its own network namespace, from which it cannot
+ *   reach a registry.
  * @typedef {{ passed: number, failed: number, scanned?: number }} Tally
- * @typedef {{ step: Step, code: number | null, output: string, seconds: number, cpuSeconds: number, isRecalled?: boolean }} Result
- *   `isRecalled` when the step did not run, because it has passed on the same tree before.
+ * @typedef {{
+ *   step: Step, code: number | null, output: string, seconds: number, cpuSeconds: number,
+ *   isRecalled?: boolean
+ * }} Result
+ *   `isRecalled` is true if the step was skipped because it has already passed on the same tree.
  */
 
-/** A step that names no failure is shown by its last lines. */
+/** If a failed step prints no `FAILED` line, the summary shows this many of its last lines. */
 const LAST_LINES = 5;
 const MAX_WIDTH = 300;
 
 /**
- * How many tests of a step have passed, and how many failures it has. A step that should count and does not, that ends badly without a failure to show, or that ran not
- * one test, has failed: silence must never look like success.
+ * Counts the passed tests and the failures of a step. Missing output must never look like success,
+ * so a step also fails if it should print counts and does not, if it exits with an error but
+ * reports no failure, or if it should run tests and ran none.
  * @param {Pick<Result, "step" | "code" | "output">} result
  * @returns {Tally}
  */
@@ -57,7 +63,7 @@ function lastCounts(output) {
 }
 
 /**
- * Without colours, which come along even without a terminal when FORCE_COLOR is set.
+ * Removes colour codes, which appear even without a terminal when FORCE_COLOR is set.
  * @param {string} output
  */
 function plain(output) {
@@ -66,7 +72,7 @@ function plain(output) {
 }
 
 /**
- * The sum of what the shell's `times` prints.
+ * Adds up the CPU seconds in the output of the shell's `times` command.
  * @param {string} times
  * @returns {number}
  */
@@ -104,7 +110,8 @@ export function conclusion(results) {
 }
 
 /**
- * The names of what failed. Steps take turns, so that many failures of one do not hide those of another.
+ * Lists the names of the failures. They are picked round-robin from the steps, so that a step with
+ * many failures does not hide the failures of another step.
  * @param {readonly Result[]} results
  * @param {readonly Tally[]} tallies
  * @returns {string[]}
@@ -141,7 +148,7 @@ export function sum(tallies) {
 }
 
 /**
- * What a step has marked as failed, or else how it ended.
+ * Returns the lines that a step has marked with `FAILED`, or its last lines if there are none.
  * @param {string} output
  * @returns {string[]}
  */

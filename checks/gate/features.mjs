@@ -1,6 +1,7 @@
 /**
- * The table with which `npm run check:changed` selects slow tests. Imports cannot narrow them,
- * because nearly every test imports the whole library. The gate catches what the table misses.
+ * The table with which `npm run check:changed` selects slow tests. The import graph cannot narrow
+ * the selection, because nearly every test imports the whole library. The gate runs all tests, and
+ * so catches what the table misses.
  * @module
  */
 
@@ -15,8 +16,8 @@ const simulator = below("packages/simulator/src/");
 const programs = below("packages/simulator/src/programs/");
 
 /**
- * The folders of each feature, with its sources and its tests. A path without a final slash is the
- * start of file names. A file belongs to the features with the longest path that matches it.
+ * The folders that hold the sources and tests of each feature. A path without a trailing slash is a
+ * prefix of file names. A file belongs to the features that list the longest matching path.
  * @type {Readonly<Record<string, readonly string[]>>}
  */
 export const FEATURES = {
@@ -88,7 +89,7 @@ const PATHS = Object.values(FEATURES)
   .toSorted((a, b) => b.length - a.length);
 
 /**
- * @param {string} file Relative to the root, with "/".
+ * @param {string} file The path relative to the repository root, with "/" as the separator.
  * @returns {string[]}
  */
 export function featuresOf(file) {
@@ -98,7 +99,7 @@ export function featuresOf(file) {
 }
 
 /**
- * The features whose code has changed. A test file or a page changes no feature.
+ * The features whose code has changed. Changes to test files and Markdown files do not count.
  * @param {readonly string[]} changed
  * @returns {string[]}
  */

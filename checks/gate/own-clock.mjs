@@ -1,17 +1,21 @@
 /**
- * For `node --import`: `performance.now()` leaves out the time in which the process has waited for a processor.
+ * When loaded with `node --import`, this module makes `performance.now()` exclude the time that the
+ * process has spent waiting for a CPU.
  *
- * Nodes take their time limits from that clock. So a program whose nodes share one process runs on a busy machine as on an idle one,
- * only later. It needs Linux, and changes nothing elsewhere.
+ * Nodes measure their timeouts with that clock. A program whose nodes share one process therefore
+ * behaves the same on a busy machine as on an idle one, and only takes longer. The module works on
+ * Linux and has no effect elsewhere.
  * @module
  */
 import { existsSync, openSync, readSync } from "node:fs";
 
-/** Its second field is the ns that the main thread has waited in a run queue. */
+/**
+ * The second field of this file is the time in ns that the main thread has waited in a run queue.
+ */
 const STATISTICS = "/proc/self/schedstat";
 /**
- * A step of the clock below this hides no wait that matters, and saves a read. Timers have whole
- * ms.
+ * The statistics are read again only after the clock has advanced by more than this. A shorter wait
+ * does not matter, because timers have a resolution of 1 ms.
  */
 const SMALL_STEP_MS = 1;
 

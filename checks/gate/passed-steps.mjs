@@ -13,7 +13,7 @@ import { tally } from "./conclusion.mjs";
 /** @typedef {import("./conclusion.mjs").Step} Step */
 /** @typedef {import("./conclusion.mjs").Result} Result */
 
-/** The variables that change what a step checks. */
+/** Matches the environment variables that change what a step checks. */
 const SETTING = /^(?:CI$|NODE_OPTIONS$|HEARSAY_)/u;
 
 export class PassedSteps {
@@ -23,7 +23,7 @@ export class PassedSteps {
   #settings;
 
   /**
-   * Deletes the results of other trees.
+   * Deletes the results that were recorded for other states of the working tree.
    * @param {string} repository
    * @param {NodeJS.ProcessEnv} env
    */
@@ -53,7 +53,7 @@ export class PassedSteps {
   /** @param {Result} result */
   record(result) {
     if (result.step.prepares || tally(result).failed > 0) return;
-    // After an edit during the run, it is unknown which tree has passed.
+    // If a file was edited during the run, it is unknown which state of the tree has passed.
     if (hashTree(this.#repository) !== this.#tree) return;
     const file = this.#fileOf(result.step);
     mkdirSync(this.#folder, { recursive: true });
@@ -69,7 +69,7 @@ export class PassedSteps {
 }
 
 /**
- * Covers the names, modes and contents of all files that git does not ignore.
+ * Hashes the names, modes and contents of all files that git does not ignore.
  * @param {string} repository
  * @returns {string}
  */

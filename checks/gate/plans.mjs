@@ -1,8 +1,8 @@
 /**
- * The stages of the three levels of checks: for a change, for the gate and for the night.
+ * The stages of the three levels of checks: `check:changed`, the gate and the nightly run.
  *
- * Real clusters and browsers have timeouts, so they must never wait for the processor. Stages run one
- * after the other, and no stage has both a step in real time and a step that computes.
+ * Real clusters and browsers have timeouts, so they must never wait for a CPU. Stages therefore run
+ * one after the other, and no stage combines a real-time step with a CPU-bound step.
  * @module
  */
 import { availableParallelism } from "node:os";
@@ -21,7 +21,7 @@ const onAllCores = (name, chosen) => ({ name, steps: chosen, width: availablePar
 const BUILD = steps.build.map(alone);
 
 /**
- * @param {readonly string[]} slowTests The test files to run besides the quick tests.
+ * @param {readonly string[]} slowTests The test files to run in addition to the quick tests.
  * @returns {Stage[]}
  */
 export function changeStages(slowTests) {

@@ -6,11 +6,12 @@ import { spawn } from "node:child_process";
 
 /**
  * @typedef {{ code: number | null, stdout: string, stderr: string, timedOut: boolean }} Outcome
- *   `code` is null when the program did not end by itself or could not be started.
+ *   `code` is null if the program was killed or could not be started.
  */
 
 /**
- * Runs a program to its end, and keeps its output. It never throws: errors are in the outcome.
+ * Runs a program until it exits, and captures its output. Errors are reported in the outcome and
+ * are never thrown.
  * @param {string} command
  * @param {readonly string[]} args
  * @param {{ cwd: string, timeoutMs: number, stdin?: string, env?: NodeJS.ProcessEnv }} options
@@ -29,7 +30,7 @@ export function run(command, args, { cwd, timeoutMs, stdin = "", env = process.e
     }, timeoutMs);
     child.stdout.setEncoding("utf8").on("data", (text) => (stdout += text));
     child.stderr.setEncoding("utf8").on("data", (text) => (stderr += text));
-    // A program may end without reading its input.
+    // A program may exit without reading its input.
     child.stdin.on("error", () => {}).end(stdin);
     child.on("error", (error) => {
       clearTimeout(timer);
@@ -43,7 +44,7 @@ export function run(command, args, { cwd, timeoutMs, stdin = "", env = process.e
 }
 
 /**
- * How a program ended, for a failure message.
+ * Describes how a program exited and what it printed, for a failure message.
  * @param {Outcome} outcome
  */
 export function describe({ code, stdout, stderr, timedOut }) {
@@ -52,12 +53,12 @@ export function describe({ code, stdout, stderr, timedOut }) {
 }
 
 /**
- * Runs a job for each item, `width` of them at the same time.
+ * Runs a job for each item, with at most `width` jobs at the same time.
  * @template Item, Result
  * @param {readonly Item[]} items
  * @param {number} width
  * @param {(item: Item) => Promise<Result>} job
- * @returns {Promise<Result[]>} In the order of the items.
+ * @returns {Promise<Result[]>} The results, in the order of the items.
  */
 export async function each(items, width, job) {
   /** @type {Result[]} */

@@ -1,6 +1,6 @@
 /**
- * What every check prints: a line `FAILED  …` for each claim that does not hold, then `name: N passed, N failed`.
- * A scan of files ends with `name: N files scanned, N failed` instead.
+ * The output format of all checks: a line `FAILED  …` for each failed assertion, and then
+ * `name: N passed, N failed`. A scan of files ends with `name: N files scanned, N failed` instead.
  * @module
  */
 import { realpathSync } from "node:fs";
@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 /** @typedef {import("../rules/sources.mjs").Finding} Finding */
 
 /**
- * Whether a module is the program that was started, and not imported by its test.
+ * Whether a module is the entry point of the process, as opposed to being imported by its test.
  * @param {string} url
  */
 export function runsAs(url) {
@@ -18,11 +18,12 @@ export function runsAs(url) {
 }
 
 /**
- * Ends a scan of files. Each finding is a failure. A file without a finding is not a test that has passed.
+ * Prints the result of a scan of files. Each finding counts as a failure, but a file without
+ * findings does not count as a passed test.
  * @param {string} name
  * @param {number} files
  * @param {readonly Finding[]} findings
- * @param {string} [folder] What the findings' paths are relative to.
+ * @param {string} [folder] The folder that the paths of the findings are relative to.
  */
 export function reportFindings(name, files, findings, folder) {
   for (const { file, line, rule, message } of findings) {
@@ -33,7 +34,8 @@ export function reportFindings(name, files, findings, folder) {
 }
 
 /**
- * Prints a measurement that has no limit. The gate repeats it near the end of its log.
+ * Prints a measurement that is not checked against a limit. The gate repeats it near the end of its
+ * log.
  * @param {string} what
  * @param {string} value
  */
@@ -41,9 +43,7 @@ export function reportFigure(what, value) {
   process.stdout.write(`FIGURE  ${what}: ${value}\n`);
 }
 
-/**
- * Collects the assertions of a check. A failed one is printed at once, and the others still run.
- */
+/** Collects the assertions of a check. A failure is printed at once, and the check continues. */
 export class Assertions {
   #passed = 0;
   #failed = 0;
@@ -51,7 +51,7 @@ export class Assertions {
   /**
    * @param {boolean} holds
    * @param {string} claim
-   * @param {string} [detail] What was seen, shown when the claim does not hold.
+   * @param {string} [detail] The observed result, which is printed if the assertion fails.
    */
   that(holds, claim, detail = "") {
     if (holds) {

@@ -1,5 +1,5 @@
 /**
- * Runs steps and stages of steps, and prints their output as it comes.
+ * Runs steps and stages of steps, and streams their output.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -13,30 +13,35 @@ import { each } from "./programs.mjs";
 /** @typedef {import("./conclusion.mjs").Result} Result */
 /** @typedef {import("./passed-steps.mjs").PassedSteps} PassedSteps */
 /**
- * @typedef {{ name: string, steps: readonly Step[], width: number, continuesOnFailure?: boolean }} Stage
+ * @typedef {{
+ *   name: string, steps: readonly Step[], width: number, continuesOnFailure?: boolean
+ * }} Stage
  *   `width` is the number of steps that run at the same time.
  */
 
-/** Runs its arguments, and writes the CPU time of all that they started to descriptor 3. */
+/**
+ * A shell script that runs its arguments as a command, and writes the CPU time of that command and
+ * its child processes to file descriptor 3.
+ */
 const TIMED = '"$@" 3>&-; status=$?; times >&3; exit $status';
 
-/** A command can name hundreds of test files. */
+/** Titles are truncated, because a command can name hundreds of test files. */
 const MAX_TITLE = 200;
 
 /**
  * Runs one step.
  * @param {Step} step
- * @param {(line: string) => void} show Gets each line of the output as it comes.
+ * @param {(line: string) => void} show Called with each line of the output as it arrives.
  * @returns {Promise<Result>}
  */
 export function perform(step, show) {
   const started = performance.now();
   const command = [...(step.hasOwnNetwork ? ownNetwork() : []), ...step.command];
   return new Promise((resolve) => {
-    // No input, so that a step that asks a question fails and does not wait.
+    // The step gets no standard input, so that a prompt fails instead of waiting forever.
     const child = spawn("sh", ["-c", TIMED, step.name, ...command], {
       cwd: root,
-      // With certificates for a registry, Node needs three times as long to start.
+      // Extra CA certificates triple Node's startup time, and only a registry needs them.
       env: { ...process.env, ...(step.hasOwnNetwork && { NODE_EXTRA_CA_CERTS: "" }) },
       stdio: ["ignore", "pipe", "pipe", "pipe"],
     });
@@ -70,9 +75,10 @@ export function print(line) {
 /**
  * Runs stages one after the other, and stops after the first stage with a failure.
  * @param {readonly Stage[]} stages
- * @param {PassedSteps} [passed] Without it, every step runs.
+ * @param {PassedSteps} [passed] The steps that may be skipped. If it is omitted, every step runs.
  * @param {(line: string) => void} [show]
- * @returns {Promise<{ results: Result[], skipped: string[] }>} `skipped` names the stages that did not run.
+ * @returns {Promise<{ results: Result[], skipped: string[] }>} `skipped` names the stages that did
+ * not run.
  */
 export async function runStages(stages, passed, show = print) {
   /** @type {Result[]} */
@@ -83,7 +89,7 @@ export async function runStages(stages, passed, show = print) {
       const title = earlier ? "has passed on this tree" : step.command.join(" ");
       show(`== ${step.name}: ${title}`.slice(0, MAX_TITLE));
       if (earlier) return earlier;
-      // Other steps may print at the same time.
+      // Prefix each line with the step's name, because other steps may print at the same time.
       const result = await perform(step, (line) => show(`[${step.name}] ${line}`));
       passed?.record(result);
       return result;
@@ -97,7 +103,7 @@ export async function runStages(stages, passed, show = print) {
 }
 
 /**
- * Prints the end of the log, and sets the exit status.
+ * Prints the summary at the end of the log, and sets the exit status.
  * @param {Awaited<ReturnType<typeof runStages>>} outcome
  */
 export function conclude({ results, skipped }) {

@@ -29,17 +29,18 @@ const preparing = (step) => ({ ...step, prepares: true });
 const inOwnNetwork = (step) => ({ ...step, hasOwnNetwork: true });
 
 /**
- * The only build of the gate. In a fresh clone it has only the build tools, as `npm start` and an
- * install from git do. The type check then installs the other dependencies.
+ * The gate builds only once, in these steps. In a fresh clone, the build runs with only the build
+ * tools installed, as it does for `npm start` and for an install from git. The type check then
+ * installs the other dependencies.
  */
 export const build = [
   program("build", "node", "scripts/ensure.mjs", "bundles"),
   program("typecheck", "npm", "run", "typecheck"),
 ].map(preparing);
 
-/** They take seconds, and need only npm. */
+/** The scans that take only seconds and need no tools other than those from npm. */
 export const quickScans = [
-  // A line for each problem, with its place.
+  // The unix format prints one line for each problem, with its location.
   tool("lint", "oxlint", "--deny-warnings", "--format=unix"),
   check("layers", "checks/rules/layers.mjs"),
   check("api", "checks/rules/api.mjs"),
@@ -58,19 +59,20 @@ export const otherScans = [
   program("workflows", "actionlint", "-oneline"),
 ];
 
-/** The README's command. */
+/** The quick tests, started with the same command as in the README. */
 export const quick = { ...tests("tests"), command: ["npm", "test"] };
 export const slow = tests("slow tests", "slow", "fuzz", "metered");
 
 /**
- * @param {readonly string[]} files They may have only tests that are skipped.
+ * @param {readonly string[]} files The test files. The step passes even if all their tests are
+ * skipped.
  * @returns {Step}
  */
 export function chosenTests(files) {
   return { name: "slow tests", command: ["npm", "test", "--", ...files], counts: true };
 }
 
-/** They run real clusters. vitest gives each test file a network of its own. */
+/** The steps that run real clusters. vitest gives each test file its own network namespace. */
 export const realTime = [
   tests("tests with processes", "processes"),
   tests("interop tests", "interop", "drivers"),
@@ -89,6 +91,6 @@ export const nightOnly = [
   check("release", "checks/packages/installs/release.mjs"),
   check("windows", "checks/packages/windows.mjs"),
   check("site", "checks/packages/site.mjs"),
-  // It reads what the tests have recorded, so it runs last.
+  // This step runs last, because it reads the calls that the tests have recorded.
   program("uncalled functions", "node", "checks/rules/uncalled.mjs"),
 ];

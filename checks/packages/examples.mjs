@@ -1,9 +1,10 @@
 /**
- * Runs the examples: every `examples/*.ts`, and every block of a page marked "js run", must end by
- * itself, without an error, in time. If there is a file `examples/<name>.out`, the example must
- * print exactly that.
+ * Runs the examples. Every `examples/*.ts`, and every code block in the docs that is marked "js
+ * run", must exit by itself, without an error and within the timeout. If a file
+ * `examples/<name>.out` exists, the output of the example must match it exactly.
  *
- * They import `hearsay` as a user does, so they need a build. Run it: `node checks/packages/examples.mjs`.
+ * The examples import `hearsay` as a user does, so they need a build. Usage:
+ * `node checks/packages/examples.mjs`.
  * @module
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
@@ -16,21 +17,27 @@ import { describe, run } from "../gate/programs.mjs";
 import { Assertions, runsAs } from "../gate/report.mjs";
 import { root } from "../rules/sources.mjs";
 
-/** For an example that hangs. The longest computes for ten seconds, and a busy machine gives it a twentieth of a core. */
+/**
+ * The timeout for an example that hangs. The longest example needs ten seconds of CPU time, and a
+ * busy machine gives it a twentieth of a core.
+ */
 const HANGS_MS = 600_000;
 
-/** Examples have short time limits, such as the second in which the preset `local` must join. Only the nightly run counts real time. */
+/**
+ * Examples have short timeouts, such as the one second that the preset `local` allows for joining.
+ * Their clock therefore excludes waits for a CPU, except in the nightly run.
+ */
 const FLAGS = isNightly
   ? []
   : [`--import=${new URL("../gate/own-clock.mjs", import.meta.url).href}`];
 
 /**
- * @param {string} top The repository's root, or a test's stand-in for it.
+ * @param {string} top The root of the repository, or a folder that a test uses in its place.
  * @param {Assertions} assertions
  * @param {number} [timeoutMs]
  */
 export async function checkExamples(top, assertions, timeoutMs = HANGS_MS) {
-  // One at a time, because some examples compute and others run real clusters.
+  // Run one example at a time, because some are CPU-bound and others run real clusters.
   for (const { name, args, stdin, expected } of programs(top)) {
     const outcome = await run(process.execPath, [...FLAGS, ...args], {
       cwd: top,
@@ -64,7 +71,8 @@ function programs(top) {
       const expected = existsSync(out) ? readFileSync(out, "utf8") : undefined;
       const [name, path] = [`examples/${file}`, join(folder, file)];
       if (file.endsWith(".mjs")) return { name, args: [path], stdin: "", expected };
-      // Compiled here, because loading the compiler in each process costs more than most examples.
+      // Compile the example here, because loading the compiler in each child process would take
+      // longer than most examples.
       const stdin = compile(pathToFileURL(path).href, readFileSync(path, "utf8"));
       return { name, args: ["--input-type=module", "-"], stdin, expected };
     });
@@ -79,7 +87,8 @@ function programs(top) {
     .flatMap((path) =>
       runnableBlocks(readFileSync(join(top, path), "utf8")).map(({ line, code }) => ({
         name: `${path}:${line}`,
-        // From standard input, so that `hearsay` is found from here and nothing is left behind.
+        // The code is passed on standard input, so that `hearsay` resolves from the working
+        // directory and no file is left behind.
         args: ["--input-type=module", "-"],
         stdin: code,
         expected: undefined,

@@ -1,18 +1,20 @@
 /**
- * Runs the guides: this check does what a page of `docs/guides/` says, block by block, in a new
- * folder in which `hearsay` is installed.
+ * Runs the guides. This check follows each page of `docs/guides/` block by block, in a new folder
+ * in which `hearsay` is installed.
  *
- *     ```js run                 a program that must end by itself, without an error; also `ts run`
- *     ```js title="hello.mjs"   a file, written into the folder; any language
+ *     ```js run                 a program that must exit by itself without an error; also `ts run`
+ *     ```js title="hello.mjs"   a file in any language, which is written into the folder
  *     ```sh run                 commands that must succeed
- *     ```sh terminal            commands in a terminal of their own, which runs until the end of the page
- *     ```text output            what the block before it prints: these lines in this order, with other numbers
- *     ```text output 1          what the first terminal of the page has printed by then
+ *     ```sh terminal            commands in a new terminal, which runs until the end of the page
+ *     ```text output            lines that the previous block prints in order; numbers may differ
+ *     ```text output 1          lines that the first terminal of the page has printed by then
  *     <!-- ctrl-c 1 -->         Ctrl-C in the first terminal
  *
- * Commands with an output run again until they print it, for at most a minute. Ports from 7900 to 7999
- * are replaced by free ones, so that guides can run beside each other and beside real agents. Run
- * it: `node checks/packages/guides.mjs [PAGE...]`.
+ * Commands that are followed by an output block are retried until they print that output, for at
+ * most a minute. Ports from 7900 to 7999 are replaced with free ports, so that guides can run at
+ * the same time as other guides and real agents.
+ *
+ * Usage: `node checks/packages/guides.mjs [PAGE...]`.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -37,13 +39,19 @@ import { root } from "../rules/sources.mjs";
 
 /**
  * @typedef {"program" | "file" | "commands" | "terminal" | "output" | "interrupt"} Kind
- * @typedef {{ kind: Kind, line: number, text: string, name?: string | undefined, isTyped: boolean, terminal?: number }} Block
- *   `terminal` is the number of the terminal that the block is about, where that is not the one before it.
- * @typedef {{ output: string, code: number | null | undefined, end: (signal?: NodeJS.Signals) => void }} Running
- *   `code` is undefined while it runs.
+ * @typedef {{
+ *   kind: Kind, line: number, text: string, name?: string | undefined, isTyped: boolean,
+ *   terminal?: number
+ * }} Block
+ *   `terminal` is the number of the terminal that the block refers to. An output block without a
+ *   number refers to the previous block.
+ * @typedef {{
+ *   output: string, code: number | null | undefined, end: (signal?: NodeJS.Signals) => void
+ * }} Running
+ *   `code` is undefined while the process is running.
  */
 
-/** How long commands may take, and how long output is waited for. */
+/** The timeout for commands, and for expected output to appear. */
 const PATIENCE_MS = 60_000;
 
 /**
@@ -81,7 +89,8 @@ function kindOf(language, word) {
 }
 
 /**
- * Whether the lines of `expected` are in `output`, in this order. Numbers may differ, and so may the width of spaces.
+ * Whether `output` contains the lines of `expected` in the same order. Numbers and the amount of
+ * whitespace may differ.
  * @param {string} expected
  * @param {string} output
  */
@@ -101,10 +110,10 @@ export function showsLines(expected, output) {
 }
 
 /**
- * Carries out one page.
+ * Runs the blocks of one page.
  * @param {string} page
  * @param {string} markdown
- * @param {string} modules The `node_modules` in which `hearsay` is installed.
+ * @param {string} modules The `node_modules` folder in which `hearsay` is installed.
  * @param {Assertions} assertions
  * @param {number} [patienceMs]
  */
@@ -160,7 +169,7 @@ export async function checkGuide(page, markdown, modules, assertions, patienceMs
 }
 
 /**
- * Waits until a terminal has printed what it should, or anything if nothing is expected.
+ * Waits until a terminal has printed the expected lines, or any output if `expected` is empty.
  * @param {string} claim
  * @param {Running} terminal
  * @param {string} expected
@@ -182,7 +191,7 @@ async function checkTerminal(claim, terminal, expected, assertions, patienceMs) 
  */
 async function checkCommands(claim, open, expected, assertions, patienceMs) {
   const deadline = performance.now() + patienceMs;
-  // Each try starts processes, and must not keep the machine busy.
+  // Back off between attempts, because each attempt starts processes and loads the machine.
   let pauseMs = 250;
   for (;;) {
     const running = open();
@@ -211,7 +220,7 @@ function report({ code, output }, expected) {
 }
 
 /**
- * Starts a program as the head of a group of processes, which `end` ends as a whole.
+ * Starts a program in a new process group. `end` sends a signal to the whole group.
  * @param {string} command
  * @param {readonly string[]} args
  * @param {string} cwd
@@ -233,7 +242,7 @@ function start(command, args, cwd, env) {
       try {
         if (child.pid !== undefined) process.kill(-child.pid, signal);
       } catch {
-        // All of the group have ended by themselves.
+        // All processes of the group have already exited.
       }
     },
   };
@@ -258,7 +267,8 @@ async function until(isSo, patienceMs) {
 }
 
 /**
- * A function that replaces the ports of a page by free ones, each by the same one everywhere.
+ * Returns a function that replaces the ports of a page with free ports. A given port always gets
+ * the same replacement.
  * @param {string} page
  * @returns {Promise<(text: string) => string>}
  */
@@ -270,7 +280,8 @@ async function freePorts(page) {
 }
 
 /**
- * Whether this check runs a page: those of `docs/guides/`, and all that show the output of a block.
+ * Whether this check runs a page. It runs the pages in `docs/guides/`, and any other page that has
+ * an output block.
  * @param {string} page
  * @param {string} markdown
  */
@@ -288,7 +299,8 @@ export function guidePages() {
 }
 
 /**
- * The README as a reader follows it whose Node.js cannot run TypeScript: only the file's name changes.
+ * Returns the README as it applies to a reader whose Node.js cannot run TypeScript. Only the file
+ * extension changes.
  * @param {string} readme
  */
 export function asJavaScript(readme) {
@@ -296,7 +308,8 @@ export function asJavaScript(readme) {
 }
 
 /**
- * Runs the README's program as JavaScript, and as TypeScript on the Node.js 22 that `.ci/run` installs.
+ * Runs the README's program as JavaScript, and as TypeScript on the Node.js 22 that `.ci/run`
+ * installs.
  * @param {string} readme
  * @param {string} modules
  * @param {Assertions} assertions

@@ -1,6 +1,6 @@
 /**
- * The packages that users get: which folders of the workspace are published, how they are packed, and how packed packages are
- * put into a project without a registry.
+ * Helpers for the published packages: they find the workspace folders that are published, pack
+ * them, and unpack the tarballs into a project without using a registry.
  * @module
  */
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
@@ -11,7 +11,8 @@ import { root } from "../rules/sources.mjs";
 
 /**
  * @typedef {{
- *   name: string, version: string, private?: boolean, main?: string, exports: Record<string, unknown>, bin?: Record<string, string>,
+ *   name: string, version: string, private?: boolean, main?: string,
+ *   exports: Record<string, unknown>, bin?: Record<string, string>,
  *   dependencies?: Record<string, string>, optionalDependencies?: Record<string, string>,
  *   peerDependencies?: Record<string, string>, files?: string[],
  * }} Manifest
@@ -40,7 +41,8 @@ export function publishedFolders(top = root) {
 }
 
 /**
- * Packs what the last build wrote. npm takes long for that, so the steps of the gate share their packs in `GATE_PACKS`.
+ * Packs the output of the last build. `npm pack` is slow, so the steps of the gate share their
+ * tarballs in the folder that `GATE_PACKS` names.
  * @param {string} folder
  * @param {string} destination
  * @param {import("../gate/report.mjs").Assertions} assertions
@@ -51,7 +53,7 @@ export async function pack(folder, destination, assertions) {
   if (shared === undefined) return packWithNpm(folder, destination, assertions);
   const record = join(shared, `${basename(folder)}.json`);
   if (!existsSync(record)) {
-    // Another step may pack at the same time.
+    // Pack into a private folder, because another step may be packing at the same time.
     const own = mkdtempSync(join(shared, "pack-"));
     const made = await packWithNpm(folder, own, assertions);
     if (made === null) return null;
@@ -66,7 +68,7 @@ export async function pack(folder, destination, assertions) {
 }
 
 /**
- * Like `pack`, but never reuses a pack, which may be from another checkout or version.
+ * Like `pack`, but never reuses a cached tarball, which may come from another checkout or version.
  * @type {typeof pack}
  */
 export async function packWithNpm(folder, destination, assertions) {
@@ -76,7 +78,7 @@ export async function packWithNpm(folder, destination, assertions) {
   assertions.that(outcome.code === 0, `npm pack ${folder}`, describe(outcome));
   if (outcome.code !== 0) return null;
   const listed = JSON.parse(outcome.stdout);
-  // npm 11 lists packages in an array, npm 12 by name.
+  // npm 11 lists the packages in an array, and npm 12 in an object keyed by name.
   const [entry] = Array.isArray(listed) ? listed : Object.values(listed);
   return {
     folder,
@@ -87,11 +89,12 @@ export async function packWithNpm(folder, destination, assertions) {
 }
 
 /**
- * Unpacks a tarball as `node_modules/<name>` of a project and links the third-party packages that it depends on to those that
- * this repository has installed. The registry is not asked, so this is fast and works offline.
+ * Unpacks a tarball into `node_modules/<name>` of a project, and links its third-party dependencies
+ * to the copies that this repository has installed. It does not contact the registry, so it is fast
+ * and works offline.
  * @param {string} tarball
  * @param {string} project
- * @param {string} [name] What the project calls the package; by default its own name.
+ * @param {string} [name] The name to install the package under. The default is its own name.
  * @returns {Promise<Manifest>}
  */
 export async function place(tarball, project, name) {
@@ -121,7 +124,8 @@ async function tar(args) {
 }
 
 /**
- * The folder of a package from a registry: beside the package that needs it, or at the root.
+ * Finds the installed copy of a third-party package, in the `node_modules` of a published package
+ * or of the repository root.
  * @param {string} name
  * @returns {string | undefined}
  */

@@ -1,9 +1,10 @@
 /**
- * The documentation as a site: it builds, and a reader finds things in it without a network. Run it: `node checks/packages/site.mjs`, or
- * `node checks/packages/site.mjs --built` to look at what was built last.
+ * Checks that the documentation site builds, and that a reader can navigate and search it offline.
+ * Usage: `node checks/packages/site.mjs`, or `node checks/packages/site.mjs --built` to check the
+ * existing build.
  *
- * Chromium opens pages from a server on loopback; whatever a page wants from another host is a failure. Without Chromium only the
- * build is checked.
+ * Chromium loads the pages from a server on loopback, and any request to another host is a failure.
+ * Without Chromium, only the build is checked.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -46,7 +47,7 @@ async function serve(folder) {
   return { server, origin: `http://127.0.0.1:${address.port}` };
 }
 
-/** The paths of all pages of the documentation, as in links. */
+/** The URL paths of all pages of the site. */
 function pagesOfSite() {
   const files = readdirSync(DIST, { recursive: true, encoding: "utf8" });
   return files
@@ -56,7 +57,7 @@ function pagesOfSite() {
 
 /** @param {Assertions} assertions */
 function checkFiles(assertions) {
-  // VitePress checks the links in texts, but not those in menus and on cards.
+  // VitePress checks the links in page content, but not the links in menus and on cards.
   const front = readFileSync(join(DIST, "index.html"), "utf8");
   const links = Array.from(front.matchAll(/href="(?<path>\/[^"#]*)/gu), ([, path = ""]) => path);
   const dead = links.filter((path) => !existsSync(join(DIST, path)));
@@ -84,7 +85,8 @@ function checkFiles(assertions) {
 }
 
 /**
- * Loading a thousand pages would take minutes, so one page shows the body of each in turn.
+ * Checks that no table is too wide. Loading a thousand pages would take minutes, so the body of
+ * each page is inserted into a single loaded page instead.
  * @param {import("playwright-core").Page} page
  * @param {Assertions} assertions
  */
@@ -102,7 +104,7 @@ async function checkTables(page, assertions) {
 }
 
 /**
- * Starts and ends on the front page.
+ * Checks the pictures. The browser must be on the front page, and returns to it afterwards.
  * @param {import("playwright-core").Page} page
  * @param {Assertions} assertions
  */
@@ -137,7 +139,7 @@ async function read(executablePath, assertions) {
       viewport: { width: 1280, height: 800 },
     });
     const page = await context.newPage();
-    // A busy machine takes long to load a page.
+    // On a busy machine, a page can take a long time to load.
     page.setDefaultTimeout(120_000);
     /** @type {string[]} */
     const troubles = [];

@@ -1,8 +1,9 @@
 /**
- * What users get: packs all published packages, looks into the tarballs, and installs the library into an empty
- * project that imports every entry point at run time and under TypeScript's two resolutions.
+ * Checks what users install. It packs all published packages, inspects the tarballs, and installs
+ * the library into an empty project. That project imports every entry point, both at run time and
+ * under TypeScript's `nodenext` and `bundler` module resolutions.
  *
- * Needs a build. Run it: `node checks/packages/tarballs.mjs`.
+ * The check needs a build. Usage: `node checks/packages/tarballs.mjs`.
  * @module
  */
 import {
@@ -130,16 +131,17 @@ async function inspect({ manifest, tarball, files }, assertions) {
   const advice = messages.map((message) => formatMessage(message, manifest) ?? message.code);
   assertions.that(messages.length === 0, `publint finds nothing in ${name}`, advice.join("\n"));
 
-  // A package that is only a command has no types to resolve.
+  // A package that provides only a command has no types to resolve.
   if (entryPoints(manifest).length === 0) return;
   const attw = join(root, "node_modules/@arethetypeswrong/cli/dist/index.js");
-  // Subpaths alone are found by resolvers that know `exports`.
+  // A package without `main` can be found only by resolvers that support `exports`.
   const alone = JSON.stringify(manifest.exports).includes('"require"') ? "node16" : "esm-only";
   const profile = manifest.main === undefined ? alone : "strict";
   const args = [attw, tarball, "--profile", profile, "--no-color", "--no-emoji"];
-  // It reads the declarations anew for each subpath, and the build writes all subpaths alike.
+  // Check only two subpaths, because attw rereads the declarations for each subpath, and the build
+  // writes all subpaths in the same way.
   if (name === "hearsay") args.push("--entrypoints", ".", "./kernel");
-  // One adapter with the condition `module-sync`, and the one without it.
+  // Check one adapter that has the condition `module-sync`, and the only adapter that lacks it.
   if (name === "@hearsay/adapters" && !isNightly)
     args.push("--entrypoints", "./keyv", "./hocuspocus");
   const outcome = await run(process.execPath, args, { cwd: root, timeoutMs: 10 * minutes });
@@ -147,7 +149,7 @@ async function inspect({ manifest, tarball, files }, assertions) {
 }
 
 /**
- * The files of a tarball that must not be there, each with the reason.
+ * Lists the files that do not belong in a tarball, each with the reason.
  * @param {readonly string[]} files
  * @returns {string[]}
  */
@@ -209,9 +211,9 @@ async function consume(folder, library, assertions) {
       .map((name, index) => `import * as entry${index} from ${JSON.stringify(name)};\n`)
       .join("") +
     `export const entries: object[] = [${names.map((_, index) => `entry${index}`).join(", ")}];\n`;
-  // A server: everything, with Node's types.
+  // A server imports every entry point, and has Node's types.
   write("server.ts", consumer(specifiers));
-  // A page: no Node types at all, so the rooms that promise to run in a browser must not need them.
+  // A web page has no Node types, so the entry points for browsers must not need them.
   const hosted = new Set([library.manifest.name, `${library.manifest.name}/node`]);
   write("page.ts", consumer(specifiers.filter((specifier) => !hosted.has(specifier))));
   const strict = { strict: true, noEmit: true, target: "ES2022", skipLibCheck: false };

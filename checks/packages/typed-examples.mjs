@@ -1,9 +1,11 @@
 /**
- * Compiles the examples of the READMEs and the guides as a user would: each block as a TypeScript file, in strict mode, against the
- * declarations that the packages publish. It compiles `examples/` in the same way.
+ * Compiles the examples in the READMEs and the guides as a user would: each block becomes a
+ * TypeScript file, and is compiled in strict mode against the declarations that the packages
+ * publish. `examples/` is compiled in the same way.
  *
- * A block that imports nothing goes on from the program before it on its page. One that has its types in comments stays JavaScript, and
- * is checked as strictly. Needs a build. Run it: `node checks/packages/typed-examples.mjs`.
+ * A block without imports is treated as a continuation of the earlier program on its page. A block
+ * with JSDoc types stays JavaScript, and is checked just as strictly. The check needs a build.
+ * Usage: `node checks/packages/typed-examples.mjs`.
  * @module
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -37,7 +39,7 @@ function programsOf(markdown) {
     const line = markdown.slice(0, index).split("\n").length;
     const { name, code = "" } = groups;
     const isWhole = name !== undefined || /^import /mu.test(code);
-    // Only a file of the page is still there when a later block speaks of it.
+    // Later blocks continue the most recent named file, or else the first complete program.
     if (name !== undefined || (isWhole && before === "")) before = code;
     const ending = code.includes("@param {") ? "mjs" : "mts";
     return { line, file: `${name ?? line}.${ending}`, code: isWhole ? code : before + code };
@@ -45,7 +47,7 @@ function programsOf(markdown) {
 }
 
 /**
- * @param {ReadonlyMap<string, string>} pages The Markdown of each, by its path.
+ * @param {ReadonlyMap<string, string>} pages The Markdown text of each page, keyed by its path.
  * @param {Assertions} assertions
  */
 export async function checkTypedExamples(pages, assertions) {

@@ -1,6 +1,7 @@
 /**
- * The part of `windows.mjs` that runs on Windows, in a project with the packs. Its argument names a scenario, and its exit status is
- * the result. It imports no tools, because their binaries are installed for Linux.
+ * The part of `windows.mjs` that runs on Windows, in a project that has the packages installed. Its
+ * argument names a scenario, and its exit status is the result. It imports no tools, because their
+ * binaries are installed for Linux.
  * @module
  */
 import assert from "node:assert/strict";
@@ -33,7 +34,7 @@ const WORKER = `
   node.single("job", job, { policy: "majority" });`;
 
 /**
- * Collects the output of a process, and prints it for the report of a failure.
+ * Collects the output of a process, and also prints it so that a failure report includes it.
  * @param {import("node:child_process").ChildProcessWithoutNullStreams} child
  */
 function watched(child) {
@@ -61,7 +62,7 @@ async function readme() {
   const blocks = JSON.parse(readFileSync("readme.json", "utf8"));
   for (const { name, text } of blocks) if (name !== undefined) writeFileSync(name, text);
   process.env["PATH"] = `${dirname(process.execPath)};${process.env["PATH"]}`;
-  // Terminals spell one folder differently: VS Code's drive letter is in lower case.
+  // Terminals can spell the same folder differently: VS Code uses a lower-case drive letter.
   const folders = [process.cwd(), process.cwd().toLowerCase()];
   const [first] = blocks
     .filter(({ kind }) => kind === "terminal")
@@ -90,7 +91,7 @@ async function failover() {
   const workers = [1, 2, 3].map(() => watched(spawn(process.execPath, ["worker.mjs"], { env })));
   const printing = (/** @type {string} */ text) =>
     workers.filter(({ output }) => output.includes(text));
-  // A watcher only sees later changes, so no job may start before all workers watch.
+  // A watcher sees only later changes, so no job may start before all workers are watching.
   await until("all workers watch the map", () => printing("is watching").length === 3);
   for (const { child } of workers) child.stdin.write("start\n");
   await until("all workers see the first run", () => printing("sees run 1").length === 3);
@@ -104,5 +105,5 @@ assert.equal(process.platform, "win32");
 const scenario = [readme, demo, failover].find(({ name }) => name === process.argv[2]);
 assert.ok(scenario, "the argument must be readme, demo or failover");
 await scenario();
-// The nodes still run. `windows.mjs` stops those that outlive this process.
+// The nodes are still running. `windows.mjs` stops any that outlive this process.
 process.exit(0);

@@ -1,8 +1,10 @@
 /**
- * Installs the packs in a new project, and runs `windows-scenarios.mjs` there with the Windows build of Node.js under Wine.
+ * Installs the tarballs in a new project, and runs `windows-scenarios.mjs` there with the Windows
+ * build of Node.js under Wine.
  *
- * It needs a build, Wine, and the path of `node.exe` in `WINDOWS_NODE`. `.ci/run --nightly windows` installs both programs and
- * runs this check. The packs are built on Linux, because the compiler and the bundler do not run under Wine 8.
+ * It needs a build, Wine, and the path of `node.exe` in `WINDOWS_NODE`. `.ci/run --nightly windows`
+ * installs both programs and runs this check. The tarballs are built on Linux, because the compiler
+ * and the bundler do not run under Wine 8.
  * @module
  */
 import { spawnSync } from "node:child_process";

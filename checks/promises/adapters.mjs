@@ -1,5 +1,6 @@
 /**
- * Promise: the adapters of the previous version and today's work together, in both directions.
+ * Promise: the adapters of the previous version and the current version work together, in both
+ * directions.
  * @module
  */
 import { Story, eventually } from "./member.mjs";
@@ -7,12 +8,13 @@ import { Story, eventually } from "./member.mjs";
 /** @typedef {import("./member.mjs").Member} Member */
 
 /**
- * Claims about what one instance does, and the other one sees.
+ * Assertions that an action on one instance is visible on the other instance.
  * @type {Record<string, (from: Member, to: Member) => Promise<void>>}
  */
 const CLAIMS = {
   async "notices for caches arrive once and in order, also large ones"(from, to) {
-    // What is sent before the two have met may come later, or twice.
+    // Wait for a first notice to arrive, because a notice that is sent before the two instances
+    // have connected may arrive late or twice.
     await from.call("notify", `hello from ${from.name}`);
     const isGreeted = async () => (await to.call("notices")).includes(`hello from ${from.name}`);
     await eventually(true, isGreeted, "a greeting");
@@ -27,20 +29,21 @@ const CLAIMS = {
     await eventually(notices, read, "the notices");
   },
   async "a rate limit counts the hits of the other"(from, to) {
-    // Hits before the two have met are not shared at once.
+    // Hits that are counted before the two instances have connected are not shared immediately.
     const isShared = async () => {
       await from.call("hit", from.name);
       return (await to.call("hits", from.name)) > 0;
     };
     await eventually(true, isShared, "a first hit");
-    // Enough keys that each of the two counts some.
+    // Use enough keys that each instance is responsible for counting some of them.
     const keys = Array.from({ length: 16 }, (_, index) => `${from.name} ${index}`);
     for (const { call } of [from, from, to]) await Promise.all(keys.map((key) => call("hit", key)));
     const read = () => Promise.all(keys.map((key) => to.call("hits", key)));
     await eventually(Array(keys.length).fill(3), read, "the hits");
   },
   async "a server of socket.io gets an answer"({ call }, { name }) {
-    // Frameworks fail until they have found each other, and have time limits of their own.
+    // Retry, because the frameworks have their own timeouts, and their calls fail until the
+    // instances have found each other.
     await eventually([name], () => call("askServers").catch(String), "the servers");
   },
   async "a broker of moleculer calls a service"({ call }, { name }) {
@@ -56,7 +59,8 @@ export async function checkAdapters(comparison, assertions) {
   await new Story(`adapters of ${comparison.name} and of today`, assertions).tell(async (story) => {
     const old = await story.start(comparison.old, "old");
     const today = await story.start(comparison.today, "new");
-    // A process is blocked while it loads a framework, and a question to it may time out.
+    // Load the frameworks first, because loading blocks a process, and a request to that process
+    // could time out.
     await story.all(({ call }) => call("loadAdapters"));
     await story.all(({ call }) => call("openAdapters"));
     const claims = Object.entries(CLAIMS).flatMap(([claim, prove]) => [

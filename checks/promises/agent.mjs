@@ -1,5 +1,5 @@
 /**
- * `hearsay agent` of any version as a process of its own, on loopback.
+ * Runs `hearsay agent` of any version in a separate process, on loopback.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -10,18 +10,19 @@ import { commandOf } from "./baseline.mjs";
 /**
  * @typedef {object} Agent
  * @property {string} name
- * @property {string} address Where other members reach it.
- * @property {string} http Where its API is.
+ * @property {string} address The address at which other members reach the agent.
+ * @property {string} http The address of the agent's HTTP API.
  * @property {(route: string, body?: unknown, method?: string) => Promise<any>} ask
- *   Calls a route and returns the JSON of its answer; rejects when the status is an error.
- * @property {(signal: NodeJS.Signals) => Promise<void>} end Ends the process and waits until it is gone.
+ *   Calls a route and returns the parsed response. Rejects if the status is an error.
+ * @property {(signal: NodeJS.Signals) => Promise<void>} end
+ *   Sends a signal to the process, and waits until it has exited.
  */
 
 /**
- * Starts an agent and waits until it is up.
- * @param {import("./baseline.mjs").Project} project Whose `hearsay agent`.
+ * Starts an agent and waits until it is ready.
+ * @param {import("./baseline.mjs").Project} project The project whose `hearsay agent` is started.
  * @param {string} name
- * @param {readonly string[]} [options] More options of the command line.
+ * @param {readonly string[]} [options] Additional command-line options.
  * @param {string} [cwd]
  * @returns {Promise<Agent>}
  */
@@ -57,7 +58,7 @@ export async function startAgent(project, name, options = [], cwd = project.fold
  * @param {string} method
  */
 async function ask(url, body, method) {
-  // A connection that stays open could time out just when it is used again.
+  // Do not keep the connection alive, because it could time out just as it is reused.
   const type = body === undefined ? {} : { "Content-Type": "application/json" };
   const headers = { Connection: "close", ...type };
   const content = body === undefined ? {} : { body: JSON.stringify(body) };

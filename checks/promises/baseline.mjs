@@ -1,6 +1,7 @@
 /**
- * A baseline is what one version offered its users, kept as data in `baselines/`. This module names the versions, and installs
- * the packages of the previous release and of today.
+ * A baseline is a record of what one version offered to its users, stored as data in `baselines/`.
+ * This module lists those versions, and installs the packages of the previous release and of the
+ * working tree.
  * @module
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
@@ -14,24 +15,27 @@ import { root } from "../rules/sources.mjs";
 /**
  * @typedef {import("../gate/report.mjs").Assertions} Assertions
  * @typedef {import("../packages/packages.mjs").Manifest} Manifest
- * @typedef {{ folder: string, manifests: readonly Manifest[] }} Project A folder with packages installed in it.
+ * @typedef {{ folder: string, manifests: readonly Manifest[] }} Project
+ *   A folder with packages installed in it.
  * @typedef {{ name: string, old: Project, today: Project, work: string }} Comparison
- *   `name` is the previous release, and `old` has its packages installed; `today` has those of the working tree; `work` is an
- *   empty folder in `today` for the part that runs, whose programs import today's packages.
+ *   `name` is the version of the previous release, and `old` has its packages installed. `today`
+ *   has the packages of the working tree. `work` is an empty folder for the running part of the
+ *   check. It is inside `today`, so that programs in it import the current packages.
  */
 
 export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "baselines");
 
-/** The packages of the previous release. No code of older versions is kept. */
+/** The folder with the tarballs of the previous release. No code of older versions is kept. */
 export const packagesFolder = join(baselinesFolder, "packages");
 
 /**
- * The versions that today's packages are held to, the oldest first. README.md has their commits.
+ * The versions with which the current packages must stay compatible, from oldest to newest.
+ * README.md lists their commits.
  * @type {readonly string[]}
  */
 export const BASELINES = readJson(baselinesFolder, "versions.json");
 
-/** The previous release: the only version from which a cluster upgrades node by node. */
+/** The previous release, which is the only version from which a rolling upgrade is supported. */
 export const PREVIOUS = /** @type {string} */ (BASELINES.at(-1));
 
 const FRAMEWORKS = [
@@ -47,7 +51,7 @@ const FRAMEWORKS = [
 /**
  * Installs the packages of the previous release.
  * @param {string} folder
- * @param {string} [packages] Another folder of tarballs.
+ * @param {string} [packages] A folder of tarballs to install instead.
  * @returns {Promise<Project>}
  */
 export async function installOld(folder, packages = packagesFolder) {
@@ -88,7 +92,8 @@ async function install(tarballs, folder) {
 }
 
 /**
- * Gives a project the frameworks that users of adapters have. They are those of this repository.
+ * Adds the frameworks that the adapters need to a project, as links to the copies that this
+ * repository has installed.
  * @param {string} folder
  */
 function addFrameworks(folder) {
@@ -99,11 +104,11 @@ function addFrameworks(folder) {
     if (installed === undefined) throw new Error(`${name} is not installed`);
     symlinkSync(installed, join(folder, "node_modules", name), "junction");
   }
-  // The repository has no Next.js. An empty module lets its adapter be imported.
+  // The repository does not install Next.js. An empty module is enough to import its adapter.
   const next = join(folder, "node_modules", "next", "dist", "server", "lib", "cache-handlers");
   mkdirSync(next, { recursive: true });
   writeFileSync(join(next, "default.js"), "");
-  // The same for rate-limiter-flexible, whose adapter extends the base class of its limiters.
+  // Stub rate-limiter-flexible too. Its adapter extends the base class of the library's limiters.
   const limiter = join(folder, "node_modules", "rate-limiter-flexible");
   mkdirSync(limiter);
   writeFileSync(join(limiter, "package.json"), '{ "version": "5.0.5" }');
@@ -111,7 +116,7 @@ function addFrameworks(folder) {
 }
 
 /**
- * The file behind the command `hearsay` of a project, for `node FILE ...`.
+ * Returns the script behind a project's `hearsay` command, to be run as `node FILE ...`.
  * @param {Project} project
  */
 export function commandOf({ folder }) {
@@ -124,7 +129,8 @@ export function commandOf({ folder }) {
 const programs = fileURLToPath(new URL("programs", import.meta.url));
 
 /**
- * Copies the programs of this check into a folder of a project, so that they import its packages.
+ * Copies the programs of this check into a folder of a project, so that they import that project's
+ * packages.
  * @param {string} folder
  */
 export function copyPrograms(folder) {

@@ -1,6 +1,9 @@
 /**
- * Holds today's packages to the promises that earlier versions made to their users: see README.md beside this file.
- * Needs a build. Run it: `node checks/promises/check.mjs`, or only some parts of it: `node checks/promises/check.mjs commands`.
+ * Checks that the current packages keep the promises that earlier versions made to their users. See
+ * README.md in this folder.
+ *
+ * The check needs a build. Usage: `node checks/promises/check.mjs`. Arguments select parts, as in
+ * `node checks/promises/check.mjs commands`.
  * @module
  */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -23,8 +26,10 @@ import { checkScenarios, checkStored } from "./stored.mjs";
 
 /**
  * @typedef {import("./baseline.mjs").Comparison} Comparison
- * @typedef {[title: string, check: (comparison: Comparison, assertions: Assertions) => Promise<void>]} Job
- *   The first word of the title is the part that the job belongs to.
+ * @typedef {[
+ *   title: string, check: (comparison: Comparison, assertions: Assertions) => Promise<void>
+ * ]} Job
+ *   The first word of the title names the part that the job belongs to.
  */
 
 /** @type {(version: string) => Job} */
@@ -34,12 +39,12 @@ const storedBy = (version) => [
 ];
 
 /**
- * Stages run one after the other, so that a cluster in real time never waits for a job that computes. `width` jobs of a stage run
- * at a time, the longest first.
+ * Stages run one after the other, so that a real-time cluster never competes with a CPU-bound job.
+ * Within a stage, `width` jobs run at a time, starting with the slowest.
  * @type {{ width: number, jobs: Job[] }[]}
  */
 const STAGES = [
-  // These compute.
+  // These jobs are CPU-bound.
   {
     width: 2,
     jobs: [
@@ -50,9 +55,9 @@ const STAGES = [
       ["exports", checkExports],
     ],
   },
-  // Some programs compute, and others run clusters.
+  // This job runs alone, because some of its programs are CPU-bound and others run clusters.
   { width: 1, jobs: [["programs", checkPrograms]] },
-  // These run nodes on real sockets, and mostly wait.
+  // These jobs run nodes on real sockets, and spend most of their time waiting.
   {
     width: 4,
     jobs: [

@@ -1,6 +1,6 @@
 /**
- * Promise: agents of the baseline and of today are members of one cluster, with and without
- * encryption, and a cluster is upgraded agent by agent without losing shared data.
+ * Promise: agents of the previous release and of the current version can form one cluster, with and
+ * without encryption, and a rolling upgrade of the agents loses no shared data.
  *
  * Every step waits for a condition, never for a fixed time.
  * @module
@@ -16,10 +16,13 @@ import { until } from "./programs/shared.mjs";
  * @typedef {import("./baseline.mjs").Comparison} Comparison
  * @typedef {(agent: Agent) => Promise<boolean>} Condition
  * @typedef {(claim: string, agents: readonly Agent[], holds: Condition) => Promise<void>} Expect
- *   Waits until a condition has held at every agent.
+ *   Waits until a condition has been true on every agent.
  */
 
-/** News that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
+/**
+ * An update that gossip has missed arrives with a state exchange, which happens every 30 s. Two
+ * exchanges may be needed, and the first can be late.
+ */
 const BOUND_MS = 120_000;
 const clusterKey = Buffer.alloc(32, 7).toString("base64");
 
@@ -33,20 +36,21 @@ export async function checkCluster(comparison, assertions) {
   const tell = async (where, story) => {
     try {
       await story(async (claim, agents, holds) => {
-        // An agent that does not have the value yet answers with an error.
+        // An agent that does not have the value yet responds with an error.
         const ask = (/** @type {Agent} */ agent) => holds(agent).catch(() => false);
-        // Not at one moment: one agent can forget a dead member before another one has heard of it.
+        // The condition need not be true on all agents at the same moment, because one agent can
+        // forget a dead member before another has learned of the death.
         await Promise.all(agents.map((agent) => until(claim, () => ask(agent), BOUND_MS)));
         assertions.that(true, `${where}: ${claim}`);
       });
     } catch (error) {
-      // Later steps need this one.
+      // A failed step ends the scenario, because the later steps depend on it.
       assertions.that(false, where, String(error));
     }
   };
   const encrypt = ["--encrypt", clusterKey];
   await Promise.all([
-    // In the gate, the upgrade is the cluster without encryption.
+    // The gate skips this scenario, because the upgrade already covers an unencrypted cluster.
     isNightly &&
       tell(`agents of ${name} and of today in one cluster`, (expect) =>
         shareEverything(comparison, [], expect),
@@ -59,7 +63,8 @@ export async function checkCluster(comparison, assertions) {
 }
 
 /**
- * Two old and two new agents use everything that agents share; then one after the other goes.
+ * Two old and two new agents use every kind of shared data. Then they crash or leave, one after the
+ * other.
  * @param {Comparison} comparison
  * @param {readonly string[]} options
  * @param {Expect} expect
@@ -70,7 +75,7 @@ async function shareEverything({ old, today }, options, expect) {
   try {
     const projects = { old1: old, new1: today, old2: old, new2: today };
     for (const [name, project] of Object.entries(projects)) {
-      // Each joins through the one before it, which is of the other version.
+      // Each agent joins through the previous agent, which runs the other version.
       const seeds = agents.slice(-1).flatMap(({ address }) => ["--join", address]);
       agents.push(await startAgent(project, name, [...options, ...seeds]));
     }
@@ -157,7 +162,8 @@ async function shareState(agents, expect) {
 }
 
 /**
- * Old agents are replaced one by one, each by a new one that takes over its name and its files.
+ * Replaces the old agents one by one. Each new agent takes over the name and the files of the agent
+ * that it replaces.
  * @param {Comparison} comparison
  * @param {Expect} expect
  */
@@ -208,7 +214,7 @@ function sees(others, state) {
 
 /**
  * @param {string} map
- * @param {readonly string[]} keys In order.
+ * @param {readonly string[]} keys The expected keys, sorted.
  * @returns {Condition}
  */
 function hasKeys(map, keys) {
@@ -228,9 +234,9 @@ function counts(sum) {
 }
 
 /**
- * Subscribes to the topic "news" for as long as the agent lives.
+ * Subscribes to the topic "news" until the agent exits.
  * @param {Agent} agent
- * @returns {Promise<() => string>} All that has come so far.
+ * @returns {Promise<() => string>} A function that returns all the text received so far.
  */
 async function listen({ http }) {
   const answer = await fetch(`http://${http}/v1/topics/news/messages`);
@@ -239,7 +245,7 @@ async function listen({ http }) {
     const decoder = new TextDecoder();
     for await (const chunk of answer.body ?? []) text += decoder.decode(chunk, { stream: true });
   };
-  // It ends with the agent, which is an error to the reader.
+  // The stream fails when the agent exits, which is expected.
   void read().catch(() => {});
   return () => text;
 }

@@ -1,8 +1,10 @@
 /**
- * Promise: every command, argument, option and environment variable of earlier versions works with today's command line.
+ * Promise: every command, argument, option and environment variable of earlier versions works with
+ * the current command line.
  *
- * Both command lines are read in the same way, from the `--help` of each command. An option that today's help does not show may
- * still be accepted, as a hidden alias is: then the command is called with it.
+ * The old and the current signatures are both parsed from the `--help` of each command. An option
+ * that the current help does not show may still be accepted, for example as a hidden alias, so the
+ * check tries such an option on the command.
  * @module
  */
 import { describe, each, run } from "../gate/programs.mjs";
@@ -11,10 +13,11 @@ import { entriesOf, readList, withVersions } from "./lists.mjs";
 
 /**
  * @typedef {{ required: number, most: number, options: string[], variables: string[] }} Signature
- *   `required` and `most` count the arguments; `options` are spelled `--json`, `--name <>` or `--name []`.
+ *   `required` and `most` are the minimum and maximum number of arguments. `options` are written
+ *   as `--json`, `--name <>` (with a required value) or `--name []` (with an optional value).
  */
 
-/** Stands for "any number of arguments", as JSON has no infinity. */
+/** Stands for "any number of arguments", because JSON cannot represent Infinity. */
 const ANY_NUMBER = 1000;
 
 /**
@@ -54,7 +57,7 @@ export function promisedSignature({ required, most, options, variables }) {
 }
 
 /**
- * The signature of every command that a command line has, as entries for the list.
+ * Reads the signature of every command of a CLI, as entries for `baselines/commands.json`.
  * @param {string} file
  * @returns {Promise<import("./lists.mjs").Offer>}
  */
@@ -74,7 +77,7 @@ export async function readCommandLine(file) {
 }
 
 /**
- * What a command took and does not take any more.
+ * Lists what a command accepted in earlier versions and no longer accepts.
  * @param {Signature} today
  * @param {Signature} old
  * @returns {string[]}
@@ -82,7 +85,7 @@ export async function readCommandLine(file) {
 export function brokenPromises(today, old) {
   const options = new Set(today.options);
   const isKnown = (/** @type {string} */ option) =>
-    // A value that may be left out can also be given.
+    // An option with an optional value accepts the old calls both with and without a value.
     options.has(option) || options.has(`${option.split(" ", 1)[0]} []`);
   const variables = new Set(today.variables);
   return [
@@ -116,7 +119,8 @@ export function signatureOf(help) {
 }
 
 /**
- * The commands that a help lists, under "Commands" or under headings such as "Everyday commands".
+ * The commands that a help text lists under "Commands" or under a heading such as "Everyday
+ * commands".
  * @param {string} help
  * @returns {string[]}
  */
@@ -129,7 +133,7 @@ export function subcommandsOf(help) {
 }
 
 /**
- * The terms that a section of a help explains, without the explanations.
+ * The terms that a section of a help text lists, without their descriptions.
  * @param {string} help
  * @param {string} title
  */
@@ -145,7 +149,8 @@ function usageOf(help) {
 }
 
 /**
- * For an unknown command the help is that of the command above it.
+ * Whether a help text belongs to the command at `path`. An unknown command prints the help of its
+ * parent command.
  * @param {string} path
  * @param {string} help
  */
@@ -155,8 +160,8 @@ function isHelpOf(path, help) {
 }
 
 /**
- * Whether a command accepts an option that its help does not show. A second option, which cannot exist, keeps the command from
- * doing anything.
+ * Whether a command accepts an option that its help does not show. A second, invalid option is
+ * added to keep the command from doing anything.
  * @param {string} file
  * @param {string} path
  * @param {string} option

@@ -1,24 +1,27 @@
 /**
- * Lists what the modules of a built library export, for `baselines/exports.json`. A module has these aspects:
+ * Lists what the modules of a built library export, for `baselines/exports.json`. These aspects are
+ * recorded for each module:
  *
- * - `values`: their names.
- * - `parameters TYPE`: the number of parameters that the type takes.
- * - `words TYPE`: all strings of a type that is a choice of strings, such as `ErrorCode` or `HearsayEvent["type"]`.
- * - `members TYPE`: the names of its methods and fields. Groups of options are listed too, as `NodeOptions.requests`. The baseline
- *   of 0.1 recorded no members, so they start at 0.2.
+ * - `values`: the names of the exported values.
+ * - `parameters TYPE`: the number of type parameters that the type takes.
+ * - `words TYPE`: all strings of a union of string literals, such as `ErrorCode` or
+ *   `HearsayEvent["type"]`.
+ * - `members TYPE`: the names of the type's methods and fields. Nested option groups are listed
+ *   too, for example as `NodeOptions.requests`. The baseline of 0.1 recorded no members, so they
+ *   start at 0.2.
  * @module
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-/** A file of our packages, and not of a package below them. */
+/** Matches the files of our packages, but not those of their nested dependencies. */
 const OURS = /\/node_modules\/@?hearsay\/(?!.*node_modules)/u;
 
 /**
  * @param {string} library The folder of the installed package.
  * @param {any} ts TypeScript's API.
- * @returns {Promise<import("./lists.mjs").Offer>} By the name of the module.
+ * @returns {Promise<import("./lists.mjs").Offer>} The exports, keyed by module name.
  */
 export async function exportsOf(library, ts) {
   const manifest = JSON.parse(readFileSync(join(library, "package.json"), "utf8"));
@@ -48,7 +51,8 @@ export async function exportsOf(library, ts) {
       const origin = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
       return (origin.flags & ts.SymbolFlags.Type) === 0 ? [] : [{ name: symbol.name, origin }];
     });
-    // Not from the compiler, which also calls a class a value where only its type is exported.
+    // Import the module to find its values, because the compiler reports a class as a value even if
+    // only its type is exported.
     const values = Object.keys(await import(pathToFileURL(code).href));
     const exported = {
       values: values.toSorted(),
@@ -84,7 +88,8 @@ function codeOf(conditions) {
 }
 
 /**
- * The public names in a type that our packages declare; of a union, those of all its choices.
+ * Lists the public members of a type that our packages declare. For a union, it lists the members
+ * of all alternatives.
  * @param {string} path
  * @param {any} type
  * @param {any} checker

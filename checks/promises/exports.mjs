@@ -1,5 +1,6 @@
 /**
- * Promise: what could be imported from any earlier version can be imported today, by `import`, by `require`, and as a type.
+ * Promise: everything that any earlier version exported can still be loaded with `import`, with
+ * `require`, and as a type.
  * @module
  */
 import { writeFileSync } from "node:fs";
@@ -8,14 +9,14 @@ import { describe, run } from "../gate/programs.mjs";
 import { root } from "../rules/sources.mjs";
 import { entriesOf, readList, withVersions } from "./lists.mjs";
 
-/** @typedef {import("./lists.mjs").List} List `exported.mjs` describes its aspects. */
+/** @typedef {import("./lists.mjs").List} List `exported.mjs` describes the aspects in this list. */
 
-/** For a program that hangs. */
+/** The timeout for a program that hangs. */
 const BOUND_MS = 300_000;
 
 /**
- * The saved state of a machine is opaque: only `restore` of the same build reads it. The names of these types are a promise, and
- * their fields are not.
+ * The saved state of a state machine is opaque: only `restore` in the same build reads it. The
+ * names of these types must stay compatible, but their fields may change.
  */
 const OPAQUE = /^Saved[A-Z]/u;
 
@@ -45,7 +46,8 @@ export async function checkExports({ work }, assertions) {
 }
 
 /**
- * A program that prints which values each module lacks; a module that cannot be loaded lacks all of them.
+ * Generates a program that prints the values that are missing from each module. If a module cannot
+ * be loaded, the program prints the error instead.
  * @param {List} promised
  * @param {string} load
  */
@@ -114,7 +116,8 @@ async function checkTypes(promised, work, assertions) {
 }
 
 /**
- * Uses every type with each number of parameters that it has had, each word that it allowed, and each member that it had.
+ * Generates a program that uses every type with each number of type parameters, each string literal
+ * and each member that the type has ever had.
  * @param {string} specifier
  * @param {List[string]} aspects
  */
@@ -134,7 +137,8 @@ function typesProgram(specifier, aspects) {
     const offered = kind === "words" ? [`entry.${path}`] : usesOf(type).map(keysOf);
     return Object.entries(byVersion).flatMap(([version, names]) => {
       const all = names.map((name) => JSON.stringify(name)).join(" | ");
-      // The compiler's message then has the path, what is missing, and its version.
+      // This makes the compiler's error show the path, the missing name and the version that
+      // introduced it.
       return offered.map(
         (has) => `Missing<\`${path}.\${Exclude<${all}, ${has}>} (since ${version})\`>`,
       );

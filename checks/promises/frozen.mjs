@@ -1,6 +1,7 @@
 /**
- * Stores the files that earlier versions wrote, each content once. `baselines/copies.json` lists the other paths that have the
- * content of a stored file. Recordings are stored with gzip. All paths are relative to this folder, and use "/".
+ * Stores the files that earlier versions wrote (the "frozen" files), without duplicates.
+ * `baselines/copies.json` lists the other paths that have the same content as a stored file.
+ * Recordings are compressed with gzip. All paths are relative to this folder, and use "/".
  * @module
  */
 import { createHash } from "node:crypto";
@@ -10,7 +11,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync, gzipSync } from "node:zlib";
 
-/** @typedef {Map<string, Buffer>} Files Contents by path. */
+/** @typedef {Map<string, Buffer>} Files The contents of files, keyed by path. */
 
 const HERE = dirname(fileURLToPath(import.meta.url));
 const COPIES = "baselines/copies.json";
@@ -32,10 +33,11 @@ export function filesIn(directory) {
 }
 
 /**
- * The files of a frozen folder, such as `baselines/0.3/examples`, including those that are stored elsewhere.
+ * Reads the files of a frozen folder, such as `baselines/0.3/examples`, including the duplicates
+ * that are stored under another path.
  * @param {string} folder
- * @param {string} [top] A test's stand-in for this folder.
- * @returns {Files} With paths relative to `folder`.
+ * @param {string} [top] The directory that a test uses instead of this module's directory.
+ * @returns {Files} The files, with paths relative to `folder`.
  */
 export function frozenFiles(folder, top = HERE) {
   const files = filesIn(join(top, folder));
@@ -59,16 +61,16 @@ export function writeFiles(files, directory) {
 }
 
 /**
- * Replaces a frozen folder, and stores only the contents that are new.
+ * Replaces a frozen folder, and stores only the contents that are not stored yet.
  * @param {string} folder
- * @param {Files} files With paths relative to `folder`.
+ * @param {Files} files The new files, with paths relative to `folder`.
  * @param {string} [top]
  */
 export function freeze(folder, files, top = HERE) {
   const isKept = (/** @type {string} */ path) => !path.startsWith(`${folder}/`);
   const stored = [...storedFiles(top)].filter(([path]) => isKept(path));
   const originals = new Map(stored.map(([path, content]) => [hashOf(content), path]));
-  // Copies are placed again, because their original may be in the folder that is replaced.
+  // Deduplicate the existing copies again, because their original may be in the replaced folder.
   /** @type {Files} */
   const unplaced = new Map();
   for (const [copy, original] of copiesIn(top)) {

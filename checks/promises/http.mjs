@@ -1,9 +1,10 @@
 /**
- * Promise: a client of any earlier HTTP API works with today's agent: every route, parameter, field, event, error code and metric
- * is there.
+ * Promise: a client of any earlier HTTP API works with the current agent, because every route,
+ * parameter, field, event, error code and metric still exists.
  *
- * Both APIs are read as sets of facts, one a line, such as `GET /v1/members 200 .members[].name string`. A fact in the list
- * that is not true today is a broken promise; new facts are welcome.
+ * The old and the current API are both described as sets of one-line facts, such as
+ * `GET /v1/members 200 .members[].name string`. A recorded fact that is no longer true is a broken
+ * promise. New facts are allowed.
  * @module
  */
 import { once } from "node:events";
@@ -32,8 +33,9 @@ export async function checkHttp({ today }, assertions) {
 }
 
 /**
- * The facts of a version as entries for the list. Once a version accepts a request without a field, the field must stay optional,
- * so the list notes that requirement as `waived`.
+ * Converts the facts of a version into entries for `baselines/http.json`. Once a version accepts a
+ * request without a field, the field must stay optional, so the list marks the earlier requirement
+ * as `waived`.
  * @param {Record<string, string[]>} found
  * @param {import("./lists.mjs").List} list
  * @returns {import("./lists.mjs").Offer}
@@ -57,7 +59,8 @@ function isNeed(fact) {
 }
 
 /**
- * What was true of a route and is not true any more, and what a request did not need and needs now.
+ * Lists the facts about a route that are no longer true, and the request fields that have become
+ * required.
  * @param {readonly string[]} today
  * @param {readonly string[]} old
  * @returns {string[]}
@@ -70,9 +73,10 @@ export function brokenPromises(today, old) {
 }
 
 /**
- * What the API of a project's agent offers.
+ * Starts a project's agent, and describes its HTTP API.
  * @param {import("./baseline.mjs").Project} project
- * @returns {Promise<Record<string, string[]>>} The facts about each route, about errors and about metrics.
+ * @returns {Promise<Record<string, string[]>>} The facts about each route, about errors and about
+ * metrics.
  */
 export async function readHttp(project) {
   const agent = await startAgent(project, "a");
@@ -90,7 +94,7 @@ export async function readHttp(project) {
 }
 
 /**
- * So that the metrics that count drops have something to count.
+ * Sends an invalid packet, so that the metrics for dropped packets have something to count.
  * @param {string} address
  */
 async function sendGarbage(address) {
@@ -101,7 +105,8 @@ async function sendGarbage(address) {
 }
 
 /**
- * The series in Prometheus' text format. The values of some labels are this run's own and left out.
+ * Lists the series in a Prometheus text response. Label values that are specific to this run are
+ * left out.
  * @param {string} text
  * @returns {string[]}
  */
@@ -115,14 +120,14 @@ function metricsOf(text) {
 
 /**
  * @param {any} document An OpenAPI document.
- * @returns {Record<string, string[]>} Facts by route.
+ * @returns {Record<string, string[]>} The facts, keyed by route.
  */
 export function routesOf(document) {
   /** @type {Record<string, string[]>} */
   const routes = {};
   for (const [path, operations] of Object.entries(document.paths)) {
     for (const [method, operation] of Object.entries(operations)) {
-      // How a part of the path is called is no promise.
+      // Drop the names of path parameters, because renaming them breaks no client.
       const route = `${method.toUpperCase()} ${path.replaceAll(/\{\w+\}/gu, "{}")}`;
       routes[route] = [...new Set(operationFacts(operation, document))].toSorted();
     }
@@ -144,7 +149,7 @@ function* operationFacts({ parameters = [], requestBody, responses }, document) 
   yield* contentFacts("body", requestBody, document);
   for (const [status, response] of Object.entries(responses)) {
     for (const [code] of response.description.matchAll(/\bERR_\w+/gu)) yield `${status} ${code}`;
-    // All errors have one form, which is looked at once.
+    // Skip error responses, because they share one format, which `readHttp` checks once.
     if (Number(status) < 400) yield* contentFacts(status, response, document);
   }
 }
@@ -162,7 +167,7 @@ function* contentFacts(place, holder, document) {
 }
 
 /**
- * What a schema says of a value and of all that is in it.
+ * Yields the facts that a schema states about a value and everything nested in it.
  * @param {string} place
  * @param {any} schema
  * @param {any} document
@@ -193,7 +198,8 @@ function* schemaFacts(place, schema, document) {
 }
 
 /**
- * The properties of an object; of one that names its `type`, such as an event, once for each type.
+ * Returns the properties of an object schema. If the object has a `type` discriminator, as an event
+ * does, the properties are returned once for each type.
  * @param {any} schema
  * @returns {{ tag: string, properties: Record<string, any> }[]}
  */

@@ -1,6 +1,7 @@
 /**
- * Promise: nodes of the previous version and today's agree on who runs a job, a cron task or a lock. Nothing runs twice, and today's
- * nodes take over with greater tokens. `old-jobs.slow.test.ts` has crashes and partitions, in virtual time.
+ * Promise: nodes of the previous version and of the current version agree on which node runs a job
+ * or a cron task, or holds a lock. Nothing runs twice, and the new nodes take over with greater
+ * tokens. `old-jobs.slow.test.ts` covers crashes and partitions in virtual time.
  * @module
  */
 import { Story, eventually, same } from "./member.mjs";
@@ -49,7 +50,7 @@ export async function checkJobs({ name, old, today }, assertions) {
 }
 
 /**
- * The names of the members at which an action has a truthy result.
+ * The names of the members on which an action returns a truthy result.
  * @param {Story} story
  * @param {string} action
  * @param {unknown[]} args
@@ -60,7 +61,7 @@ async function who(story, action, ...args) {
 }
 
 /**
- * All members ask for one lock at once, several times.
+ * Makes all members compete for one lock, several times each.
  * @param {Story} story
  */
 async function takeTurns(story) {
@@ -73,7 +74,7 @@ async function takeTurns(story) {
       const token = await call("lock");
       same([holder, token > last], [undefined, true], `the other holder, and the token of ${name}`);
       [holder, last] = [name, token];
-      // A second holder gets a round trip of time to show.
+      // Hold the lock for a round trip, so that a second holder would have time to appear.
       await story.all((other) => other.call("running"));
       holder = undefined;
       await call("unlock");

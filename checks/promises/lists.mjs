@@ -1,9 +1,10 @@
 /**
- * The cumulative lists of exports, commands and routes. Each entry appears once, under the first version whose baseline had it:
+ * The cumulative lists of exports, commands and routes. Each entry appears once, under the first
+ * version whose baseline had it:
  *
  *     { "hearsay agent": { "options": { "0.1": ["--bind <>"], "0.4": ["--database <>"] } } }
  *
- * A release only adds entries, so a list still has the aliases that later versions hide.
+ * A release only adds entries, so a list still contains the aliases that later versions hide.
  * @module
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -11,11 +12,14 @@ import { readFileSync, writeFileSync } from "node:fs";
 /**
  * @typedef {"exports" | "commands" | "http"} ListName
  * @typedef {Record<string, string[]>} ByVersion
- * @typedef {Record<string, Record<string, ByVersion>>} List By subject, such as a module, and then by aspect, such as its values.
- * @typedef {Record<string, Record<string, string[]>>} Offer The entries of one version, by subject and aspect.
+ * @typedef {Record<string, Record<string, ByVersion>>} List
+ *   The entries of all versions, keyed by subject (such as a module) and then by aspect (such as
+ *   its values).
+ * @typedef {Record<string, Record<string, string[]>>} Offer
+ *   The entries of one version, keyed by subject and then by aspect.
  */
 
-/** A value that is longer than this takes several lines. */
+/** A JSON value that is longer than this is split across several lines. */
 const LINE_LENGTH = 400;
 
 /** @param {ListName} name */
@@ -39,7 +43,7 @@ export function addToList(name, version, offer) {
 }
 
 /**
- * A list with the entries that are new in a version.
+ * Returns a copy of a list, extended by the entries that are new in a version.
  * @param {List} list
  * @param {string} version
  * @param {Offer} offer
@@ -67,7 +71,7 @@ export function entriesOf(byVersion = {}) {
 }
 
 /**
- * Entries with their versions, one a line, for a failure message.
+ * Formats entries with their versions, one per line, for a failure message.
  * @param {readonly string[]} entries
  * @param {(ByVersion | undefined)[]} aspects
  */

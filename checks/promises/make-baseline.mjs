@@ -1,6 +1,6 @@
 /**
- * Adds what is new in a release to the baselines, and replaces the packages of the previous release.
- * README.md in this folder explains how to run it.
+ * Adds what is new in a release to the baselines, and replaces the packages of the previous
+ * release. README.md in this folder explains how to run it.
  * @module
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";
@@ -24,7 +24,8 @@ import { writeStored } from "./write-stored.mjs";
 /** @typedef {import("./baseline.mjs").Project} Project */
 
 /**
- * The packages as they were published, but without source maps, which are two thirds of them.
+ * Writes the packages as they were published, but without source maps, which make up two thirds of
+ * their size.
  * @param {string} checkout
  * @param {string} folder
  * @param {string} work
@@ -46,12 +47,13 @@ async function writePackages(checkout, folder, work) {
 }
 
 /**
- * The examples, and the README's programs as examples.
+ * Copies the examples, and saves the README's programs as further examples.
  * @param {string} checkout
  * @param {string} destination
  */
 function writeExamples(checkout, destination) {
-  // A folder is an application with its own dependencies, which `programs.mjs` does not run.
+  // Skip folders: each is an application with its own dependencies, which `programs.mjs` does not
+  // run.
   for (const file of readdirSync(join(checkout, "examples"), { withFileTypes: true })) {
     if (file.isFile()) cpSync(join(checkout, "examples", file.name), join(destination, file.name));
   }
@@ -62,7 +64,8 @@ function writeExamples(checkout, destination) {
 }
 
 /**
- * Needs TypeScript 5: version 7 has no API that lists exports.
+ * Lists the exports of a project's packages. This needs TypeScript 5, because version 7 has no API
+ * that lists exports.
  * @param {Project} project
  * @param {string} work
  * @returns {Promise<import("./lists.mjs").Offer>}
@@ -83,7 +86,7 @@ async function writeVotes(project, directory) {
   copyPrograms(project.folder);
   write(directory, "content.json", await runProgram(project.folder, "use-votes.mjs", [directory]));
   for (const path of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
-    // The voters have crashed, and left the locks of their directories.
+    // Remove the directory locks that the crashed voters have left behind.
     if (path.includes(".lock-")) rmSync(join(directory, path), { recursive: true, force: true });
   }
 }
@@ -102,7 +105,7 @@ function write(folder, file, content) {
  * @param {string} command
  * @param {readonly string[]} args
  * @param {string} cwd
- * @returns {Promise<string>} What it printed.
+ * @returns {Promise<string>} The standard output of the program.
  */
 async function must(command, args, cwd) {
   const outcome = await run(command, args, { cwd, timeoutMs: 5 * 60_000 });
@@ -111,9 +114,9 @@ async function must(command, args, cwd) {
 }
 
 /**
- * @param {string} checkout The release, with a build.
+ * @param {string} checkout A checkout of the release that has been built.
  * @param {string} version
- * @param {string} work A folder for what is not kept.
+ * @param {string} work A folder for temporary files.
  */
 async function addBaseline(checkout, version, work) {
   const [packages, files] = [join(work, "packages"), join(work, "files")];
@@ -127,7 +130,7 @@ async function addBaseline(checkout, version, work) {
   await writeSerfFiles(project, join(files, "stored", "serf"));
   await writeVotes(project, join(files, "stored", "votes"));
 
-  // The repository changes only now, so that a run that has failed can be repeated.
+  // Change the repository only at the end, so that a failed run can be repeated.
   freeze(`baselines/${version}`, filesIn(files));
   addToList("exports", version, exported);
   addToList("commands", version, commands);

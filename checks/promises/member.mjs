@@ -1,6 +1,6 @@
 /**
- * Nodes of any build as processes of their own, on loopback, and the claims that a check makes about them.
- * `programs/member.mjs` is the other end.
+ * Runs nodes of any build in separate processes on loopback, and records the assertions that a
+ * check makes about them. Each child process runs `programs/member.mjs`.
  * @module
  */
 import { fork } from "node:child_process";
@@ -18,23 +18,33 @@ import { PATIENT, until } from "./programs/shared.mjs";
  * @typedef {object} Member
  * @property {string} name
  * @property {string} address
- * @property {(action: string, ...args: unknown[]) => Promise<any>} call Runs an action of the program in the process.
- * @property {() => Promise<void>} kill Ends the process and waits until it is gone.
+ * @property {(action: string, ...args: unknown[]) => Promise<any>} call
+ *   Runs an action of `programs/member.mjs` in the member's process.
+ * @property {() => Promise<void>} kill Kills the process and waits until it has exited.
  */
 
-/** For a condition or an action. Longer than the time limit of calls, whose errors say more. */
+/**
+ * The timeout for a condition or an action. It is longer than the timeout of the library's calls,
+ * because their errors are more informative.
+ */
 const BOUND_MS = PATIENT.timeoutMs + 15_000;
 
 const TIMING = {
-  // Nobody crashes here, so nobody may be declared dead, however busy the machine is.
+  // No member crashes here, so none may be declared dead, however busy the machine is.
   suspicionMult: 64,
-  // News that gossip has missed comes soon.
+  // Exchange state often, so that an update that gossip has missed arrives soon.
   pushPullIntervalMs: 3000,
 };
 
-/** One cluster, from its first member to its last. */
+/**
+ * A test scenario that runs on one cluster, from the start of its first member to the exit of its
+ * last.
+ */
 export class Story {
-  /** The members that run. @type {Member[]} */
+  /**
+   * The members that are running.
+   * @type {Member[]}
+   */
   members = [];
   #title;
   #assertions;
@@ -47,25 +57,26 @@ export class Story {
   /**
    * @param {string} title
    * @param {Assertions} assertions
-   * @param {object} [options] Of every node.
+   * @param {object} [options] The options for every node.
    */
   constructor(title, assertions, options = {}) {
     this.#title = title;
     this.#assertions = assertions;
     this.#options = {
       bind: "127.0.0.1:0",
-      // The label keeps out other clusters, which may get a port that this one has had.
+      // The label keeps out other clusters, which may reuse a port of this cluster.
       label: randomUUID(),
       membership: TIMING,
-      // On a busy machine, a member would declare itself degraded, and its keys and its leadership would move in the middle of a
-      // claim. `drains.slow.test.ts` checks degraded members of both versions in virtual time.
+      // On a busy machine, a member would declare itself degraded, and its keys and its leadership
+      // would move in the middle of an assertion. `drains.slow.test.ts` checks degraded members of
+      // both versions in virtual time.
       degradation: false,
       ...options,
     };
   }
 
   /**
-   * Runs the steps, and ends all processes after them.
+   * Runs the steps, and then kills all processes.
    * @param {(story: Story) => Promise<void>} steps
    */
   async tell(steps) {
@@ -77,8 +88,9 @@ export class Story {
   }
 
   /**
-   * A claim holds unless its proof throws. The story goes on either way, but after a failure that took a whole time limit it
-   * skips further claims: each could take as long.
+   * Records an assertion that passes unless `prove` throws. The scenario continues either way.
+   * After a failure that took a full timeout, further assertions are skipped, because each could
+   * take just as long.
    * @param {string} claim
    * @param {() => Promise<unknown>} prove
    */
@@ -96,7 +108,8 @@ export class Story {
   }
 
   /**
-   * Starts a member, which joins through the latest one, and waits until all see each other.
+   * Starts a member, which joins through the most recently started member, and waits until all
+   * members see each other.
    * @param {Project} project
    * @param {string} name
    * @param {object} [options]
@@ -118,7 +131,7 @@ export class Story {
     return member;
   }
 
-  /** Waits until each member sees all as alive. */
+  /** Waits until every member sees all members as alive. */
   async #meet() {
     const names = this.members.map(({ name }) => name);
     await this.everywhere(names, async ({ call }) => {
@@ -128,7 +141,7 @@ export class Story {
   }
 
   /**
-   * Lets a member leave, and waits until the others know it.
+   * Makes a member leave gracefully, and waits until the other members know that it has left.
    * @param {Member} member
    */
   async leave(member) {
@@ -142,7 +155,7 @@ export class Story {
   }
 
   /**
-   * Does something at all members at once.
+   * Calls `act` for all members concurrently.
    * @template Result
    * @param {(member: Member) => Promise<Result>} act
    */
@@ -151,7 +164,7 @@ export class Story {
   }
 
   /**
-   * Waits until every member reads what is expected.
+   * Waits until `read` returns the expected value for every member.
    * @param {unknown} expected
    * @param {(member: Member) => Promise<unknown>} read
    */
@@ -161,7 +174,7 @@ export class Story {
 }
 
 /**
- * Throws unless two values are the same.
+ * Throws unless two values are deeply equal.
  * @param {unknown} seen
  * @param {unknown} expected
  * @param {string} [what]
@@ -174,7 +187,7 @@ export function same(seen, expected, what = "the result") {
 }
 
 /**
- * Waits until what is read is what is expected.
+ * Waits until `read` returns the expected value, and throws after `BOUND_MS`.
  * @param {unknown} expected
  * @param {() => Promise<unknown>} read
  * @param {string} what
@@ -193,7 +206,7 @@ export async function eventually(expected, read, what) {
 
 /**
  * @param {string} file
- * @param {{ name: string, seeds: string[] }} options Of the node.
+ * @param {{ name: string, seeds: string[] }} options The options of the node.
  * @param {(text: string) => void} log
  * @returns {Pick<Member, "call" | "kill">}
  */
@@ -204,7 +217,11 @@ function spawnMember(file, options, log) {
     stdio: ["ignore", "ignore", "pipe", "ipc"],
   });
   child.stderr?.setEncoding("utf8").on("data", log);
-  /** @type {Map<number, (answer: { value?: unknown, error?: { code?: string, message: string } }) => void>} */
+  /**
+   * @type {Map<
+   *   number, (answer: { value?: unknown, error?: { code?: string, message: string } }) => void
+   * >}
+   */
   const waiting = new Map();
   let lastId = 0;
   child.on("message", (/** @type {any} */ answer) => waiting.get(answer.id)?.(answer));
@@ -217,7 +234,7 @@ function spawnMember(file, options, log) {
       new Promise((resolve, reject) => {
         const id = ++lastId;
         const fail = (/** @type {string} */ message) => waiting.get(id)?.({ error: { message } });
-        // Real time: a bound for calls that hang.
+        // Real time: a timeout for calls that hang.
         const timer = setTimeout(fail, BOUND_MS, `no result within ${BOUND_MS} ms`);
         waiting.set(id, ({ value, error }) => {
           waiting.delete(id);

@@ -1,6 +1,7 @@
 /**
- * Promise: programs with the baseline's library and with today's are members of one cluster, with and without encryption. They share
- * topics with every delivery, maps, state, channels, requests and owners.
+ * Promise: programs that use the previous release and the current version of the library can form
+ * one cluster, with and without encryption. They share topics in every delivery mode, maps, state,
+ * channels, requests and key ownership.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -10,10 +11,10 @@ import { askEachOther, passOverMembers } from "./requests.mjs";
 
 /** @typedef {import("./baseline.mjs").Comparison} Comparison */
 
-/** Many packets, and within the limits of values and messages. */
+/** A length that needs many packets, but stays within the size limits of values and messages. */
 const LARGE = 50_000;
 
-/** The deliveries of topics, each with the length of its large message. */
+/** The delivery modes of topics, each with the length of the large message that tests it. */
 const DELIVERIES = { tree: LARGE, flood: LARGE, rumor: 500, mail: 500 };
 
 /**
@@ -24,7 +25,7 @@ export async function checkNodes(comparison, assertions) {
   const title = `nodes of ${comparison.name} and of today`;
   const encryption = { keys: [Buffer.alloc(32, 7).toString("base64")] };
   const stories = [new Story(`${title}, encrypted`, assertions, { encryption })];
-  // In the gate, the other parts are the clusters without encryption.
+  // The gate skips this scenario, because other parts already cover unencrypted clusters.
   if (isNightly) stories.push(new Story(title, assertions));
   /** @param {Story} story */
   const steps = async (story) => {
@@ -40,7 +41,7 @@ export async function checkNodes(comparison, assertions) {
  */
 export async function shareEverything(story, comparison) {
   const { old, today } = comparison;
-  // Each joins through the one before it, which is of another build.
+  // Each member joins through the previous member, which runs the other build.
   for (const [name, project] of Object.entries({
     old1: old,
     new1: today,
@@ -64,7 +65,7 @@ export async function shareEverything(story, comparison) {
 }
 
 /**
- * Text that neither compresses well nor hides a part that is out of place.
+ * Generates pseudo-random text, which compresses poorly and reveals any misplaced fragment.
  * @param {string} seed
  * @param {number} length
  */
@@ -75,7 +76,7 @@ function textOf(seed, length) {
 
 /**
  * @param {Story} story
- * @param {string} delivery Also the name of the topic.
+ * @param {string} delivery The delivery mode, which is also used as the name of the topic.
  * @param {number} largest
  */
 async function shareTopic(story, delivery, largest) {
@@ -90,7 +91,8 @@ async function shareTopic(story, delivery, largest) {
       (await call("heard", delivery)).toSorted();
     return story.everywhere(names.flatMap(news).toSorted(), read);
   }
-  // The other deliveries repair nothing, so each member publishes until all have one of its messages.
+  // The other delivery modes do not repair losses, so each member keeps publishing until every
+  // member has received one of its messages.
   let round = 0;
   const unheard = async () => {
     round += 1;
@@ -112,7 +114,7 @@ async function shareTopic(story, delivery, largest) {
 
 /** @param {Story} story */
 async function shareHistory(story) {
-  // The first two members are of different versions.
+  // The first two members run different versions.
   for (const publisher of story.members.slice(0, 2)) {
     const topic = `history of ${publisher.name}`;
     await publisher.call("subscribe", topic, {});
@@ -128,7 +130,7 @@ async function shareChannel(story) {
   await story.all(({ call }) => call("openChannel"));
   await story.everywhere(story.members.length - 1, ({ call }) => call("channelMembers"));
   await story.all(({ name, call }) => call("sendToAll", valuesOf(name)));
-  // No waiting: `flush` has confirmed them.
+  // No polling is needed, because `flush` has confirmed the delivery.
   await story.all(async (at) => {
     const senders = story.members.filter((other) => other !== at);
     const sent = Object.fromEntries(senders.map(({ name }) => [name, valuesOf(name)]));
@@ -169,7 +171,7 @@ async function shareMap(story) {
       for (const value of ["small", textOf(name, LARGE), undefined]) {
         if (value === undefined) await call("delete", "flags", name, copies);
         else await call("set", "flags", name, value, copies);
-        // No waiting: they have confirmed it.
+        // No polling is needed, because every replica has acknowledged the write.
         await story.all(async (at) => same(await at.call("get", "flags", name), value, at.name));
       }
     }),

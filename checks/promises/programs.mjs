@@ -1,5 +1,6 @@
 /**
- * Promise: a program that ran with an earlier version runs unchanged today, and prints the same.
+ * Promise: a program that ran with an earlier version runs unchanged with the current version, and
+ * prints the same output.
  * @module
  */
 import { existsSync, readFileSync } from "node:fs";
@@ -23,16 +24,17 @@ export async function checkPrograms({ work }, assertions) {
   const chosen = distinctPrograms().filter(({ name }) => isNightly || name === SAMPLE);
   assertions.that(chosen.length > 0, `the baselines have the program ${SAMPLE}`);
   for (const { files } of chosen) writeFiles(files, join(work, "examples"));
-  // One at a time, because some programs compute and others run clusters in real time.
+  // The programs run one at a time, because some are CPU-bound and others run real-time clusters.
   await checkExamples(work, assertions);
 }
 
 /**
- * Each version of each program with its output, unless only lines of comments have changed. The names of the files start with
- * the version, so that a failure names it.
+ * Returns each distinct version of each program, with its expected output. Versions that differ
+ * only in comment lines count as the same. File names start with the version, so that a failure
+ * shows it.
  */
 function distinctPrograms() {
-  // Outputs that a bug fix has changed. README.md names each fix.
+  // These are the expected outputs that a bug fix has changed. README.md names each fix.
   const corrected = frozenFiles("corrected");
   const seen = new Set();
   return BASELINES.flatMap((version) => {
@@ -42,7 +44,7 @@ function distinctPrograms() {
       const out = file.replace(PROGRAM, ".out");
       const output = corrected.get(out) ?? examples.get(out);
       const key = keyOf(program, output);
-      // `../packages/examples.mjs` runs the programs that the repository still has.
+      // Skip the programs that are still in the repository: `../packages/examples.mjs` runs them.
       if (seen.has(key) || key === keyOf(todays(file), todays(out))) return [];
       seen.add(key);
       const files = new Map([[`${version}-${file}`, program]]);

@@ -1,6 +1,7 @@
 /**
- * Promise: recordings of every version since 8 are shown whole. `recordings/<version>/` has a node's and a world's,
- * written by a commit that had that version of the format.
+ * Promise: `hearsay replay` shows complete recordings of every format version since 8.
+ * `recordings/<version>/` holds a recording of a node and one of a simulated world, both written by
+ * a commit that used that format version.
  * @module
  */
 import { readFileSync, readdirSync } from "node:fs";
@@ -16,18 +17,21 @@ import { frozenFiles, writeFiles } from "./frozen.mjs";
 const recordingsFolder = fileURLToPath(new URL("recordings", import.meta.url));
 export const RECORDINGS = ["node.recording", "world.recording"];
 
-/** The version that the baseline 0.1 has, whose own recordings are among its files. */
+/** The format version of release 0.1. Its recordings are stored with the files of that baseline. */
 const BASELINE_VERSION = 8;
 
-/** Ends the name of a sample whose format changed again before a release. Such a sample is only shown. */
+/**
+ * The name suffix of a sample whose format changed again before a release. Such a sample is only
+ * displayed, and its replay is not compared with the recording.
+ */
 const EARLY = "-early";
 
 /** @type {Promise<{ version: number }> | undefined} */
 let asked;
 
 /**
- * The version of the format that today's packages write. They are asked once.
- * @param {string} folder In today's project.
+ * Returns the format version that the current packages write. The result is cached.
+ * @param {string} folder A folder inside the project that has the current packages.
  */
 async function versionToday(folder) {
   if (asked === undefined) copyPrograms(folder);
@@ -59,7 +63,7 @@ export async function checkRecordings({ today, work }, assertions) {
 }
 
 /**
- * The recordings that each release has written.
+ * Checks the recordings that each release has written.
  * @param {Comparison} comparison
  * @param {Assertions} assertions
  */
@@ -73,7 +77,8 @@ export async function checkStoredRecordings({ today, work }, assertions) {
 }
 
 /**
- * A recording is shown whole. While the version of the format is the same, the same machine also does the same again.
+ * Checks that a recording is shown completely. If a node's recording has the current format
+ * version, replaying it must also reproduce the recorded behaviour.
  * @param {string} name
  * @param {string} command
  * @param {string} cwd

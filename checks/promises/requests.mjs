@@ -1,8 +1,9 @@
 /**
- * What members of two builds ask of each other: requests, streams, and updates by the owner of a key.
+ * Checks the calls between members of two builds: requests, streams, and updates that the owner of
+ * a key applies.
  *
- * The claims read the owners once. That is sound only because no member joins or leaves meanwhile, and a `Story` lets no member
- * become degraded.
+ * The assertions read the owners only once. That is correct only because no member joins or leaves
+ * meanwhile, and because a `Story` prevents members from becoming degraded.
  * @module
  */
 import { eventually, same } from "./member.mjs";
@@ -15,7 +16,7 @@ import { eventually, same } from "./member.mjs";
 const KEYS = Array.from({ length: 200 }, (_, index) => `key-${index}`);
 
 /**
- * Claims about one member that asks another one by its name.
+ * Assertions about requests that one member sends to another member by name.
  * @type {Record<string, (asker: Member, asked: Member) => Promise<void>>}
  */
 const CLAIMS = {
@@ -74,7 +75,7 @@ const CLAIMS = {
   },
 };
 
-/** @param {Story} story Its first member is of the old build, its second of today's. */
+/** @param {Story} story Its first member runs the old build, and its second the current build. */
 export async function askEachOther(story) {
   const [old, today] = /** @type {[Member, Member]} */ (story.members);
   /** @type {(asker: Member, asked: Member) => Promise<void>} */
@@ -86,7 +87,10 @@ export async function askEachOther(story) {
   await Promise.all([ask(old, today), ask(today, old), askOwners(story, old)]);
 }
 
-/** @param {Story} story Its first and third member are of the old build, its second and fourth of today's. */
+/**
+ * @param {Story} story Its first and third members run the old build, and its second and fourth the
+ * current build.
+ */
 export async function passOverMembers(story) {
   const [old, today, , caller] = /** @type {[Member, Member, Member, Member]} */ (story.members);
   await story.claim(
@@ -122,7 +126,8 @@ async function askOwners(story, old) {
       });
     }
   });
-  // Rings with the same options agree, so this is a key for each member in every ring below.
+  // Find a key that each member owns. Rings with the same options assign the same owners, so these
+  // keys are valid for every ring below.
   /** @type {string[][]} */
   const owners = await old.call("owners", "all", KEYS, {});
   const owned = story.members.map(({ name }) => ({

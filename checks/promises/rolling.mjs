@@ -1,6 +1,7 @@
 /**
- * Promise: the nodes of a cluster are replaced by today's one by one, while all make requests, add and write. No call fails, no
- * confirmed write is lost, and each addition counts once.
+ * Promise: the nodes of a cluster can be upgraded one by one while all of them send requests, add
+ * to counts and write. No call fails, no acknowledged write is lost, and each addition is counted
+ * once.
  * @module
  */
 import { sized } from "../../scripts/gate.mjs";
@@ -12,9 +13,12 @@ import { Story, eventually, same } from "./member.mjs";
  * @typedef {import("./programs/member-traffic.mjs").Traffic} Traffic
  */
 
-/** Calls of each kind that each member makes between two changes: one for each key that is added to. */
+/**
+ * The number of calls of each kind that each member makes between two membership changes. It equals
+ * the number of keys that the additions use.
+ */
 const CALLS = 8;
-/** Between two calls of a kind. */
+/** The pause between two calls of the same kind. */
 const PAUSE_MS = sized(250, 20);
 
 /**
@@ -23,7 +27,8 @@ const PAUSE_MS = sized(250, 20);
  */
 export async function checkRolling(comparison, assertions) {
   const title = `nodes of ${comparison.name}, replaced by today's under traffic`;
-  // No claim here depends on which member owns a key, so members may become degraded, as they do by default.
+  // No assertion here depends on which member owns a key, so members may become degraded, as they
+  // can by default.
   await new Story(title, assertions, { degradation: true }).tell((story) =>
     replaceAll(story, comparison),
   );
@@ -56,19 +61,20 @@ async function replaceAll(story, { old, today }) {
   await story.all(({ call }) => call("beginTraffic", PAUSE_MS));
   await flow(story);
 
-  // Under another name, before the old one goes.
+  // The first replacement has a new name, and starts before the old node leaves.
   await admit(() => story.start(today, "d"));
   await retire(a);
-  // Under the same name at the same address, so that what others know of its build is out of date.
+  // The second replacement reuses the name and the address, so what the other members know about
+  // its build is out of date.
   await retire(b);
   await admit(() =>
     story.start(today, "b", { bind: b.address }).catch((error) => {
-      // Any process can have taken the port meanwhile.
+      // Another process may have taken the port in the meantime.
       if (error.code !== "ERR_ADDRESS_IN_USE") throw error;
       return story.start(today, "b");
     }),
   );
-  // Under the same name at another address.
+  // The third replacement reuses the name, but has a new address.
   await retire(c);
   await admit(() => story.start(today, "c"));
 
@@ -83,12 +89,14 @@ async function replaceAll(story, { old, today }) {
  */
 async function flow(story) {
   await story.all(async ({ name, call }) => {
-    // A member's very first request to one that leaves may be lost, as docs/messaging.md#requests says.
+    // Send a request to every member first, because a member's very first request to a leaving
+    // member may be lost (docs/messaging.md#requests).
     await story.all((other) => call("requestTo", other.name, "echo"));
     const { done: before } = await call("traffic");
     const stalled = async () => {
       const { done, failures } = await call("traffic");
-      // Failures are judged at the end; a kind that always fails must not be waited for.
+      // Stop waiting after a failure, because a kind of call that always fails would never make
+      // progress. `judge` reports the failures at the end.
       if (failures.length > 0) return [];
       return Object.keys(done).filter((kind) => done[kind] < before[kind] + CALLS);
     };
@@ -121,7 +129,7 @@ export async function judge(story, results) {
 }
 
 /**
- * How many additions each key has had.
+ * Counts the additions to each key.
  * @param {readonly string[]} sums
  */
 function totalsOf(sums) {

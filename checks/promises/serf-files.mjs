@@ -1,5 +1,6 @@
 /**
- * Promise: the files of an agent that stands in for Serf's open today: its configuration, its tags, its keyring and its snapshot.
+ * Promise: the current agent can open the files that an earlier agent wrote as a replacement for
+ * Serf: the configuration, the tags, the keyring and the snapshot.
  * @module
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,7 +14,7 @@ import { until } from "./programs/shared.mjs";
 
 const KEY = Buffer.alloc(32, 51).toString("base64");
 const TAGS = { role: "db", place: "naïve 鍵" };
-/** Several of these agents run at once, so none may take the default port of Serf's RPC. */
+/** Several of these agents run at once, so none may use Serf's default RPC port. */
 const OPTIONS = ["--serf-config", "serf.json", "--rpc-addr", "127.0.0.1:0"];
 const CONFIGURATION = {
   node_name: "web-1",
@@ -24,7 +25,8 @@ const CONFIGURATION = {
 };
 
 /**
- * An agent gets tags, meets a member, hears events, and ends without leaving.
+ * Writes the files by running an agent that sets tags, joins another member, receives events, and
+ * exits without leaving the cluster.
  * @param {Project} project
  * @param {string} folder
  */
@@ -59,7 +61,7 @@ export async function writeSerfFiles(project, folder) {
 export async function checkSerfFiles(name, today, folder, assertions) {
   const peer = await startAgent(today, "peer", ["--encrypt", KEY]);
   try {
-    // The member of the snapshot has another port in each run.
+    // Update the peer's address in the snapshot, because its port differs in each run.
     const snapshot = snapshotIn(folder).replaceAll(/(?<=^alive: peer ).*$/gmu, peer.address);
     writeFileSync(join(folder, "serf.snapshot"), snapshot);
     const [written, clock] = [readJson(folder, "tags.json"), eventClockIn(folder)];

@@ -1,5 +1,5 @@
 /**
- * The real code of the previous release, for tests in this process.
+ * Loads the real code of the previous release, for tests that run it in this process.
  * @module
  */
 import { mkdtempSync, rmSync } from "node:fs";
@@ -10,9 +10,9 @@ import { afterAll } from "vitest";
 import { installOld, PREVIOUS } from "./baseline.mjs";
 
 /**
- * Installs the previous release until the tests of the calling file have run.
+ * Installs the previous release, and removes it after the tests of the calling file have run.
  * @param {string} version
- * @returns {Promise<string>} The folder of its library's modules.
+ * @returns {Promise<string>} The `dist` folder of the installed library.
  */
 async function distOf(version) {
   if (version !== PREVIOUS) {
@@ -33,7 +33,8 @@ async function distOf(version) {
 export async function nodesOf(version) {
   const dist = await distOf(version);
   const load = (/** @type {string} */ file) => import(pathToFileURL(join(dist, file)).href);
-  // It loads all protocols at once, which a node would do outside of virtual time.
+  // `sim.js` loads all protocols up front. Otherwise a node would load them on demand, outside
+  // virtual time.
   await load("sim.js");
   const { HearsayNode, resolveNodeOptions } = await load("runtime/index.js");
   return (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);

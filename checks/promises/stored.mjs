@@ -1,6 +1,7 @@
 /**
- * Promise: files that earlier versions wrote open today, with the same content: snapshots of maps, sets and counters, keyrings,
- * files of options and of tags, Serf's snapshots, votes and scenarios. `recordings.mjs` checks their recordings.
+ * Promise: the current version reads the same content from the files that earlier versions wrote:
+ * snapshots of maps, sets and counters, keyrings, configuration and tag files, Serf snapshots,
+ * votes and scenarios. `recordings.mjs` checks their recordings.
  * @module
  */
 import { cpSync, existsSync } from "node:fs";
@@ -23,7 +24,7 @@ export async function checkStored(name, { today, work }, assertions) {
   writeFiles(frozenFiles(`baselines/${name}/stored`), work);
   const content = readJson(work, "content.json");
   copyPrograms(work);
-  // Copies, because nodes write into the directories that they read.
+  // Use a copy, because nodes write into the directories that they read.
   cpSync(join(work, "maps"), join(work, "maps-of-a-program"), { recursive: true });
   const maps = await runProgram(work, "read-maps.mjs", ["maps-of-a-program"]);
   for (const [map, entries] of Object.entries(content.maps)) {
@@ -34,15 +35,16 @@ export async function checkStored(name, { today, work }, assertions) {
     );
   }
   await checkAgent(name, today, work, content, assertions);
-  // The agent of 0.1 has no such files.
+  // The agent of 0.1 wrote no Serf files.
   if (existsSync(join(work, "serf")))
     await checkSerfFiles(name, today, join(work, "serf"), assertions);
-  // Versions before 0.3 have no agreement.
+  // Versions before 0.3 have no agreement protocol, and so wrote no votes.
   if (existsSync(join(work, "votes"))) await checkVotes(name, work, assertions);
 }
 
 /**
- * Voters continue from their files: they remember a tick, and their tokens grow although the wall clock is behind.
+ * Checks that voters resume from their files: they remember that a tick has run, and their tokens
+ * increase although the wall clock has been set back.
  * @param {string} name
  * @param {string} work
  * @param {Assertions} assertions
@@ -58,7 +60,8 @@ async function checkVotes(name, work, assertions) {
 }
 
 /**
- * One agent takes the file of options, and by it the keyring and the snapshots.
+ * Starts an agent with the stored configuration file, which refers to the keyring and the
+ * snapshots.
  * @param {string} name
  * @param {import("./baseline.mjs").Project} today
  * @param {string} cwd
@@ -104,12 +107,16 @@ async function checkAgent(name, today, cwd, content, assertions) {
 }
 
 /**
- * Every command is understood, and what the cluster comes to is the same. When each thing happens belongs to the protocols.
+ * Checks that every command of the stored scenarios is still understood, and that the cluster
+ * reaches the same outcome. The timing of events may change, because it depends on the protocols.
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {Assertions} assertions
  */
 export async function checkScenarios({ work }, assertions) {
-  /** Scenarios with the same claims run once. @type {Map<string, [string, Buffer]>} */
+  /**
+   * Scenarios with the same commands and outcomes run only once.
+   * @type {Map<string, [string, Buffer]>}
+   */
   const distinct = new Map();
   for (const name of BASELINES) {
     for (const [file, content] of frozenFiles(`baselines/${name}/stored/scenarios`)) {
@@ -131,7 +138,7 @@ export async function checkScenarios({ work }, assertions) {
 }
 
 /**
- * The same for two scenarios that differ only in comments, and in when things happen.
+ * Returns a key that is equal for two scenarios that differ only in comments and timing.
  * @param {string} text
  */
 function claimsOf(text) {
@@ -143,7 +150,8 @@ const CONCLUSION =
   /live nodes agree|none missing|all the same|judge as it is|know what they come to|read the same of all/u;
 
 /**
- * The commands of a scenario, and the answers of those that ask whether all is well.
+ * Reduces a scenario to its commands and to the output lines that state a final outcome, such as
+ * "live nodes agree".
  * @param {string} text
  */
 export function essenceOf(text) {

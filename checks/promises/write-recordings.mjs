@@ -1,6 +1,7 @@
 /**
- * Lets a commit write the recordings by which later commits prove that they still show its version of the format. README.md
- * beside this file tells when and how.
+ * Writes sample recordings with the code of a given commit. Later commits use them to prove that
+ * they can still show that version of the format. README.md in this folder explains when and how to
+ * run this script.
  * @module
  */
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -18,7 +19,9 @@ const [checkout] = process.argv.slice(2);
 if (checkout === undefined) {
   throw new Error("usage: node write-recordings.mjs CHECKOUT");
 }
-/** A checkout has its packages among its modules, as a project that installed them. */
+/**
+ * A checkout has its own packages in `node_modules`, just like a project that has installed them.
+ */
 const project = { folder: resolve(checkout), manifests: [] };
 const work = mkdtempSync(join(tmpdir(), "hearsay-recordings-"));
 try {

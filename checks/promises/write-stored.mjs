@@ -1,5 +1,6 @@
 /**
- * Lets the packages of a baseline write every kind of file that users keep, and notes what is in them.
+ * Uses the packages of a baseline to write every kind of file that users keep, and records what the
+ * files contain.
  * @module
  */
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
@@ -11,7 +12,7 @@ import { until } from "./programs/shared.mjs";
 
 /** @typedef {import("./baseline.mjs").Project} Project */
 
-/** Scenarios for what the repository's own do not have. */
+/** Scenarios for the features that the repository's own scenario files do not cover. */
 const stories = {
   "maps.scenario": `cluster a b c preset=local seed=3 maps=on\nset a x=1 y=2\nrun 1s\ndelete b x\nrun 5s\nmaps`,
   "conflicts.scenario": `cluster a b c preset=local seed=4 maps=observed-remove\nset a x=1\nset b x=2\nrun 5s\nmaps`,
@@ -24,10 +25,10 @@ const stories = {
   "aggregates.scenario": `cluster a b c d preset=local seed=11 aggregates=on\nrun 20s\naggregates`,
 };
 
-/** Takes longer than all others together. */
+/** This scenario is left out, because it takes longer than all the others together. */
 const tooLong = "ghosts.scenario";
 
-/** Options of an agent, by the names that they have in a file. */
+/** The options of an agent, with the names that they have in a configuration file. */
 const configuration = {
   name: "web-1",
   bind: "127.0.0.1:0",
@@ -54,9 +55,9 @@ const configuration = {
 };
 
 /**
- * @param {Project} project Where the baseline's packages are installed.
- * @param {string} checkout The commit, for its scenario files.
- * @param {string} folder Where the files go. `content.json` there lists their content.
+ * @param {Project} project The project in which the baseline's packages are installed.
+ * @param {string} checkout A checkout of the release, from which the scenario files are copied.
+ * @param {string} folder The output folder. Its `content.json` lists what the files contain.
  */
 export async function writeStored(project, checkout, folder) {
   copyPrograms(project.folder);
@@ -84,7 +85,8 @@ export async function writeStored(project, checkout, folder) {
 }
 
 /**
- * An agent records a life with everything in it, and keeps a keyring that was rotated.
+ * Runs an agent that writes a recording with every kind of activity, and a keyring whose key has
+ * been rotated.
  * @param {Project} project
  * @param {string} folder
  */

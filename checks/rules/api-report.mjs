@@ -1,8 +1,9 @@
 /**
- * Makes the reports in `api/` of the compiler's declarations: one for each entry point, with each name's tier, kind and signature.
+ * Generates the reports in `api/` from the compiler's declaration files. Each entry point has one
+ * report, with the tier, kind and signature of each name.
  *
- * A declaration is printed once, at the first entry point that offers it. Comments are left out, so that a diff shows only changes
- * of the API.
+ * A declaration is printed only once, at the first entry point that offers it. Comments are left
+ * out, so that a diff shows only changes to the API.
  * @module
  */
 import { readdirSync } from "node:fs";
@@ -22,15 +23,16 @@ import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
  * @property {Declaration} declaration
  *
  * @typedef {object} EntryPoint
- * @property {string} specifier As programs import it.
- * @property {string} source Its file in the repository.
- * @property {string} report Its file in `api/`.
+ * @property {string} specifier The specifier that programs import.
+ * @property {string} source The path of the source file in the repository.
+ * @property {string} report The path of the report in `api/`.
  * @property {DeclarationTree} tree
- * @property {ApiName[]} names In the order of the alphabet.
+ * @property {ApiName[]} names The exported names, in alphabetical order.
  */
 
 /**
- * The published packages. `entries` is a folder of entry points, or the only one. `tier` is that of exports without a comment `@tier`.
+ * The published packages. `entries` is a folder of entry points, or the file of the only entry
+ * point. `tier` is the default for exports without a `@tier` comment.
  * @type {readonly { folder: string, name: string, entries: string, tier: Tier }[]}
  */
 const PACKAGES = [
@@ -41,9 +43,9 @@ const PACKAGES = [
 ];
 
 /**
- * Needs a build.
+ * Reads the entry points of all published packages from the build output.
  * @param {string} root
- * @returns {EntryPoint[]} `hearsay` first.
+ * @returns {EntryPoint[]} The entry points, starting with `hearsay`.
  */
 export function entryPointsOf(root) {
   return PACKAGES.flatMap(({ folder, name, entries, tier }) => {
@@ -87,7 +89,8 @@ export function namesOf(tree, file, defaultTier) {
 }
 
 /**
- * The entry point at which each declaration is at home: the first one that exports it in its most public tier.
+ * Finds the "home" of each declaration, which is the first entry point that exports it in its most
+ * public tier.
  * @param {readonly EntryPoint[]} entryPoints
  * @returns {Map<Declaration, { specifier: string, name: string, tier: Tier }>}
  */
@@ -98,14 +101,14 @@ export function homesOf(entryPoints) {
   const rank = (/** @type {ApiName} */ { tier, isDeprecated }) => {
     return 2 * TIERS.indexOf(tier) + Number(isDeprecated);
   };
-  // Of several values for one key, a map keeps the last.
+  // Put the best candidate last, because a `Map` keeps the last value for a key.
   const worstFirst = all.toSorted((a, b) => rank(a) - rank(b)).toReversed();
   return new Map(worstFirst.map((one) => [one.declaration, one]));
 }
 
 /**
  * @param {readonly EntryPoint[]} entryPoints
- * @returns {Map<string, string>} Text by the name of the file in `api/`.
+ * @returns {Map<string, string>} The text of each report, keyed by its path in `api/`.
  */
 export function reportsOf(entryPoints) {
   const homes = homesOf(entryPoints);
@@ -120,7 +123,8 @@ export function reportsOf(entryPoints) {
         return `${title}\n${isHome ? textOf(declaration) : `${home?.name} of ${home?.specifier}`}`;
       },
     );
-    // Programs cannot import these, but depend on them: base classes, and the types of options and results.
+    // Also print the declarations that programs depend on but cannot import: base classes, and the
+    // types of options and results.
     const offered = names.filter(({ tier }) => isOffered(tier));
     const reached = [...tree.shownWith(offered.map(({ declaration }) => declaration))]
       .filter((declaration) => !printed.has(declaration))
@@ -146,7 +150,8 @@ function kindOf({ declaration, isType }) {
 }
 
 /**
- * The declaration without its comments, except for the tags of members that say who may use them.
+ * Returns a declaration without its comments. It keeps only the tags that restrict who may use a
+ * member.
  * @param {Declaration} declaration
  */
 function textOf({ statements }) {
@@ -159,7 +164,8 @@ function textOf({ statements }) {
       .replaceAll(/\0 */gu, "")
       .replace(/^(?:export )?(?:declare )?/u, "")
       .replace(/^ *#private;\n/mu, "")
-      // The compiler puts a long union on one line, where a diff would not show the new choice.
+      // The compiler puts a long union on one line, where a diff would not show which alternative
+      // is new.
       .replace(/^type .{100,}$/mu, (line) => line.replaceAll(" | ", "\n  | ")),
   );
   return texts.join("\n").replaceAll(/ +$/gmu, "");

@@ -1,6 +1,9 @@
 /**
- * Checks that the API is what `api/` reports, that each entry point lists its names, and that the docs use no internal or deprecated
- * name. Needs a build. Run it: `node checks/rules/api.mjs`. With `--write` it renews `api/`.
+ * Checks that the API matches the reports in `api/`, that each entry point lists its names
+ * explicitly, and that the docs use no internal or deprecated name.
+ *
+ * The check needs a build. Usage: `node checks/rules/api.mjs`. With `--write`, it regenerates
+ * `api/`.
  * @see docs/upgrading.md#api-stability
  * @module
  */
@@ -19,7 +22,7 @@ import { root } from "./sources.mjs";
 const lineAt = (text, at) => text.slice(0, at).split("\n").length;
 
 /**
- * @param {Tree} made The reports as they must be.
+ * @param {Tree} made The reports that were generated from the current build.
  * @param {Tree} stored
  * @returns {Finding[]}
  */
@@ -71,8 +74,8 @@ const NOT_FOR_PROGRAMS =
   /@(?:internal|deprecated)\b(?:(?!\*\/)[^])*\*\/\s*(?:readonly |get )?(?<member>\w+)[(<:]/gu;
 
 /**
- * Finds imports of names, and members of `node.`, that editors strike through.
- * @param {Tree} docs Pages and examples.
+ * Finds uses of internal or deprecated names in the docs, as imports or as members of `node`.
+ * @param {Tree} docs The documentation pages and the examples.
  * @param {readonly EntryPoint[]} entryPoints
  * @returns {Finding[]}
  */
@@ -117,7 +120,7 @@ function struckMembersOfNode([main]) {
 }
 
 /**
- * @param {readonly string[]} patterns As git understands them.
+ * @param {readonly string[]} patterns The git pathspecs of the files to read.
  * @returns {Tree}
  */
 function readFiles(...patterns) {

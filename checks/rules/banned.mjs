@@ -1,6 +1,7 @@
 /**
- * Finds what oxlint cannot refuse in the core folders: the operator `**`, whose last bit differs between engines, and code that
- * hides a global from the linter. .oxlintrc.json lists the banned globals. Run it: `node checks/rules/banned.mjs`.
+ * Finds the banned constructs that oxlint cannot detect in the core folders: the `**` operator,
+ * whose result differs between engines in the last bit, and code that hides a global from the
+ * linter. .oxlintrc.json lists the banned globals. Usage: `node checks/rules/banned.mjs`.
  * @module
  */
 import { reportFindings, runsAs } from "../gate/report.mjs";
@@ -28,7 +29,8 @@ export function checkBanned(tree) {
 }
 
 /**
- * The folders that compile without a host: all but platform/ and the entry that uses it.
+ * Whether a file must compile without host APIs. That applies to all sources except those in
+ * platform/ and the entry point that uses them.
  * @param {string} file
  */
 function isCore(file) {
@@ -50,7 +52,8 @@ function judge({ type, operator, name, id, declare }, parent, file) {
   }
   const isDeclared =
     type === "VariableDeclarator" ? parent.declare : type === "TSDeclareFunction" && declare;
-  // A brand is only a type. And only the host can tell when the promises of a simulated program have settled.
+  // There are two exceptions. `brand` exists only as a type, and host-turns.ts needs the host to
+  // tell when the promises of a simulated program have settled.
   if (!isDeclared || id.name === "brand" || file.endsWith("/host-turns.ts")) return null;
   return `declares the global ${id.name}; only platform/ touches the host`;
 }

@@ -1,7 +1,9 @@
 /**
- * Reads a declaration file: what it declares, what it imports, and what it exports of other files.
+ * Parses a declaration file to find what it declares, what it imports, and what it re-exports from
+ * other files.
  *
- * In an entry point, a comment `@tier NAME` gives its tier to all exports up to the next such comment (docs/upgrading.md#api-stability).
+ * In an entry point, a `@tier NAME` comment sets the tier of all exports up to the next such
+ * comment (docs/upgrading.md#api-stability).
  * @module
  */
 import { posix } from "node:path";
@@ -12,7 +14,8 @@ import { parseSync } from "oxc-parser";
  * @typedef {import("@oxc-project/types").ModuleExportName} Name
  * @typedef {typeof TIERS[number]} Tier
  *
- * @typedef {object} Declaration All that declares one name in one file: overloads, or a type and a value.
+ * @typedef {object} Declaration
+ *   All statements that declare one name in one file, such as overloads, or a type and a value.
  * @property {string} name
  * @property {DeclarationFile} file
  * @property {boolean} isExported
@@ -20,19 +23,19 @@ import { parseSync } from "oxc-parser";
  * @property {Statement[]} statements
  *
  * @typedef {object} Statement
- * @property {string} text With the comment before it.
+ * @property {string} text The source text, including the preceding comment.
  * @property {boolean} isType
- * @property {Word[]} words Names that may be those of other declarations, in order.
+ * @property {Word[]} words The identifiers that may refer to other declarations, in source order.
  *
  * @typedef {object} Word
  * @property {number} at
  * @property {string} name
- * @property {boolean} isInternal Whether it stands in a member that is marked `@internal`.
+ * @property {boolean} isInternal Whether the identifier is inside a member marked `@internal`.
  *
- * @typedef {object} Link A name of another file.
+ * @typedef {object} Link A reference to a name that another file exports.
  * @property {string} from
  * @property {string} name
- * @property {boolean} isType Whether it is passed on as a type alone.
+ * @property {boolean} isType Whether the name is re-exported only as a type.
  * @property {string} comment
  * @property {Tier | undefined} [tier]
  *
@@ -40,11 +43,11 @@ import { parseSync } from "oxc-parser";
  * @property {string} path
  * @property {Map<string, Declaration>} declared
  * @property {Map<string, Link>} imported
- * @property {Map<string, Link>} exported What it exports of other files.
- * @property {string[]} everythingOf Files of which it exports everything.
+ * @property {Map<string, Link>} exported The names that are re-exported from other files.
+ * @property {string[]} everythingOf The files that are re-exported with `export *`.
  */
 
-/** The most public one first. */
+/** The stability tiers, from the most public to the least public. */
 export const TIERS = /** @type {const} */ (["stable", "building-block", "internal", "private"]);
 
 /**
@@ -67,7 +70,9 @@ export function readDeclarations(path, source) {
     return posix.join(posix.dirname(path), specifier).replace(/\.ts$/u, ".d.ts");
   };
   let end = 0;
-  /** The comment between the last thing and this one, which then is the last. */
+  /**
+   * Returns the comment between the previous node and this node, and advances `end` past this node.
+   */
   const commentBefore = (/** @type {{ start: number, end: number }} */ node) => {
     const comment = comments.findLast((one) => one.start >= end && one.end <= node.start);
     ({ end } = node);
@@ -84,7 +89,7 @@ export function readDeclarations(path, source) {
     const tier = tierOf(headings.findLast((one) => one.end <= node.start)?.value, path);
     if (node.type === "ImportDeclaration") {
       const from = resolve(node.source.value);
-      // Names of other packages are not followed.
+      // Imports from other packages are not followed.
       for (const specifier of node.source.value.startsWith(".") ? node.specifiers : []) {
         if (specifier.type !== "ImportSpecifier") throw new Error(`${path}: import each by name`);
         const name = nameOf(specifier.imported);
@@ -105,7 +110,7 @@ export function readDeclarations(path, source) {
     } else {
       const isDefault = node.type === "ExportDefaultDeclaration";
       const declaration = node.type === "ExportNamedDeclaration" ? node.declaration : node;
-      // `export {}` only makes a file a module.
+      // Skip `export {}`, which only marks the file as a module.
       if (declaration === null) continue;
       const start = commentBefore(node)?.start ?? node.start;
       const text = source.slice(start, node.end);
@@ -155,13 +160,16 @@ function namesOf(node, path) {
   throw new Error(`${path}: expected a declaration with a name, got ${node.type}`);
 }
 
-/** Where a syntax tree has names of properties, not of declarations, unless they are computed. */
+/**
+ * The keys under which a syntax tree holds property names. Unless they are computed, such names do
+ * not refer to declarations.
+ */
 const PROPERTIES = new Set(["key", "label", "property"]);
 
 /**
  * @param {unknown} node
  * @param {number} start
- * @param {ReadonlySet<unknown>} internalStarts Where members begin that are marked `@internal`.
+ * @param {ReadonlySet<unknown>} internalStarts The start offsets of members marked `@internal`.
  * @returns {Word[]}
  */
 function wordsOf(node, start, internalStarts) {

@@ -1,6 +1,6 @@
 /**
- * Finds everything that the exports of some declaration files refer to, through all files that
- * these import.
+ * Finds everything that the exports of declaration files refer to, following their imports
+ * transitively.
  * @module
  */
 import { readFileSync } from "node:fs";
@@ -14,9 +14,10 @@ import { readDeclarations } from "./declaration-file.mjs";
  *
  * @typedef {object} Exported
  * @property {Declaration} declaration
- * @property {boolean} isType Whether programs may use it as a type alone.
- * @property {string} comment Of the export alone, such as that a name is deprecated.
- * @property {import("./declaration-file.mjs").Tier | undefined} tier As the exporting file gives it.
+ * @property {boolean} isType Whether programs can use the name only as a type.
+ * @property {string} comment The comment on the export itself, such as a deprecation notice.
+ * @property {import("./declaration-file.mjs").Tier | undefined} tier
+ *   The tier that the exporting file assigns.
  */
 
 export const COMMENTS = /\/\*\*(?:(?!\*\/)[^])*\*\/\n?/gu;
@@ -26,7 +27,7 @@ export class DeclarationTree {
   #folder;
   /** @type {Map<string, DeclarationFile>} */
   #files = new Map();
-  /** @type {Map<string, Map<string, Exported>>} By the path of the file that exports them. */
+  /** @type {Map<string, Map<string, Exported>>} The exports of each file, keyed by its path. */
   #exports = new Map();
 
   /** @param {string} folder */
@@ -44,7 +45,7 @@ export class DeclarationTree {
     const { declared, exported, everythingOf } = this.#read(path);
     /** @type {Map<string, Exported>} */
     const found = new Map();
-    // What a file names itself comes before what it exports with everything of another.
+    // Add the `export *` names first, because a file's explicit exports override them.
     for (const other of everythingOf) {
       for (const [name, one] of this.exportsOf(other)) found.set(name, one);
     }
@@ -67,14 +68,15 @@ export class DeclarationTree {
   }
 
   /**
-   * What a program can meet in an editor: these exports and what their public members refer to. Of other classes, only base classes
-   * count.
+   * Returns the declarations that a user can see in an editor: the given exports, and whatever
+   * their public members refer to. A class that is not among the exports is included only if it is
+   * a base class.
    * @param {Iterable<Declaration>} exported
    * @returns {Set<Declaration>}
    */
   shownWith(exported) {
     const shown = new Set(exported);
-    // A set grows while it is walked.
+    // The loop also visits the declarations that it adds to the set.
     for (const { file, statements } of shown) {
       for (const { text, words } of statements) {
         for (const { at, name, isInternal } of words) {
@@ -90,7 +92,8 @@ export class DeclarationTree {
   /**
    * @param {DeclarationFile} file
    * @param {string} name
-   * @returns {Declaration | undefined} What the name means in this file; nothing for those of the language.
+   * @returns {Declaration | undefined} The declaration that the name refers to in this file, or
+   * undefined for a built-in name.
    */
   #find({ path, declared, imported }, name) {
     const link = imported.get(name);

@@ -2,9 +2,9 @@
  * Checks that every name which programs can import from the library has documentation, for editors
  * and for the API reference.
  *
- * This includes exported declarations, methods and accessors of exported classes and interfaces,
- * and properties of options, but no names marked `@internal`. Run it: `node checks/rules/documented.mjs`;
- * `npm run lint` does.
+ * This covers exported declarations, the methods and accessors of exported classes and interfaces,
+ * and the properties of options, except for names marked `@internal`. Usage:
+ * `node checks/rules/documented.mjs`. `npm run lint` also runs this check.
  * @module
  */
 import { posix } from "node:path";
@@ -16,9 +16,16 @@ import { readLibrary } from "./sources.mjs";
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
 /** @typedef {import("./sources.mjs").Node} Node */
-/** @typedef {{ program: Node, text: string, comments: readonly { start: number, end: number }[] }} Parsed */
+/**
+ * @typedef {{
+ *   program: Node, text: string, comments: readonly { start: number, end: number }[]
+ * }} Parsed
+ */
 
-/** Types whose properties are options: each needs its meaning, unit and default. */
+/**
+ * Matches the types whose properties are options. Each option must document its meaning, unit and
+ * default.
+ */
 const OPTIONS = /(?:Options|Config|Limits)$/u;
 
 const METHODS = new Set(["MethodDefinition", "TSAbstractMethodDefinition", "TSMethodSignature"]);
@@ -52,9 +59,10 @@ export function checkDocumented(tree) {
 /**
  * Follows exports to the files that declare them.
  * @param {string} file
- * @param {ReadonlySet<string> | undefined} names Which of its exports; all if undefined.
+ * @param {ReadonlySet<string> | undefined} names The exports to follow, or undefined for all.
  * @param {(file: string) => Parsed} parse
- * @param {Map<string, Set<string>>} wanted Names by the file that declares them.
+ * @param {Map<string, Set<string>>} wanted Receives the names, keyed by the file that declares
+ * them.
  */
 function collect(file, names, parse, wanted) {
   const { program } = parse(file);
@@ -106,7 +114,7 @@ function undocumented(file, names, parsed) {
   const { main, header } = headerOf(file, text);
   /** @type {Finding[]} */
   const findings = [];
-  /** @type {Set<string>} Overloads: the first one has the documentation. */
+  /** @type {Set<string>} The names already checked. Only the first overload needs documentation. */
   const seen = new Set();
   /** @type {(node: Node, name: string) => void} */
   const found = (node, name) => {
@@ -153,7 +161,7 @@ function isHidden({ accessibility, key }) {
 }
 
 /**
- * Whether the documentation of members can be that of a type above.
+ * Whether the members of a class can inherit their documentation from a base class or an interface.
  * @param {Node} declaration
  */
 function inherits({ type, implements: contracts = [], superClass }) {
@@ -161,7 +169,8 @@ function inherits({ type, implements: contracts = [], superClass }) {
 }
 
 /**
- * The comment right before a node; empty if there is none, or if it is the header of the file.
+ * Returns the doc comment directly before a node. The result is empty if there is none, or if the
+ * comment is the file header.
  * @param {Node} node
  * @param {Parsed} parsed
  */

@@ -1,9 +1,11 @@
 /**
  * The header of a source file documents the main export of the file.
  *
- * A file begins with what its class or function does, often with a diagram. The main export is the one whose name is the file's
- * (`PeerTable` of `peer-table.ts`), or ends in it (`ReplicatedMap` of `map.ts`), or else the first class, or else the first. The API reference
- * (`site/headers.mjs`) and the check of documentation (`documented.mjs`) both rely on this rule.
+ * A file begins with a description of its class or function, often with a diagram. The main export
+ * is the export that is named like the file (`PeerTable` in `peer-table.ts`), or else one whose
+ * name ends with the file's name (`ReplicatedMap` in `map.ts`), or else the first class, or else
+ * the first export. The API reference (`site/headers.mjs`) and the documentation check
+ * (`documented.mjs`) both rely on this rule.
  * @module
  */
 import { basename } from "node:path";
@@ -11,7 +13,8 @@ import { basename } from "node:path";
 /**
  * @param {string} path
  * @param {string} text
- * @returns {{ main: string | undefined, header: string }} `header` without its tags; empty if there is none.
+ * @returns {{ main: string | undefined, header: string }} `header` is the file header without its
+ * tags, or an empty string if the file has none.
  */
 export function headerOf(path, text) {
   const exported = text.matchAll(

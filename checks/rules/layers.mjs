@@ -1,11 +1,13 @@
 /**
- * The import check: which folder may import which, in every package.
+ * Checks, in every package, which folder may import from which.
  *
- * A file imports from its own folder and from the layers below it. Folders of one layer do not import each other.
- * Every file is reachable from an entry. Run it: `node checks/rules/layers.mjs`.
+ * A file may import from its own folder and from the layers below it. Folders of the same layer
+ * must not import each other. Every file must be reachable from an entry point. Usage:
+ * `node checks/rules/layers.mjs`.
  *
- * oxlint refuses circles, and imports of packages, test support and the simulator (.oxlintrc.json). It cannot judge layers,
- * because it matches the text of an import: `../requests/` is a protocol in one place, and an API in another.
+ * oxlint rejects import cycles, and imports of packages, test support and the simulator
+ * (.oxlintrc.json). It cannot check layers, because it matches only the text of an import:
+ * `../requests/` is a protocol in one place, and an API in another.
  * @module
  */
 import { join, posix } from "node:path";
@@ -17,13 +19,17 @@ import { importsOf, isTest, readTree, root } from "./sources.mjs";
 /** @typedef {Map<string, string[]>} Edges The files that each file imports. */
 
 /**
- * @typedef {object} Plan The rules of one package.
+ * @typedef {object} Plan The import rules of one package.
  * @property {string} sources
- * @property {readonly (readonly string[])[]} layers Folders, from the bottom up. A file beside the folders is its own.
- * @property {RegExp} entries Files that are loaded from outside of the package, or by other folders.
- * @property {RegExp} [impure] Files that may use clocks, promises or I/O. All other files are pure, and must not import them.
- * @property {{ folder: string, imports: RegExp }} [light] A folder whose files load nothing but these files and packages; all
- *   else they import as types, or by `import()` when they need it.
+ * @property {readonly (readonly string[])[]} layers The folders of each layer, from the bottom up.
+ * A file that is listed by name counts as a folder of its own.
+ * @property {RegExp} entries Matches the files that are loaded from outside the package, or by
+ * other folders.
+ * @property {RegExp} [impure] Matches the files that may use clocks, promises or I/O. All other
+ * files are pure, and must not import these files.
+ * @property {{ folder: string, imports: RegExp }} [light] A folder whose files may statically
+ * import only the files and packages that `imports` matches. They must import everything else as a
+ * type, or on demand with `import()`.
  */
 
 /** The files and folders of the agreement protocol, from the bottom up. */
@@ -126,20 +132,24 @@ export const library = {
 };
 
 /**
- *     conformance                            suites that implementations of our contracts must pass
+ * The layers of the simulator, from the top down:
+ *
+ *     conformance      test suites that implementations of our interfaces must pass
  *     index.ts
- *     campaign                               random faults, and the fewest that make a cluster or a program fail
- *     deployments                            beside campaign: what supervisors do to the processes of a program
- *     programs                               ordinary programs in virtual time
- *     scenario                               stories written as text or code
- *     hosted                                 topics, maps, state, aggregates and detectors of simulated nodes
- *     checkers                               what must hold while a cluster runs
- *     cluster                                nodes that are members of one cluster
- *     secrets                                keys and labels, and a cipher for virtual time
- *     topology                               beside secrets: one protocol on a fixed topology
- *     world                                  hosts, and what happens to them
- *     network  crowd                         UDP and TCP between hosts; crowd: a million small nodes
- *     time  research                         the order of events; protocols that only the lab runs
+ *     campaign         random faults, and the smallest set that makes a cluster or program fail
+ *     deployments      (same layer as campaign) what supervisors do to a program's processes
+ *     programs         ordinary programs in virtual time
+ *     scenario         scenarios written as text or as code
+ *     hosted           topics, maps, state, aggregates and detectors of simulated nodes
+ *     checkers         invariants that must hold while a cluster runs
+ *     cluster          nodes that are members of one cluster
+ *     secrets          keys and labels, and a cipher for virtual time
+ *     topology         (same layer as secrets) one protocol on a fixed topology
+ *     world            hosts, and the events that affect them
+ *     network          UDP and TCP between hosts
+ *     crowd            (same layer as network) a million lightweight nodes
+ *     time             the order of events
+ *     research         (same layer as time) protocols that only the lab runs
  * @type {Plan}
  */
 export const simulator = {
@@ -162,7 +172,8 @@ export const simulator = {
 };
 
 /**
- * What the commands of both packages share, and the bundler puts into both.
+ * The code that the commands of the agent and the lab share. The bundler includes it in both
+ * packages.
  * @type {Plan}
  */
 const terminal = {
@@ -185,12 +196,17 @@ const terminal = {
 };
 
 /**
- *     index.ts                               what the agent loads for hearsay sim, papers, experiment, replay
- *     commands                               their options and help
- *     sim  measure  worlds  papers  replay   what they do
- *     crowds                                 scenarios of one protocol among many nodes; the playground runs them too
- *     experiments                            one folder a protocol
- *     workers  figures  files                threads; numbers, tables and plots; input files
+ * The layers of the lab, from the top down:
+ *
+ *     index.ts                what the agent loads for hearsay sim, papers, experiment and replay
+ *     commands                the options and help of those commands
+ *     sim  measure  worlds    the implementations of the commands
+ *       papers  replay
+ *     crowds                  scenarios of one protocol on many nodes, also run by the playground
+ *     experiments             one folder for each protocol
+ *     workers                 worker threads
+ *     figures                 (same layer as workers) numbers, tables and plots
+ *     files                   (same layer as workers) input files
  * @type {Plan}
  */
 const lab = {
@@ -203,22 +219,24 @@ const lab = {
     ["commands"],
     ["index.ts"],
   ],
-  // The others are what threads and the playground load.
+  // The entries other than index.ts are loaded by worker threads and by the playground.
   entries: /^(?:index|crowds\/index|sim\/(?:seed|trial)-work|experiments\/experiments)\.ts$/u,
 };
 
 /**
- *     bin.ts  cli.ts                         the process; which command is asked for
- *     commands                               one file a command: its options, its help, and what it prints
- *     demo  doctor  completion               what the larger commands do
- *     agent  client  decode                  the running agent; its HTTP API from outside; packets in hex
- *     output                                 members, events and results as text
- *     page                                   the dashboard's files, served beside the API
- *     http                                   the HTTP API: server, routes, dashboard, and api.ts, which joins them
- *     answers                                the schemas of its answers, which routes and clients share
- *     configuration                          options, where they come from, what they may be
- *     secrets                                keys and tokens, and the files that hold them
- *     files                                  small files that people write: their text, and JSON with comments
+ * The layers of the agent, from the top down:
+ *
+ *     bin.ts  cli.ts             the process, and the selection of the command
+ *     commands                   one file for each command, with its options, help and output
+ *     demo  doctor  completion   the implementations of the larger commands
+ *     agent  client  decode      the running agent; the client of its HTTP API; a packet decoder
+ *     output                     members, events and results formatted as text
+ *     page                       the dashboard's files, which are served alongside the API
+ *     http                       the HTTP API: server, routes and dashboard, combined by api.ts
+ *     answers                    the schemas of the API's responses, shared by routes and clients
+ *     configuration              options, their sources and their allowed values
+ *     secrets                    keys and tokens, and the files that hold them
+ *     files                      small hand-written files: their text, and JSON with comments
  * @type {Plan}
  */
 export const agent = {
@@ -242,9 +260,10 @@ export const agent = {
     ["cli.ts"],
     ["bin.ts"],
   ],
-  // Guard, killer and reaper are processes of their own, and programs import the handler.
+  // The guard, the killer and the reaper run as separate processes, and programs import the
+  // handler.
   entries: /^(?:bin|client\/(?:guard|killer)|demo\/reaper|handler\/handler)\.ts$/u,
-  // The help declares all commands, and is to be there at once.
+  // The help loads the declarations of all commands, and must appear without delay.
   light: {
     folder: "commands",
     imports:
@@ -253,9 +272,11 @@ export const agent = {
 };
 
 /**
- *     entry                                  one file for each subpath that a program may import
- *     socket.io  moleculer  rate-limit …      one folder for each kind of framework
- *     node                                   the node of a program, or one of the adapter's own
+ * The layers of the adapters, from the top down:
+ *
+ *     entry                                one file for each subpath that a program may import
+ *     socket.io  moleculer  rate-limit …   one folder for each kind of framework
+ *     node                                 the program's node, or a node that the adapter creates
  * @type {Plan}
  */
 const adapters = {
@@ -277,7 +298,8 @@ const adapters = {
     ],
     ["entry"],
   ],
-  // The compiler finds declarations of a framework by itself.
+  // `.d.ts` files count as entries, because the compiler finds a framework's declarations without
+  // an import.
   entries: /^entry\/[^/]+\.ts$|\.d\.ts$/u,
 };
 
@@ -345,7 +367,7 @@ export function checkLayers(tree, { layers, entries, impure, light }) {
 }
 
 /**
- * These files, and all that they import directly or indirectly.
+ * Returns the given files, and all files that they import directly or indirectly.
  * @param {Edges} edges
  * @param {readonly string[]} files
  */

@@ -1,6 +1,6 @@
 /**
- * Finds what only holds on one machine: absolute paths, and download addresses in lock files. Run it:
- * `node checks/rules/local-paths.mjs`.
+ * Finds content that is valid on only one machine: absolute paths, and download URLs in lock files.
+ * Usage: `node checks/rules/local-paths.mjs`.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -14,13 +14,13 @@ import { root } from "./sources.mjs";
 /** @typedef {import("./sources.mjs").Finding} Finding */
 
 /**
- * Download addresses in a lock file: it names what was downloaded, never from where.
+ * Finds download URLs in a lock file, which should record what was downloaded but not from where.
  * @param {string} file
  * @param {string} text
  * @returns {Finding[]}
  */
 export function checkLockFile(file, text) {
-  // Links to workspaces are "resolved" to their folders and stay.
+  // Match only URLs, because a workspace link is "resolved" to its folder, which is allowed.
   const address = /"resolved": *"[a-z+]+:\/\//u;
   return text
     .split("\n")
@@ -36,9 +36,9 @@ export function checkLockFile(file, text) {
 }
 
 /**
- * Absolute paths that only exist on one machine.
+ * Finds absolute paths that exist on only one machine.
  * @param {Tree} tree
- * @param {readonly string[]} here Folders of this very machine.
+ * @param {readonly string[]} here Folders that are specific to the machine that runs the check.
  * @returns {Finding[]}
  */
 export function checkMachinePaths(tree, here) {
@@ -58,7 +58,7 @@ export function checkMachinePaths(tree, here) {
 }
 
 /**
- * Every text file that git knows or would take.
+ * Reads every text file that git tracks, or that is untracked and not ignored.
  * @returns {Tree}
  */
 function readRepository() {
@@ -71,7 +71,7 @@ function readRepository() {
   const tree = new Map();
   for (const path of new Set(list.split("\0"))) {
     const full = join(root, path);
-    // Submodules and files removed but not yet committed are on the list too.
+    // The list also contains submodules, and files whose deletion is not committed yet.
     if (path === "" || !existsSync(full) || !statSync(full).isFile()) continue;
     const text = readFileSync(full, "utf8");
     if (!text.includes("\0")) tree.set(path, text);
@@ -82,7 +82,7 @@ function readRepository() {
 if (runsAs(import.meta.url)) {
   const tree = readRepository();
   const locks = [...tree.keys()].filter((file) => file.endsWith("package-lock.json"));
-  // A clone right under / or in the temporary folder has a parent that says nothing.
+  // Skip `/` and top-level folders such as the temporary folder, which exist on every machine.
   const here = [root, dirname(root), homedir()].filter((path) => path.split("/").length > 2);
   reportFindings("local paths", tree.size, [
     ...locks.flatMap((lock) => checkLockFile(lock, tree.get(lock) ?? "")),

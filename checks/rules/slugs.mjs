@@ -1,10 +1,11 @@
 /**
- * The anchors of headings, as GitHub makes them: the site and the check of npm's pages use them.
+ * Computes the anchors of headings as GitHub does, for the site and for the check of the READMEs on
+ * npm.
  * @module
  */
 
 /**
- * @param {string} heading Its text, without Markdown.
+ * @param {string} heading The text of the heading, without Markdown.
  * @returns {string}
  */
 export function slugOf(heading) {

@@ -1,8 +1,8 @@
 /**
- * Reading the library's sources: which files there are, and what each one imports and names.
+ * Reads the library's sources: which files exist, what each file imports, and which names it uses.
  *
- * A real parser and not patterns, so that a word in a comment, a string or a property never counts
- * and no formatting hides an import.
+ * It uses a real parser instead of regular expressions, so that a word in a comment, a string or a
+ * property never counts, and no formatting can hide an import.
  * @module
  */
 import { readFileSync, readdirSync, statSync } from "node:fs";
@@ -11,9 +11,11 @@ import { fileURLToPath } from "node:url";
 import { parseSync, visitorKeys } from "oxc-parser";
 
 /**
- * @typedef {Map<string, string>} Tree Text by path; paths have "/" and start at the tree's root.
+ * @typedef {Map<string, string>} Tree
+ *   The text of each file, keyed by its path. Paths use "/" and are relative to the tree's root.
  * @typedef {{ specifier: string, line: number, isEager: boolean, isCall: boolean }} Import
- *   `isEager` when the module is loaded with the file: types and `import("x")` are not. `isCall` for `import("x")`, also as a type.
+ *   `isEager` is true if the module is loaded together with the file, which excludes type imports
+ *   and `import("x")`. `isCall` is true for `import("x")`, even inside a type.
  * @typedef {{ file: string, line: number, rule: string, message: string }} Finding
  * @typedef {any} Node A node of the syntax tree.
  */
@@ -21,7 +23,7 @@ import { parseSync, visitorKeys } from "oxc-parser";
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /**
- * Everything that the package `hearsay` publishes, with paths that start at `packages/`.
+ * Reads the sources of the package `hearsay`, with paths relative to `packages/`.
  * @returns {Tree}
  */
 export function readLibrary() {
@@ -49,7 +51,8 @@ export function readTree(folder) {
 }
 
 /**
- * Tests and their support may do what the code they test may not.
+ * Whether a file is a test or test support. Such files are exempt from the rules for production
+ * code.
  * @param {string} path
  * @returns {boolean}
  */
@@ -78,7 +81,7 @@ export function visit(path, text, see) {
 }
 
 /**
- * Everything a file imports, types and re-exports and `import("x")` too.
+ * Lists everything that a file imports, including type imports, re-exports and `import("x")`.
  * @param {string} path
  * @param {string} text
  * @returns {Import[]}

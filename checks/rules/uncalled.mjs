@@ -1,7 +1,8 @@
 /**
- * Lists the functions of the library that no test has called. A call is not a check, so this is a report, and finding
- * a function does not fail it. It reads the folder `HEARSAY_CALLS`, to which the
- * tests of the same nightly run have written (`scripts/record-calls.mjs`).
+ * Lists the functions of the library that no test has called. A call does not prove that a function
+ * is tested, so this is only a report, and an uncalled function does not fail it. It reads the
+ * folder `HEARSAY_CALLS`, in which the tests of the same nightly run have recorded their calls
+ * (`scripts/record-calls.mjs`).
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -15,7 +16,7 @@ import { isTest, readLibrary, root, visit } from "./sources.mjs";
 /** @typedef {import("../../scripts/call-recorder.mjs").CallRecord} CallRecord */
 
 /**
- * Returns the records of all processes, by the URL of their module.
+ * Returns the records of all processes, keyed by the URL of their module.
  * @param {string} folder
  * @returns {Map<string, CallRecord[]>}
  */
@@ -35,9 +36,10 @@ export function readCalls(folder) {
 }
 
 /**
- * V8 omits the functions within an uncalled function, and all functions of a module that was never loaded.
+ * Lists the uncalled functions of a module. V8 omits the functions inside an uncalled function, and
+ * all functions of a module that was never loaded.
  * @param {string} url
- * @param {string} text The module's TypeScript.
+ * @param {string} text The TypeScript source of the module.
  * @param {readonly CallRecord[]} records
  * @returns {{ line: number, message: string }[]}
  */

@@ -1,10 +1,11 @@
 /**
- * Finds bets on real time in what the gate runs: fixed sleeps, and polls that give up early.
+ * Finds code in the gate's tests, checks and examples that depends on real timing: fixed sleeps,
+ * and polls that give up too early.
  *
  * A sleep in a loop that waits for a condition is a poll, and is allowed. So is a timer below a
- * comment that begins with `Real time:` and says why no delay can fail the test. Files named
- * `x.nightly.test.ts` are not examined. In a file whose timers run on simulated machines, a comment
- * that begins with `Virtual timers:` allows them all. Run it: `node checks/rules/waits.mjs`.
+ * comment that begins with `Real time:` and explains why no delay can fail the test. Files named
+ * `x.nightly.test.ts` are not checked. In a file whose timers run on simulated machines, a comment
+ * that begins with `Virtual timers:` allows all timers. Usage: `node checks/rules/waits.mjs`.
  * @module
  */
 import { readFileSync, readdirSync } from "node:fs";
@@ -26,7 +27,7 @@ const SLEEP =
 const POLL = `gives up before ${PATIENCE_MS} ms; leave the bound out, or write promptly(ms)`;
 
 /**
- * @param {Tree} tree Paths start at the repository's root.
+ * @param {Tree} tree The files, with paths relative to the repository root.
  * @returns {Finding[]}
  */
 export function checkWaits(tree) {
@@ -75,8 +76,9 @@ function findingsIn(file, text) {
 }
 
 /**
- * Whether a call polls in real time, and takes its bound as the second argument. `cluster.until`
- * waits in virtual time, and `until(what, ms, holds)` of `interop/` calls `promptly` itself.
+ * Whether a call polls in real time and takes its timeout as the second argument. `cluster.until`
+ * does not count, because it waits in virtual time. Neither does `until(what, ms, holds)` in
+ * `interop/`, which calls `promptly` itself.
  * @param {Node} call
  */
 function isPoll({ callee, arguments: given }) {
@@ -85,7 +87,8 @@ function isPoll({ callee, arguments: given }) {
 }
 
 /**
- * Whether the nearest loop around a timer ends by a condition, and not after a number of rounds.
+ * Whether the innermost loop around a timer ends on a condition, and not after a fixed number of
+ * iterations.
  * @param {Node} call
  * @param {ReadonlyMap<Node, Node>} parents
  */
@@ -98,9 +101,9 @@ function isInPoll(call, parents) {
 }
 
 /**
- * Whether the comment right above a line gives a reason.
+ * Whether the comment directly above a line justifies the use of real time.
  * @param {readonly string[]} lines
- * @param {number} line From 1.
+ * @param {number} line The line number, starting at 1.
  */
 function isExplained(lines, line) {
   const above = lines.slice(0, line - 1).toReversed();
@@ -109,10 +112,11 @@ function isExplained(lines, line) {
 }
 
 /**
- * The ms of `5000`, `{ timeout: 5000 }`, or a constant of the file that is one of these.
+ * Reads a timeout in ms from an argument such as `5000` or `{ timeout: 5000 }`, or from a constant
+ * in the same file that has such a value.
  * @param {Node | undefined} node
  * @param {ReadonlyMap<string, Node>} constants
- * @returns {number} Infinity for anything else.
+ * @returns {number} The timeout, or Infinity for any other argument.
  */
 function boundOf(node, constants) {
   const known = node?.type === "Identifier" ? constants.get(node.name) : node;
@@ -123,7 +127,7 @@ function boundOf(node, constants) {
 }
 
 /**
- * @param {string} folder From the repository's root.
+ * @param {string} folder A path relative to the repository root.
  * @returns {string[]}
  */
 function sourcesIn(folder) {

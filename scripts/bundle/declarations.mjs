@@ -1,5 +1,6 @@
 /**
- * The sources and declarations that a package ships. Both are laid out as in `packages/`, so that their imports resolve.
+ * Writes the sources and declarations that a package ships. Both have the same layout as
+ * `packages/`, so that their imports resolve.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -8,7 +9,10 @@ import { posix } from "node:path";
 import { compiler } from "../bootstrap.mjs";
 import { COMMONJS, filesIn, inPackages, read, write } from "./files.mjs";
 
-/** With `isolatedDeclarations`, a file's declarations do not depend on its imports, which may not be installed. */
+/**
+ * With `isolatedDeclarations`, a file's declarations do not depend on its imports, which may not be
+ * installed.
+ */
 const PROJECT = {
   extends: "../../../tsconfig.base.json",
   compilerOptions: {
@@ -26,10 +30,12 @@ const PROJECT = {
 const RELATIVE_IMPORT = /(?:from |import[ (])"(\.[^"]+)\.ts"/gu;
 
 /**
- * Copies sources to `dist/source`, and compiles the copies to `dist/types`, so that the declaration maps lead to the copies.
+ * Copies sources to `dist/source`, and compiles the copies to `dist/types`, so that the declaration
+ * maps point to the copies.
  * @param {string} name The package's folder.
  * @param {readonly string[]} sources
- * @param {readonly string[]} entries The sources that users can import. Only the declarations that these need are kept.
+ * @param {readonly string[]} entries The sources that users can import. Only the declarations that
+ * these sources need are kept.
  */
 export function writeDeclarations(name, sources, entries) {
   const dist = `${name}/dist`;
@@ -45,7 +51,8 @@ export function writeDeclarations(name, sources, entries) {
   for (const file of filesIn(`${dist}/types`)) {
     if (!needed.has(file.replace(/\.map$/u, ""))) rmSync(inPackages(file));
   }
-  // Both kinds of modules may import CommonJS, so each class is declared once.
+  // Mark the declarations as CommonJS. Both ES modules and CommonJS modules can import them then,
+  // so each class is declared only once.
   write(`${dist}/types/package.json`, COMMONJS);
 }
 

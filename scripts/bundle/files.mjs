@@ -21,20 +21,25 @@ export function write(path, text) {
   writeFileSync(inPackages(path), text);
 }
 
-/** @type {(folder: string) => string[]} All files below a folder, except tests and their support. */
+/** @type {(folder: string) => string[]} All files below a folder, except tests and test support. */
 export function filesIn(folder) {
   return readdirSync(inPackages(folder), { withFileTypes: true })
     .filter(({ name }) => name !== "test" && !name.includes(".test."))
     .flatMap((one) => (one.isFile() ? `${folder}/${one.name}` : filesIn(`${folder}/${one.name}`)));
 }
 
-/** @type {(name: string) => Record<string, string>} The source of each subpath of a package. */
+/**
+ * @type {(name: string) => Record<string, string>} The source file of each subpath of a package.
+ */
 export function entriesOf(name) {
   const files = filesIn(`${name}/src/entry`);
   return Object.fromEntries(files.map((file) => [basename(file, ".ts"), inPackages(file)]));
 }
 
-/** Packages that are bundled into others are read from their sources, so that source maps lead there. */
+/**
+ * A package that is bundled into another is read from its sources, so that source maps point to
+ * those sources.
+ */
 export const alias = {
   hearsay$: inPackages("hearsay/src/entry/index.ts"),
   hearsay: inPackages("hearsay/src/entry"),

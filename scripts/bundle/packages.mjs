@@ -1,10 +1,11 @@
 /**
- * The published packages. Rolldown writes the code, and the compiler writes the declarations; neither is changed afterwards.
+ * Builds the published packages. Rolldown writes the code, and the compiler writes the
+ * declarations. Neither output is modified afterwards.
  *
- *     dist/NAME.js, dist/cjs/NAME.js     a subpath, for `import` and for `require`
- *     dist/shared/, dist/cjs/shared/     what several subpaths use, so that each class exists once
- *     dist/source/                       the sources, to which source maps and declaration maps lead
- *     dist/types/                        the declarations
+ *     dist/NAME.js, dist/cjs/NAME.js   a subpath, for `import` and for `require`
+ *     dist/shared/, dist/cjs/shared/   code that subpaths share, so that each class exists once
+ *     dist/source/                     the sources that source maps and declaration maps point to
+ *     dist/types/                      the declarations
  * @module
  */
 import { dirname, isAbsolute, join, relative } from "node:path";
@@ -15,13 +16,17 @@ import { page } from "./pages.mjs";
 
 /** @import { InputOptions, OutputOptions } from "rolldown" */
 
-/** What the declarations use of the language, for programs with an older `target`. */
+/**
+ * References to the standard libraries that the declarations use, for programs with an older
+ * `target`.
+ */
 const LIBRARIES = '/// <reference lib="es2020" />\n/// <reference lib="esnext.disposable" />\n';
 
 /**
- * The library's shared files. Each also takes what its modules import, unless an earlier one has it. Every further file slows the
- * start of a node; the first three let a bundler drop the rest from a small program, and the next two are all that
- * `hearsay/gossip` adds to them (checks/packages/build.slow.test.ts).
+ * The shared chunks of the library. Each chunk also includes the imports of its modules, unless an
+ * earlier chunk has them. Every additional chunk slows the start of a node. The first three let a
+ * bundler drop the rest from a small program, and `hearsay/gossip` needs only the next two in
+ * addition (checks/packages/build.slow.test.ts).
  */
 const groups = [
   {
@@ -34,7 +39,8 @@ const groups = [
     name: "gossip",
     test: /(?:gossip.node.api.gossip|schemas.definitions|kernel.random|host.transport-pair)\.ts$/u,
   },
-  // It imports Node's modules, so "gossip" must take all that it shares with the code for browsers.
+  // This chunk imports Node's modules, so everything that it shares with the code for browsers must
+  // be in the "gossip" chunk.
   { name: "sockets", test: /gossip.node.platform.process-gossip\.ts$/u },
   {
     name: "protocols",
@@ -55,7 +61,7 @@ export async function library() {
     },
     { codeSplitting: { groups } },
   );
-  // Web pages load these paths of 0.1.
+  // Keep the file paths of 0.1, because web pages load the library by those paths.
   for (const name of Object.keys(entriesOf("hearsay")).filter((one) => one !== "index")) {
     write(`hearsay/dist/${name}/index.js`, `export * from "../${name}.js";\n`);
   }
@@ -66,7 +72,7 @@ export async function adapters() {
 }
 
 export async function lab() {
-  // Threads load all but the first by their paths.
+  // Worker threads load all entries except the first by their paths.
   const input = ["index", "sim/seed-work", "sim/trial-work", "experiments/experiments"];
   const external = /^(?:hearsay|piscina|uplot|bullmq|ioredis)(?:\/|$)/u;
   await bundle("lab", { input: input.map((name) => `src/${name}.ts`), external }, [
@@ -81,21 +87,23 @@ export async function agent() {
     guard: "src/client/guard.ts",
     killer: "src/client/killer.ts",
   };
-  // pg only loads its native binding on request.
+  // pg loads its native binding only on request.
   const external = ["@hearsay/lab", "pg-native"];
-  // The maps give stack traces their files and lines. With sources, they would repeat the library and all dependencies.
+  // The source maps give stack traces their files and lines. They omit the sources, which would
+  // duplicate the library and all dependencies.
   await bundle("agent", { input, external }, [
     { format: "cjs", dir: "dist", sourcemapExcludeSources: true },
   ]);
   const dashboard = JSON.stringify(await page("dashboard"));
   write("agent/dist/page/files.json", dashboard);
 
-  // The handler contains the dashboard, because a program's own bundler would leave that file behind.
+  // The dashboard is inlined into the handler, because a program's own bundler would not copy a
+  // separate file.
   const handler = () => `export const pageFiles = () => (${dashboard});`;
   const plugins = [{ name: "dashboard", load: { filter: { id: /page-files\.ts$/u }, handler } }];
   await bundle("agent", { input: "src/handler/handler.ts", plugins }, [
     { format: "cjs", dir: "dist", chunkFileNames: "handler/[name].js" },
-    // For bundlers: a bundle that is an ES module cannot `require` the modules of Node.
+    // The ES module is for bundlers, because an ESM bundle cannot `require` Node's modules.
     { dir: "dist", entryFileNames: "[name].mjs", chunkFileNames: "handler/[name].mjs" },
   ]);
   const declared = ["handler", "metric-bridges", "observed-gossip"].map(
@@ -106,8 +114,11 @@ export async function agent() {
 }
 
 /**
- * Bundles a package that has a subpath for each file of `src/entry`, and includes no other package.
- * @type {(name: string, sources: string[], options?: InputOptions, chunks?: OutputOptions) => Promise<void>}
+ * Bundles a package that has a subpath for each file in `src/entry`. No other package is included
+ * in the bundle.
+ * @type {(
+ *   name: string, sources: string[], options?: InputOptions, chunks?: OutputOptions
+ * ) => Promise<void>}
  */
 async function subpaths(name, sources, options, chunks) {
   const input = entriesOf(name);

@@ -1,5 +1,5 @@
 /**
- * The pages that people open in a browser: the agent's dashboard, and the playground.
+ * Builds the web pages: the agent's dashboard and the playground.
  * @module
  */
 import { readFileSync } from "node:fs";
@@ -15,7 +15,10 @@ export async function playground() {
   for (const [file, text] of Object.entries(files)) write(`pages/dist/playground/${file}`, text);
 }
 
-/** @type {(name: string) => Promise<Record<string, string>>} The contents of a page's files, by name. */
+/**
+ * Builds a page, and returns the contents of its files, keyed by file name.
+ * @type {(name: string) => Promise<Record<string, string>>}
+ */
 export async function page(name) {
   const plots = createRequire(inPackages("pages/src")).resolve("uplot/dist/uPlot.min.css");
   const styles = ["parts", name].map((folder) => read(`pages/src/${folder}/${folder}.css`));

@@ -1,5 +1,7 @@
 /**
- * The site: its menus are the lists of `docs/README.md`, and the modules and classes of the API. Nothing is loaded from other hosts; the search runs in the browser.
+ * The VitePress configuration. The menus are built from the lists in `docs/README.md` and from the
+ * modules and classes of the API. The site loads nothing from other hosts, and its search runs in
+ * the browser.
  * @module
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
@@ -11,7 +13,7 @@ import { fittingTables, TABLE_STYLE } from "./tables.mjs";
 
 const pages = fileURLToPath(new URL("../build/pages/", import.meta.url));
 
-/** The lists of the page of all pages, as groups of the menu. */
+/** Turns each section of the documentation's index page into a group of the menu. */
 function groups() {
   const file = `${pages}docs/index.md`;
   const lists = existsSync(file) ? readFileSync(file, "utf8") : "";
@@ -28,7 +30,7 @@ function groups() {
     });
 }
 
-/** The modules by tier, each with its classes. */
+/** Builds the API menu: the modules grouped by tier, each with its classes. */
 function apiGroups() {
   return [true, false].map((isStable) => {
     const modules = MODULES.filter((module) => module.isStable === isStable);
@@ -77,7 +79,7 @@ export default defineConfig({
     ["link", { rel: "icon", href: "data:," }],
     ["style", {}, STYLE],
   ],
-  // Otherwise each page has a copy of the menus.
+  // Without this option, each page would contain a copy of the menus.
   metaChunk: true,
   markdown: { anchor: { slugify: slugOf }, config: fittingTables },
   themeConfig: {
@@ -86,7 +88,7 @@ export default defineConfig({
       options: {
         miniSearch: {
           searchOptions: {
-            // Guides come first, and the changelog last.
+            // In search results, guides rank first and the changelog ranks last.
             boostDocument: (/** @type {string} */ id) => {
               if (id.includes("/guides/")) return 4;
               return id.includes("CHANGELOG") ? 0.1 : 1;

@@ -1,21 +1,27 @@
 /**
- * Makes tables fit a window of 1,280 px: long words may break, and a page with many columns gives up its outline.
+ * Makes tables fit a window of 1,280 px: long words may break across lines, and a page with a wide
+ * table hides its outline.
  * @module
  */
 
-/** More columns do not fit beside the outline. */
+/**
+ * A table with more columns than this does not fit next to the outline, so the outline is hidden.
+ */
 const MAX_COLUMNS_WITH_OUTLINE = 4;
 
-/** Where a word may break. Short names stay whole. */
+/**
+ * Pairs of patterns: the first finds a long word, and the second finds the places where it may
+ * break. Short names never break.
+ */
 const BREAKS = [
-  // Between the parts of a long name.
+  // Break between the parts of a long name.
   [/\w{19,}/gu, /(?<=[a-z]{2})(?=[A-Z])/gu],
   [/\w{16,}/gu, /(?<=_)/gu],
-  // In bytes as hexadecimal digits.
+  // Break a long hexadecimal string after every 16 digits.
   [/[\da-f]{32,}/gu, /(?<=^(?:.{16})+)/gu],
-  // After punctuation.
+  // Break after punctuation.
   [/\S{9,}/gu, /(?<=\w{4}[.(/,|={])(?!\.)(?=\S{4})/gu],
-  // In a long range of numbers, a URL or a list of alternatives.
+  // Break inside a long range of numbers, a URL or a list of alternatives.
   [/\S{16,}/gu, /(?<=\d\.\.|\w{4}[:@])(?=\w{4})|(?<=\w{4})(?=\[)/gu],
 ];
 

@@ -1,11 +1,12 @@
 /**
- * Runs the tests of other projects against our adapters. Needs a build, the registry, and a checkout of the project:
+ * Runs the test suites of other projects against our adapters. It needs a build, access to the npm
+ * registry, and a checkout of the other project:
  *
- *     node checks/gate/suites/run.mjs                               lists the suites and their repositories
+ *     node checks/gate/suites/run.mjs                lists the suites and their repositories
  *     node checks/gate/suites/run.mjs moleculer ../moleculer
  *
- * It copies the tests into a temporary folder. There, what they take from their project comes from its published packages, and its adapter
- * for Redis or for memory is replaced with ours.
+ * The tests are copied into a temporary folder. There, their imports from their own project resolve
+ * to its published packages, and the project's Redis or in-memory adapter is replaced with ours.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -61,7 +62,7 @@ async function examine({ tests, type, packages, files, skipped = {}, command }, 
 }
 
 /**
- * Marks tests as skipped, which all of these test runners do in the same way.
+ * Marks tests as skipped by adding `.skip`, which the test runners of all suites understand.
  * @param {string} file
  * @param {readonly string[]} titles
  */
@@ -78,7 +79,7 @@ function skip(file, titles) {
 }
 
 /**
- * Runs a program whose output is shown. Resolves with its exit code.
+ * Runs a program without capturing its output, and resolves with its exit code.
  * @param {string} command
  * @param {readonly string[]} args
  * @param {string} cwd

@@ -1,5 +1,6 @@
 /**
- * The suites: which tests are copied, what they need, and what stands in for the parts of their project.
+ * The test suites of other projects: which tests are copied, which packages they need, and which
+ * files replace the modules of their own project.
  * @module
  */
 
@@ -13,10 +14,13 @@
  *   skipped?: Record<string, readonly string[]>,
  *   command: readonly string[],
  * }} Suite
- *   `files` are written beside the tests. `skipped` has titles of tests by file.
+ *   `files` are written next to the tests. `skipped` maps a file to the titles of tests to skip.
  */
 
-/** A started node that ends as a client of Redis does. Three of them make a cluster. */
+/**
+ * The source of `startNode()`, which returns a started node with a `quit()` method like that of a
+ * Redis client. Every three consecutive nodes form a cluster.
+ */
 const NODE = `import { createNode } from "hearsay";
 const nodes: { readonly address: string }[] = [];
 export async function startNode() {
@@ -47,7 +51,8 @@ import { startNode } from "./node";
 describe("@hearsay/adapters/socket.io", () => testSuite(startNode));
 `,
     },
-    // The first compares the words of an error. The others read private fields of socket.io's own adapter.
+    // The first test compares the text of an error message. The other two read private fields of
+    // socket.io's own adapter.
     skipped: {
       "test/index.ts": [
         "sends an event but timeout if one server does not respond",
@@ -88,7 +93,7 @@ export const MemoryStore: any = function () {
         moduleNameMapper: { "^(\\.{1,2}/.*)\\.js$": "$1" },
       }),
     },
-    // These read the timers and tables inside the store.
+    // These tests read the private timers and tables of the store.
     skipped: {
       "test/library/memory-store-test.ts": [
         "clears the timer when `shutdown` is called",
@@ -121,7 +126,7 @@ module.exports = function Redis() {
 };
 `,
     },
-    // They stop Redis.
+    // These tests stop Redis.
     skipped: {
       "test/redis-rate-limit.test.js": [
         "Skip on redis error",
@@ -231,7 +236,7 @@ run();
 };
 `,
     },
-    // It restarts the server.
+    // This test restarts the Redis server.
     skipped: {
       "tests/drivers/redis_transport.spec.ts": [
         "transport should trigger onReconnect when the client reconnects",
@@ -240,7 +245,7 @@ run();
     command: ["tsx", "run.ts"],
   },
   keyv: {
-    // The suite for Keyv 6, which is not on npm. It needs Node 22.
+    // This is the suite for Keyv 6, which is not published on npm. The suite needs Node 22.
     repository: "jaredwray/keyv",
     tests: ["core/test-suite/src"],
     type: "module",
@@ -264,7 +269,7 @@ storageTestSuite(it, store);
     command: ["vitest", "run"],
   },
   unstorage: {
-    // Its branch v1.
+    // Check out the branch v1.
     repository: "unjs/unstorage",
     tests: ["test/drivers/utils.ts"],
     type: "module",

@@ -1,10 +1,13 @@
 /**
- * Promise: each adapter works with the oldest version of its framework that it claims, with those in wide use, and with the latest
- * release of each major version.
+ * Promise: each adapter works with the oldest version of its framework that it supports, with the
+ * versions in wide use, and with the latest release of each major version.
  *
- * Runs each `programs/*.mjs` in each set of versions; a program passes if it ends by itself with 0. Needs a build.
- * Run it: `node checks/packages/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without arguments, it runs the gate's sample.
- * `--latest` ignores the lock files, and installs the latest releases. At night, all sets take turns, with and without `--latest`.
+ * Runs each `programs/*.mjs` with each set of versions. A program passes if it exits by itself with
+ * status 0. The check needs a build.
+ *
+ * Usage: `node checks/packages/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without
+ * arguments, it runs the sample that the gate uses. `--latest` ignores the lock files and installs
+ * the latest releases. The nightly runs rotate through all sets, with and without `--latest`.
  * @module
  */
 import { readdirSync, readFileSync, rmSync } from "node:fs";
@@ -34,18 +37,18 @@ function chosen(names) {
   return some.length > 0 ? some : names;
 }
 
-/** Each night runs all programs with this set, and the gate runs one of them. */
+/** With this set, every nightly run executes all programs, and the gate executes one program. */
 const MAIN_SET = "newest";
 const GATE_PROGRAM = "socket.io";
 
 /**
  * @param {string} set
  * @param {readonly string[]} programs
- * @param {string} [latest] The folder with the set's latest releases.
+ * @param {string} [latest] The folder in which the latest releases of the set are installed.
  */
 async function runPrograms(set, programs, latest) {
   const project = await makeProject(set, FOLDER, latest);
-  // With certificates for a registry, Node needs three times as long to start.
+  // Extra CA certificates triple Node's startup time, and only a registry needs them.
   const env = { ...process.env, SET: set, NODE_EXTRA_CA_CERTS: "" };
   try {
     await each(programs, 2, async (program) => {
@@ -75,7 +78,7 @@ function printVersions(set, folder) {
 }
 
 /**
- * A new major version is not a failure, because no adapter claims it yet.
+ * Reports new major versions. They are not failures, because no adapter supports them yet.
  * @param {string} folder
  */
 async function reportNewMajors(folder) {

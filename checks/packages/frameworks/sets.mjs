@@ -1,11 +1,13 @@
 /**
- * The sets of framework versions, each installed from its lock file into a cache outside the repository.
+ * The sets of framework versions. Each set is installed from its lock file into a cache outside the
+ * repository.
  *
- *     oldest   the oldest version that each adapter claims
+ *     oldest   the oldest version that each adapter supports
  *     common   versions in wide use
- *     newest   the newest version that each adapter claims
+ *     newest   the newest version that each adapter supports
  *
- * Together, these three have every major version that an adapter claims. The other folders of `sets/` belong to single tests.
+ * Together, these three sets cover every major version that an adapter supports. The other folders
+ * in `sets/` belong to individual tests.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -22,7 +24,10 @@ const CACHE = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "
 const INSTALLED = join(CACHE, "frameworks");
 const SOURCES = join(root, "checks/packages/frameworks/sets");
 
-/** Scripts would compile native code that no program uses. The frameworks' peers are not under test. */
+/**
+ * Install scripts would compile native code that no program uses, and the frameworks' peer
+ * dependencies are not under test.
+ */
 const NPM_FLAGS = ["--ignore-scripts", "--legacy-peer-deps", "--no-audit", "--no-fund"];
 
 /**
@@ -47,7 +52,8 @@ export async function install(set) {
 }
 
 /**
- * Installs the latest release of each major version in a set, without the lock file. The caller removes the returned folder.
+ * Installs the latest release of each major version in a set, without the lock file. The caller
+ * removes the returned folder.
  * @param {string} set
  * @returns {Promise<string>}
  */
@@ -81,10 +87,11 @@ async function npm(command, cwd, env = process.env) {
 }
 
 /**
- * Makes a project with a set's frameworks, the built packages, and the files of `folder`. The caller removes it.
+ * Creates a project with a set's frameworks, the built packages, and the files of `folder`. The
+ * caller removes the project.
  * @param {string} set
  * @param {string} folder
- * @param {string} [installed] Where the set is installed; by default, in the cache.
+ * @param {string} [installed] The folder in which the set is installed. The default is the cache.
  * @returns {Promise<string>}
  */
 export async function makeProject(set, folder, installed) {
@@ -102,7 +109,8 @@ export async function makeProject(set, folder, installed) {
 const PACKAGES = { hearsay: "packages/hearsay", "@hearsay/adapters": "packages/adapters" };
 
 /**
- * The program that runs a set. The newest frameworks need Node 22; `.ci/run` installs Node 24 for them.
+ * Returns the Node.js executable for a set. The newest frameworks need Node 22 or later, so
+ * `.ci/run` installs Node 24 for them.
  * @param {string} set
  * @returns {string}
  */
@@ -115,7 +123,8 @@ export function nodeFor(set) {
 }
 
 /**
- * The environment in which npm runs on the set's Node.js. npm skips releases whose `engines` exclude the Node.js that runs it.
+ * Returns an environment in which npm runs on the set's Node.js. This matters because npm skips
+ * releases whose `engines` field excludes the Node.js version that runs npm.
  * @param {string} set
  * @returns {NodeJS.ProcessEnv}
  */

@@ -1,7 +1,9 @@
 /**
- * Installs the command `hearsay` as people do, from what `npm pack` makes, with and without its optional package, and runs it.
+ * Installs the `hearsay` command as users do, from the tarballs of `npm pack`, and runs it with and
+ * without its optional package.
  *
- * Needs a build and the registry (for what the laboratory depends on). Run it: `node checks/packages/installs/agent.mjs`.
+ * The check needs a build, and the registry for the dependencies of `@hearsay/lab`. Usage:
+ * `node checks/packages/installs/agent.mjs`.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -24,10 +26,10 @@ const minute = 60_000;
 const LAB_COMMANDS = ["sim", "papers", "experiment", "replay"];
 const INSTALL = ["install", "--no-audit", "--no-fund", "--prefer-offline"];
 const PACKS = "CLONE/dist/packs/*.tgz";
-/** What only the laboratory needs. */
+/** The dependencies that only `@hearsay/lab` needs. */
 const OF_THE_LAB = new Set(["bullmq", "ioredis", "piscina", "uplot"]);
 
-/** @type {(packages: Packages) => string[]} What `PACKS` stands for. */
+/** @type {(packages: Packages) => string[]} The tarballs that the glob in `PACKS` would match. */
 const tarballsOf = (packages) =>
   Object.values(packages)
     .map(({ tarball }) => tarball)
@@ -78,9 +80,10 @@ function checkContents({ library, lab, agent }, assertions) {
 }
 
 /**
- * The npm page shows the README alone: a link leads to a whole address, or to a heading of the same page.
+ * Finds the links that would not work on npm. The npm page shows only the README, so a link must be
+ * an absolute URL or point to a heading on the same page.
  * @param {string} markdown
- * @param {readonly string[]} ours The packages that are published together with this one.
+ * @param {readonly string[]} ours The names of the packages that are published together.
  * @returns {string[]}
  */
 export function brokenLinks(markdown, ours) {
@@ -103,7 +106,8 @@ export function brokenLinks(markdown, ours) {
 }
 
 /**
- * A project that asks for some packages by their names. The registry will have ours; until then their tarballs stand in for them.
+ * Creates a project that depends on the packages in `asked`. Until our packages are in the
+ * registry, their names resolve to local tarballs.
  * @param {string} folder
  * @param {Packages} packages
  * @param {...Packed} asked
@@ -163,7 +167,7 @@ async function checkWithoutLab(folder, packages, assertions) {
   await checkAgent(bin, packages, assertions);
   await checkRefusals(bin, `npm install ${PACKS}`, assertions);
 
-  // What the refusal has said.
+  // Install the tarballs, as the error message recommends.
   await run("npm", ["pkg", "delete", "overrides"], { cwd: folder, timeoutMs: minute });
   const added = await run("npm", [...INSTALL, ...tarballsOf(packages)], {
     cwd: folder,
@@ -227,7 +231,7 @@ async function checkRefusals(bin, cure, assertions) {
 }
 
 /**
- * Runs an agent, and asks it.
+ * Starts an agent, and queries it with `hearsay members`.
  * @param {string} bin
  * @param {Pick<Packages, "agent">} packages
  * @param {Assertions} assertions

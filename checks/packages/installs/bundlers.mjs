@@ -1,5 +1,6 @@
 /**
- * Promise: esbuild, vite and webpack bundle the library for Node, and its simulator for a page. esbuild also bundles the dashboard.
+ * Promise: esbuild, vite and webpack bundle the library for Node, and its simulator for a page.
+ * esbuild also bundles the dashboard.
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -8,7 +9,7 @@ import { pack } from "../packages.mjs";
 import { IMPORTED, PRINT } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
-/** Three virtual members each hear of three. */
+/** A program for a web page, in which each of three simulated members sees three joins. */
 const PAGE = `import { Cluster } from "hearsay/sim";
 const cluster = new Cluster({ seed: 1 });
 cluster.form(["ann", "bob", "cid"]);
@@ -16,7 +17,7 @@ cluster.world.run(10_000);
 console.log(cluster.world.events.filter(({ event }) => event.type === "join").length, "joins");
 `;
 
-/** Prints the status of each file of the dashboard. */
+/** A program that prints the HTTP status of each file of the dashboard. */
 const DASHBOARD = `import { createHandler } from "@hearsay/agent/handler";
 import { createNode } from "hearsay";
 const node = createNode();
@@ -44,7 +45,7 @@ const VITE_CONFIG = `export default ({ isSsrBuild }) => ({
  */
 export async function checkBundlers({ folder, library, agent }, assertions) {
   const project = new Project(folder, assertions);
-  // The agent's optional dependency, which is in no registry before its release.
+  // The lab is the agent's optional dependency, and is not in any registry before its release.
   const lab = await pack("packages/lab", folder, assertions);
   if (lab === null) return;
   const tools = ["esbuild", "vite", "webpack", "webpack-cli"].map((name) => `${name}@latest`);
@@ -90,7 +91,7 @@ export async function checkBundlers({ folder, library, agent }, assertions) {
       said: /^9 joins$/mu,
     },
   ];
-  // One at a time: vite refuses to run twice in a project.
+  // Build one bundle at a time, because vite refuses to run twice concurrently in a project.
   for (const { file, line, said } of bundles) {
     if (!(await project.runs(`a bundler makes ${file}`, line))) continue;
     await project.runs(`${file} runs`, [process.execPath, file], said);

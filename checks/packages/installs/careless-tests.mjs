@@ -1,9 +1,13 @@
 /**
- * Test files as people write them: each uses the same names, and none closes its nodes.
+ * Writes test files as careless users write them: all files use the same names, and no file closes
+ * its nodes.
  * @module
  */
 
-/** Goes before a command. Kubernetes sets the variable in every pod, also in a CI runner. */
+/**
+ * A command prefix that imitates a pod. Kubernetes sets this variable in every pod, including a CI
+ * runner.
+ */
 export const IN_A_POD = ["env", "KUBERNETES_SERVICE_HOST=127.0.0.1"];
 
 /**

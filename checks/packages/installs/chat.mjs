@@ -11,7 +11,7 @@ import { Service } from "./service.mjs";
 
 const example = join(root, "examples", "chat");
 
-/** Prints the number of folders from which Node has loaded files of the library. */
+/** A program that prints the number of folders from which Node has loaded files of the library. */
 const COPIES = String.raw`
 import { Session } from "node:inspector";
 import { createRequire } from "node:module";
@@ -35,7 +35,7 @@ console.log(folders.size, ...folders);
  * @param {import("./project.mjs").Assertions} assertions
  */
 export async function checkChat(project, way, add, assertions) {
-  // The chat loads pg-boss only with a database.
+  // Skip pg-boss, because the chat loads it only when a database is configured.
   const frameworks = Object.entries(manifestOf(example).dependencies ?? {})
     .filter(([name]) => !name.includes("hearsay") && name !== "pg-boss")
     .map(([name, version]) => `${name}@${version}`);

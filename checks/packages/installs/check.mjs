@@ -1,6 +1,9 @@
 /**
- * Installs the library as people do, from what `npm pack` makes, and uses it. Needs a build and the registry.
- * Run it: `node checks/packages/installs/check.mjs`, or only some parts of it: `node checks/packages/installs/check.mjs jest git`.
+ * Installs the library as users do, from the tarballs of `npm pack`, and uses it. The check needs a
+ * build and the registry.
+ *
+ * Usage: `node checks/packages/installs/check.mjs`. Arguments select parts, as in `node
+ * checks/packages/installs/check.mjs jest git`.
  * @module
  */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -20,7 +23,10 @@ import { checkPaths } from "./paths.mjs";
 import { checkTypeScript } from "./typescript.mjs";
 import { checkVitest } from "./vitest.mjs";
 
-/** The first runs alone, because its time is reported. The others run two at a time, the longest first. */
+/**
+ * The first part runs alone, because its duration is reported. The other parts run two at a time,
+ * starting with the slowest.
+ */
 const parts = {
   git: checkGit,
   servers: checkDevServers,

@@ -1,5 +1,6 @@
 /**
- * Promise: `npx hearsay` says what to install where only the library is, and is the agent's command where both are.
+ * Promise: if only the library is installed, `npx hearsay` says what to install. If the agent is
+ * installed too, `npx hearsay` runs the agent's command.
  * @module
  */
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 /**
- * Promise: under the latest Vite, `next dev`, tsx and `node --watch`, an edit leaves one node, which runs only the new code.
+ * Promise: under the latest Vite, `next dev`, tsx and `node --watch`, exactly one node exists after
+ * an edit, and it runs only the new code.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -52,7 +53,7 @@ export async function probe(id) {
 }
 `;
 
-/** @param {string} load an expression for the module `lib/work.js` */
+/** @param {string} load An expression that evaluates to the module `lib/work.js`. */
 const server = (load) => `import { createServer } from "node:http";
 createServer(async (request, response) => {
   try {
@@ -155,7 +156,7 @@ class DevServer {
   async problemWith(version) {
     const expected = `module ${version}, handler ${version}, members 1`;
     let answer = "";
-    // Two edits may cause two reloads, so the server must answer correctly after its next runs too.
+    // Two edits may cause two reloads, so check the response again after the jobs have next run.
     for (let round = 0; round < 2; round++) {
       if (!(await until(async () => (answer = await this.#probe()) === expected))) return answer;
       if (!(await this.#runs(version))) return "the job or the cron task does not run";

@@ -9,9 +9,10 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { compiler } from "../../../scripts/bootstrap.mjs";
 
 /**
- * @param {string} file A program with one line.
- * @param {string} word The cursor is on its last occurrence.
- * @returns {Promise<{ file: string, text: string }>} The file that the editor opens, and its text from the cursor on.
+ * @param {string} file The path of a one-line program.
+ * @param {string} word The cursor is placed on the last occurrence of this word.
+ * @returns {Promise<{ file: string, text: string }>} The file that the editor opens, and the rest
+ * of the line after the cursor.
  */
 export async function goToDefinition(file, word) {
   const server = spawn(process.execPath, [compiler, "--lsp", "--stdio"], {

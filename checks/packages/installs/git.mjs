@@ -48,7 +48,7 @@ export async function checkGit({ folder, library }, assertions) {
   project.write("all.mts", `${imports.join("")}export const entries: object[] = [${used}];\n`);
   const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
   const compile = [process.execPath, compiler, "--module", "nodenext", "--types", "", "all.mts"];
-  // It also writes all.mjs.
+  // The compiler also emits all.mjs, which the next command runs.
   if (await project.runs("from git, every subpath has types", compile)) {
     await project.runs("from git, every subpath can be imported", [process.execPath, "all.mjs"]);
   }

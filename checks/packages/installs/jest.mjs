@@ -1,6 +1,7 @@
 /**
- * Promise: tests of jest use the library as they use other packages: required, in TypeScript by ts-jest, and as modules.
- * Test files that leave their nodes open do not affect each other, also in a CI pod, and jest exits.
+ * Promise: jest tests can use the library like any other package: with `require`, from TypeScript
+ * through ts-jest, and from ES modules. Test files that leave their nodes open do not affect each
+ * other, even in a CI pod, and jest still exits.
  * @module
  */
 import { describe } from "../../gate/programs.mjs";

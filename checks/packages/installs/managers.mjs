@@ -7,7 +7,10 @@ import { each } from "../../gate/programs.mjs";
 import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
-/** @typedef {{ name: string, add: readonly string[], node: readonly string[] }} Manager How it adds a package and starts Node. */
+/**
+ * @typedef {{ name: string, add: readonly string[], node: readonly string[] }} Manager A package
+ * manager, with its commands for adding a package and for starting Node.
+ */
 
 /**
  * @param {import("./project.mjs").Job} job
@@ -23,7 +26,7 @@ export async function checkManagers({ folder, library }, assertions) {
   if (!installed) return;
   const pnpm = tools.tool("pnpm/bin/pnpm.cjs");
   const classic = tools.tool("yarn/bin/yarn.js");
-  // It keeps packages in archives, without a folder node_modules.
+  // yarn 4 keeps packages in archives and creates no node_modules folder.
   const modern = tools.tool("@yarnpkg/cli-dist/bin/yarn.js");
   /** @type {readonly Manager[]} */
   const managers = [
@@ -34,7 +37,7 @@ export async function checkManagers({ folder, library }, assertions) {
   ];
   await each(managers, 2, async ({ name, add, node }) => {
     const project = new Project(join(folder, name.replace(" ", "-")), assertions);
-    // Otherwise yarn 4 takes the project for a part of a larger one.
+    // Without a lock file, yarn 4 treats the project as part of a larger project.
     project.write("yarn.lock", "");
     project.write("import.mjs", IMPORTED + PRINT);
     project.write("require.cjs", REQUIRED + PRINT);

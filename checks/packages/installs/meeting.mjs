@@ -1,10 +1,14 @@
 /**
- * A program as users write it: two members find each other, and one sends the other a message. It fails unless a class is the
- * same whichever subpath it came from, and needs sockets, timers and cryptography.
+ * A typical user program: two members find each other, and one sends a message to the other. The
+ * program needs sockets, timers and cryptography, and it fails if two subpaths export different
+ * copies of a class.
  * @module
  */
 
-/** An async function `meet`, which returns what the second member has received: `hello`. */
+/**
+ * The source of an async function `meet`, which returns the message that the second member has
+ * received: `hello`.
+ */
 const MEET = `
 async function meet() {
   const key = new Uint8Array(32).fill(7);
@@ -22,15 +26,15 @@ async function meet() {
 }
 `;
 
-/** For modules. */
+/** The program as an ES module. */
 export const IMPORTED = `import { createNode } from "hearsay";
 import { HearsayNode } from "hearsay/runtime";
 ${MEET}`;
 
-/** For scripts. */
+/** The program as a CommonJS module. */
 export const REQUIRED = `const { createNode } = require("hearsay");
 const { HearsayNode } = require("hearsay/runtime");
 ${MEET}`;
 
-/** Prints what was heard. */
+/** A statement that runs the program and prints the received message. */
 export const PRINT = "meet().then(console.log);\n";

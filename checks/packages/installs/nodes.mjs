@@ -1,5 +1,6 @@
 /**
- * Promise: the library runs on every Node that its `engines` allow, imported and required.
+ * Promise: the library runs on every Node version that its `engines` field allows, with both
+ * `import` and `require`.
  * @module
  */
 import { join } from "node:path";
@@ -7,7 +8,10 @@ import { lacks } from "../../../scripts/gate.mjs";
 import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
-/** Of conda-forge's builds: the oldest that is allowed, the first that can require a module, and a new one of each later line. */
+/**
+ * The versions to test, chosen from conda-forge's builds: the oldest supported version, the first
+ * that can `require` an ES module, and a recent version of each later release line.
+ */
 const VERSIONS = ["20.1.0", "20.19.3", "22.22.3", "24.16.0"];
 
 /** From this version on, programs may mix `import` and `require`. */

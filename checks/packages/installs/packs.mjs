@@ -1,6 +1,7 @@
 /**
- * The trial of a release: packs all published packages into a folder, installs them in an empty project, and uses each there.
- * Needs a build and the registry. `npm run release` runs it: `node checks/packages/installs/packs.mjs FOLDER`.
+ * The smoke test of a release: packs all published packages into a folder, installs them in an
+ * empty project, and uses each package there. It needs a build and the registry. `npm run release`
+ * runs it as `node checks/packages/installs/packs.mjs FOLDER`.
  * @module
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";

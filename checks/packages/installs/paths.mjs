@@ -1,5 +1,6 @@
 /**
- * Promise: pages and import maps that load the library's files by their paths in earlier versions get what `import` gets.
+ * Promise: web pages and import maps that load the library's files by the paths of earlier versions
+ * get the same exports as an `import` of the package.
  * @module
  */
 import { place } from "../packages.mjs";

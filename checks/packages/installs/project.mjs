@@ -1,5 +1,6 @@
 /**
- * A user's project: a folder outside this repository, with packages that npm installs from the registry or from a tarball.
+ * A user's project: a folder outside this repository, with packages that npm installs from the
+ * registry or from a tarball.
  * @module
  */
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -11,20 +12,20 @@ import { describe, run } from "../../gate/programs.mjs";
  * @typedef {import("../packages.mjs").Packed} Packed
  * @typedef {import("../../gate/report.mjs").Assertions} Assertions
  * @typedef {{ folder: string, library: Packed, agent: Packed }} Job
- *   `folder` is empty and belongs to the job; the others are what `npm pack` makes.
+ *   `folder` is an empty folder for this job. `library` and `agent` are the results of `npm pack`.
  */
 
 const minutes = 60_000;
 
 export class Project {
-  /** The environment of the programs that it runs. */
+  /** The environment of the programs that run in this project. */
   env = process.env;
   #assertions;
 
   /**
    * @param {string} folder
    * @param {Assertions} assertions
-   * @param {object} [manifest] More for its package.json.
+   * @param {object} [manifest] Additional fields for the project's package.json.
    */
   constructor(folder, assertions, manifest = {}) {
     this.folder = folder;
@@ -43,11 +44,12 @@ export class Project {
   }
 
   /**
-   * Runs a program that must end well, and perhaps say something.
+   * Runs a program, and asserts that it exits with status 0 and prints the expected output.
    * @param {string} claim
-   * @param {readonly string[]} line The program and its arguments. A name without a folder is a command of the project.
-   * @param {RegExp} [said] What its output must match.
-   * @returns {Promise<boolean>} Whether it did.
+   * @param {readonly string[]} line The program and its arguments. A name without a folder is
+   * looked up in `PATH`.
+   * @param {RegExp} [said] A pattern that the standard output must match.
+   * @returns {Promise<boolean>} Whether the assertion passed.
    */
   async runs(claim, line, said = /(?:)/u) {
     const outcome = await this.run(line);
@@ -65,7 +67,7 @@ export class Project {
   }
 
   /**
-   * Installs packages by npm.
+   * Installs packages with npm.
    * @param {readonly string[]} packages
    */
   install(packages) {
@@ -79,8 +81,8 @@ export class Project {
   }
 
   /**
-   * The program behind a command of an installed package, to be started by Node without a shell.
-   * @param {string} file Its path in `node_modules`.
+   * Returns the command line that runs a script of an installed package with Node, without a shell.
+   * @param {string} file The path of the script inside `node_modules`.
    * @param {...string} args
    */
   tool(file, ...args) {

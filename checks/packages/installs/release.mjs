@@ -1,6 +1,8 @@
 /**
- * Promise: a release is one command, and a failure leaves the tree as it was. Makes a release in a clone of the last commit, and
- * uploads nothing. Needs the registry. Run it: `node checks/packages/installs/release.mjs`.
+ * Promise: a release takes one command, and a failed release leaves the working tree unchanged.
+ *
+ * The check makes a release in a clone of the last commit, and uploads nothing. It needs the
+ * registry. Usage: `node checks/packages/installs/release.mjs`.
  * @module
  */
 import {
@@ -31,7 +33,7 @@ async function must(program, ...args) {
   return outcome.stdout.trim();
 }
 
-/** The commit, its tags, and all changes. */
+/** Describes the state of the clone: the current commit, its tags, and all uncommitted changes. */
 async function state() {
   const commit = await must("git", "log", "-1", "--decorate", "--oneline");
   return commit + (await must("git", "status", "--porcelain"));
@@ -90,7 +92,7 @@ async function checkRelease() {
 try {
   await must("git", "clone", "--quiet", "--no-tags", root, ".");
   appendFileSync(join(clone, ".git/config"), "[user]\nname = Test\nemail = test@example.org\n");
-  // Right after a release, no changelog has an open section.
+  // Add a "Not yet released" section, because no changelog has one right after a release.
   const file = join(clone, "packages/hearsay/CHANGELOG.md");
   writeFileSync(file, readFileSync(file, "utf8").replace(/^## .*/mu, "## Not yet released"));
   await must("git", "commit", "--all", "--allow-empty", "--message", "Open the changelog");

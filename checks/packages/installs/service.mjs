@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 const HANGS_MS = 600_000;
 
 export class Service {
-  /** Standard output and standard error so far. */
+  /** Everything that the program has written to standard output and standard error so far. */
   output = "";
   #hasExited = false;
   #child;

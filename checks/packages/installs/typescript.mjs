@@ -1,17 +1,20 @@
 /**
- * Promise: programs in TypeScript 5.4 and later compile, whatever kind of modules they are, with and without the types of Node,
- * and also when the compiler checks the library's declarations.
+ * Promise: programs compile with TypeScript 5.4 and later, with every module setting, with and
+ * without Node's types, and even when the compiler checks the library's declarations.
  * @module
  */
 import { each } from "../../gate/programs.mjs";
 import { entryPoints } from "../tarballs.mjs";
 import { Project } from "./project.mjs";
 
-/** The oldest that is promised, the last that is written in JavaScript, and the one that this repository uses. */
+/**
+ * The TypeScript versions to test: the oldest that is supported, the last that is written in
+ * JavaScript, and the one that this repository uses.
+ */
 const COMPILERS = ["5.4.5", "6.0.3", "7.0.2"];
 
 /**
- * As `tsc --init` and the usual bases set them.
+ * The module settings that `tsc --init` and the common base configurations use.
  * @type {Readonly<Record<string, object>>}
  */
 const MODULES = {
@@ -25,7 +28,10 @@ const MODULES = {
 const NONE = [];
 const NODE = ["node"];
 
-/** What a program gets is not `any`, and the literals in an answer are not widened. */
+/**
+ * A program that checks that results are not typed `any`, and that the literal types in a handler's
+ * response are not widened.
+ */
 const TYPED = `
 import { createNode, defineRequest } from "hearsay";
 const node = createNode({ name: "a", bind: "127.0.0.1:0" });
@@ -56,7 +62,8 @@ export async function checkTypeScript({ folder, library }, assertions) {
   const entries = imports.map((_, index) => `entry${index}`).join(", ");
   project.write("program.ts", `${imports.join("")}${TYPED}export const entries = [${entries}];\n`);
 
-  // A compiler that checks declarations without the types of Node sees most, and with them takes twice as long.
+  // Most programs are compiled without Node's types, because the compiler then finds the most
+  // errors in the declarations, and takes half as long.
   const kinds = Object.keys(MODULES);
   const programs = COMPILERS.flatMap((version) =>
     kinds.map((kind) => ({ version, kind, types: NONE, skipLibCheck: false })),

@@ -1,6 +1,7 @@
 /**
- * Promise: tests of vitest use the library. Test files that leave their nodes open do not affect each other, also in a CI pod,
- * and vitest exits. For the thread pools, that needs Node.js 22 (docs/protocols/exits.md).
+ * Promise: vitest tests can use the library. Test files that leave their nodes open do not affect
+ * each other, even in a CI pod, and vitest still exits. With the thread pools, this needs Node.js
+ * 22 (docs/protocols/exits.md).
  * @module
  */
 import { nodeFor } from "../frameworks/sets.mjs";

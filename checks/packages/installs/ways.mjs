@@ -1,9 +1,12 @@
 /**
- * Runs the commands of docs/install.md as they are written: npm and pnpm, from git and from packs, each in an empty project that
- * then runs the example chat. It needs the registry.
+ * Runs the commands of docs/install.md exactly as written: with npm and pnpm, from git and from
+ * tarballs. Each combination (a "way") installs into an empty project, which then runs the chat
+ * example. The check needs the registry.
  *
- * Without arguments, the gate installs the existing build with npm, and builds nothing. The nightly run, and ways that are named as in
- * `node checks/packages/installs/ways.mjs npm-git pnpm-packs`, build the last commit: from git, and in a fresh clone that first runs `npm start`.
+ * Without arguments, as in the gate, it installs the existing build with npm and builds nothing. In
+ * the nightly run, or when ways are named as in `node checks/packages/installs/ways.mjs npm-git
+ * pnpm-packs`, it builds the last commit, either from git or in a fresh clone that first runs
+ * `npm start`.
  * @module
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -19,7 +22,7 @@ import { Project } from "./project.mjs";
 import { Service } from "./service.mjs";
 
 const PNPM = isNightly ? "pnpm@latest" : "pnpm@12.31.0";
-/** The gate has one sample. Each night covers each package manager and each source. */
+/** The gate tests only one way. Every nightly run covers each package manager and each source. */
 const WAYS = [
   "npm-git",
   ...sized([], ["pnpm-packs"]),
@@ -27,7 +30,7 @@ const WAYS = [
 ];
 /** git.mjs runs this command. */
 const LIBRARY_ALONE = "npm install --allow-git=root hearsay@$REPO";
-/** One package of each workspace that the build does not need. */
+/** Matches one package from each workspace that the build does not need. */
 const TEST_TOOLS = /\b(?:vitest|playwright-core|express|moleculer|socket\.io-client|fast-check)\b/u;
 
 const asked = process.argv.slice(2);
@@ -38,7 +41,8 @@ const buildsAgain = isNightly || asked.length > 0;
 const packs = join(clone, "dist", "packs");
 
 /**
- * The shell blocks of a page that install from git or from packs, by way. The last block of a way installs all packages.
+ * Returns the shell blocks of a page that install from git or from tarballs, keyed by way. Of
+ * several blocks for one way, the last is used, because it installs all packages.
  * @param {string} page
  * @returns {Map<string, string>}
  */
@@ -54,8 +58,8 @@ function commandsOf(page) {
 }
 
 /**
- * npm builds the same tarball for each use of the git address. To save time, the line with `npm pack` runs first, and the other lines
- * get its tarball.
+ * Rewrites the commands to save time. npm would build the same tarball for each use of the git
+ * address, so the `npm pack` line runs first, and the other lines use its tarball.
  * @param {string} commands
  */
 function packingOnce(commands) {
@@ -65,7 +69,7 @@ function packingOnce(commands) {
   return `${packing}\nREPO=${tarball}\n${commands.replace(packing, "")}`;
 }
 
-/** @param {string} folder A clone. */
+/** @param {string} folder A clone of the repository. */
 async function checkDemo(folder) {
   const started = performance.now();
   const env = { ...process.env, npm_config_cache: join(work, "cache") };
@@ -79,7 +83,7 @@ async function checkDemo(folder) {
   assertions.that(hint.code === 0, "the demo's hints work in the clone", describe(hint));
 }
 
-/** @returns {Promise<boolean>} Whether the clone has made its packs. */
+/** @returns {Promise<boolean>} Whether the clone has built its tarballs. */
 async function checkFreshClone() {
   const project = new Project(work, assertions);
   if (!(await project.runs("git clones", ["git", "clone", "--quiet", root, clone]))) return false;
@@ -114,10 +118,11 @@ async function checkWay(way, commands) {
   const globals = [join(home, "npm", "bin"), join(home, "pnpm", "bin")];
   const pnpm = join(work, "tools", "node_modules", ".bin");
   const isGit = way.endsWith("git");
-  // Global installs stay in the temporary folder.
+  // The environment confines global installs to the temporary folder.
   project.env = {
     ...process.env,
-    // For a folder, npm runs `prepare` and packs as it does for a git address, but finds the build up to date.
+    // Given a folder, npm runs `prepare` and packs as it does for a git address, but the build is
+    // already up to date.
     REPO: buildsAgain ? `git+file://${root}` : root,
     PACKS: packs,
     PATH: [...globals, pnpm, process.env["PATH"]].join(delimiter),
@@ -153,11 +158,11 @@ try {
   const needsPacks = chosen.some((way) => way.endsWith("packs"));
   const needsPnpm = chosen.some((way) => way.startsWith("pnpm"));
   if (!buildsAgain) await checkDemo(root);
-  // No other way runs beside the clone, because its time is reported.
+  // Nothing else runs while the fresh clone is tested, because its duration is reported.
   const isReady =
     (!needsPacks || (await checkFreshClone())) &&
     (!needsPnpm || (await new Project(join(work, "tools"), assertions).install([PNPM])));
-  // One at a time, so that no build runs beside the cluster of another way.
+  // Test one way at a time, so that a build never competes with the cluster of another way.
   for (const way of isReady ? chosen : []) {
     const commands = documented.get(way);
     assertions.that(commands !== undefined, `docs/install.md has the commands for ${way}`);

@@ -1,7 +1,8 @@
-// What a member does with the adapters whose instances talk to each other.
+// The actions of a member that use the adapters whose instances communicate with each other.
 
 /**
- * Only when they are needed: 0.1 has no adapters, and frameworks take time to load.
+ * Imports a module only when it is needed, because 0.1 has no adapters, and frameworks are slow to
+ * load.
  * @param {string} name
  * @returns {Promise<any>}
  */

@@ -1,13 +1,19 @@
-// What a member does with topics, channels, maps and state.
+// The actions of a member that use topics, channels, maps and state.
 import { PATIENT, addOne } from "./shared.mjs";
 
 /** @param {import("hearsay").HearsayNode} node */
 export function dataActions(node) {
-  /** By topic. @type {Record<string, unknown[]>} */
+  /**
+   * The received topic messages, keyed by topic.
+   * @type {Record<string, unknown[]>}
+   */
   const heard = {};
   /** @type {Map<string, import("hearsay").Topic<unknown>>} */
   const topics = new Map();
-  /** By sender. @type {Record<string, unknown[]>} */
+  /**
+   * The received channel messages, keyed by sender.
+   * @type {Record<string, unknown[]>}
+   */
   const received = {};
   /** @type {import("hearsay").ReliableChannel<unknown>} */
   let channel;

@@ -1,4 +1,4 @@
-// A job, a cron task, a lock and a ring of a member.
+// The actions of a member that use a job, a cron task, a lock and a ring.
 import { once } from "node:events";
 import { PATIENT } from "./shared.mjs";
 
@@ -7,9 +7,9 @@ const NODE_CRON = "@hearsay/adapters/node-cron";
 
 /** @param {import("hearsay").HearsayNode} node */
 export function jobActions(node) {
-  /** The token of the run that is under way; 0 if there is none. */
+  /** The token of the job's current run, or 0 if the job is not running on this member. */
   let running = 0;
-  /** Runs of the job that have begun here. */
+  /** The number of times that the job has started on this member. */
   let runs = 0;
   /** @type {any} */
   let cron;

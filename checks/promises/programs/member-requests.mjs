@@ -1,10 +1,13 @@
-// The handlers of a member, and how it asks others.
+// The request handlers of a member, and the actions with which it sends requests.
 import { once } from "node:events";
 import { PATIENT, collect } from "./shared.mjs";
 
 /** @param {import("hearsay").HearsayNode} node */
 export function requestActions(node) {
-  /** What has happened to handlers here, such as "old1 hold begun". @type {string[]} */
+  /**
+   * A log of the events in this member's handlers, such as "old1 hold begun".
+   * @type {string[]}
+   */
   const notes = [];
   openHandlers(node, notes);
   /** @type {Map<string, AbortController>} */

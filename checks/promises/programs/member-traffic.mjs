@@ -1,13 +1,13 @@
-// Calls that a member makes without a break while others come and go.
+// The calls that a member makes continuously while other members join and leave.
 import { setTimeout } from "node:timers/promises";
 import { PATIENT, addOne, collect } from "./shared.mjs";
 
 /**
  * @typedef {object} Traffic
- * @property {Record<string, number>} done Calls that have succeeded, by kind.
+ * @property {Record<string, number>} done The number of successful calls of each kind.
  * @property {string[]} failures
- * @property {string[]} written Keys whose copies were confirmed.
- * @property {string[]} sums What additions have returned, each as "key sum".
+ * @property {string[]} written The keys whose writes another replica has acknowledged.
+ * @property {string[]} sums The results of the additions, each in the form "key sum".
  */
 
 /** @param {import("hearsay").HearsayNode} node */
@@ -15,7 +15,7 @@ export function trafficActions(node) {
   /** @type {Traffic} */
   const traffic = { done: {}, failures: [], written: [], sums: [] };
   let isRunning = false;
-  /** Between two calls of a kind. It only spares the processor. */
+  /** The pause between two calls of the same kind. Its only purpose is to save CPU time. */
   let pauseMs = 0;
   /** @type {Promise<void>[]} */
   let loops = [];
@@ -32,7 +32,7 @@ export function trafficActions(node) {
           `${kind} of ${node.name}: ${/** @type {any} */ (error).code} ${error}`,
         );
       }
-      // Real time: the pace of the traffic.
+      // Real time: this pause sets the rate of the traffic.
       await setTimeout(pauseMs);
     }
   };

@@ -1,4 +1,5 @@
-// A node in a process of its own, which does what its parent asks: see `../member.mjs`. The same text runs with every build.
+// A node in a child process, which runs the actions that its parent (`../member.mjs`) requests. The
+// same source runs with every build.
 import { createNode } from "hearsay";
 import { adapterActions } from "./member-adapters.mjs";
 import { dataActions } from "./member-data.mjs";

@@ -1,4 +1,4 @@
-// Prints what is in the snapshots of a directory.
+// Prints the contents of the snapshots in a directory.
 import { createNode } from "hearsay";
 import { contentOf, openShared } from "./shared.mjs";
 

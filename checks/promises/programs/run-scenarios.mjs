@@ -1,4 +1,4 @@
-// Runs every scenario file of a directory and prints them with what happened, by name.
+// Runs every scenario file in a directory, and prints the results, keyed by file name.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { runScenario } from "hearsay/sim";

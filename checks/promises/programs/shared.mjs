@@ -1,7 +1,8 @@
-// What the programs beside this file have in common.
+// Helpers for the programs in this folder.
 
 /**
- * The map, the map that keeps what is set at once, the set and the counter that these programs share.
+ * Opens the data that these programs share: a map, a map that keeps concurrent writes, a set and a
+ * counter.
  * @param {import("hearsay").HearsayNode} node
  */
 export function openShared(node) {
@@ -14,7 +15,7 @@ export function openShared(node) {
 }
 
 /**
- * All that is in them, in an order that is the same everywhere.
+ * Returns the contents of the shared data, in an order that is the same on every node.
  * @param {ReturnType<typeof openShared>} shared
  */
 export function contentOf({ flags, carts, tags, hits }) {
@@ -36,7 +37,7 @@ function byKey([a], [b]) {
 }
 
 /**
- * Waits until something holds.
+ * Waits until a condition is true.
  * @param {string} what
  * @param {() => boolean | Promise<boolean>} holds
  * @param {number} [boundMs]
@@ -46,18 +47,18 @@ export async function until(what, holds, boundMs = 30_000) {
   while (!(await holds())) {
     const waitedMs = performance.now() - began;
     if (waitedMs > boundMs) throw new Error(`not within ${boundMs} ms: ${what}`);
-    // Asking must not keep the machine busy.
+    // Back off, so that polling does not keep the machine busy.
     await new Promise((resolve) => setTimeout(resolve, Math.min(50 + waitedMs / 4, 1000)));
   }
 }
 
-/** Options of a call that no busy machine makes too slow. */
+/** Call options with a timeout that is long enough even on a busy machine. */
 export const PATIENT = { timeoutMs: 60_000 };
 
 /**
- * The values of a stream.
+ * Collects the values of a stream.
  * @param {AsyncIterable<unknown>} stream
- * @param {number} [most] Leaves the loop after so many.
+ * @param {number} [most] The number of values after which it stops reading.
  */
 export async function collect(stream, most = Infinity) {
   const values = [];
@@ -67,7 +68,7 @@ export async function collect(stream, most = Infinity) {
 
 /**
  * @param {import("hearsay").HearsayNode} node
- * @param {string} name Of a map.
+ * @param {string} name The name of the map.
  * @param {string} key
  */
 export function addOne(node, name, key) {

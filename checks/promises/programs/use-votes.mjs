@@ -1,11 +1,13 @@
-// Three voters keep their votes in the given directory. They run one tick and take one lock, print
-// the outcome, and crash: a voter that shuts down gracefully gives up its vote.
+// Starts three voters that store their votes in the given directory. They run one tick, take one
+// lock, print the outcome, and crash. They must crash, because a voter that shuts down gracefully
+// gives up its vote.
 import { join } from "node:path";
 
 const [directory = "", wallClock] = process.argv.slice(2);
-// A new ring takes its first token from the wall clock. With a clock in the past, only the votes can give a greater token.
+// A new ring takes its first token from the wall clock. With the clock set to the past, a greater
+// token can come only from the stored votes.
 if (wallClock !== undefined) Date.now = () => Date.parse(wallClock);
-// The library keeps the clock that it finds when it is imported.
+// Import the library only after that, because it captures `Date.now` when it is loaded.
 const { createNode } = await import("hearsay");
 
 /** @type {import("hearsay").HearsayNode[]} */

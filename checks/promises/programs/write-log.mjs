@@ -1,4 +1,5 @@
-// Writes to a large map until it is killed. Before each save, prints the count that the last save has made durable.
+// Writes to a large map until the process is killed. Before each save, it prints the count that the
+// previous save has made durable.
 import { createNode } from "hearsay";
 import { SnapshotFiles } from "hearsay/node";
 

@@ -1,5 +1,5 @@
-// Several nodes fill what they share, some of it at once, and one leaves snapshots in the directory that is given.
-// Prints what is in them.
+// Three nodes write to their shared data, partly concurrently, and one of them leaves snapshots in
+// the given directory. The program prints the contents of those snapshots.
 import { createNode } from "hearsay";
 import { contentOf, openShared, until } from "./shared.mjs";
 
@@ -12,7 +12,7 @@ const nodes = [keeper, ann, bob];
 for (const node of nodes) await node.start();
 const writers = nodes.map((node) => ({ name: node.name, ...openShared(node) }));
 
-// Apart from each other, so that some keys are set at once.
+// The nodes write before they join each other, so that some writes to the same key are concurrent.
 for (const [index, { name, flags, carts, tags, hits }] of writers.entries()) {
   const nth = (/** @type {number} */ key) => key * (index + 1);
   for (let key = 0; key < 120; key++) {
@@ -30,7 +30,7 @@ const shown = () => writers.map((shared) => JSON.stringify(contentOf(shared)));
 const agree = () => new Set(shown()).size === 1;
 await until("all have the same", agree);
 
-// What others have written is deleted, and conflicts are settled.
+// Delete entries that other nodes have written, and resolve some conflicts.
 for (let key = 0; key < 60; key += 3) await ann.map("flags").delete(`flag-${key}`);
 for (let key = 0; key < 10; key += 2) await bob.map("carts").delete(`cart-${key}`);
 for (let key = 1; key < 10; key += 4) await ann.map("carts").set(`cart-${key}`, ["settled"]);

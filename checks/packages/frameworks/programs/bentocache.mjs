@@ -1,5 +1,6 @@
 /**
- * bentocache on two instances: with both layers, and with the bus alone. And the suite that bentocache publishes.
+ * Tests bentocache on two instances, once with both cache layers and once with only the bus. Also
+ * runs the test suite that bentocache publishes.
  * @module
  */
 import assert from "node:assert/strict";

@@ -1,5 +1,5 @@
 /**
- * cacheable on two instances, with the store for Keyv as its secondary.
+ * Tests cacheable on two instances, with our Keyv store as its secondary store.
  * @module
  */
 import assert from "node:assert/strict";

@@ -1,5 +1,6 @@
 /**
- * Promise: Effect moves the shards of runners that have ended to a living one, and gives some back to a runner that returns.
+ * Promise: Effect moves the shards of runners that have shut down to a live runner, and gives some
+ * shards back to a runner that rejoins.
  * @module
  */
 import assert from "node:assert/strict";
@@ -7,13 +8,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createRunners } from "@hearsay/adapters/effect-cluster";
 import { createNode } from "hearsay";
 
-// Effect 3, which is in wide use, is not claimed.
+// The adapter does not support Effect 3, which is the version in wide use.
 if (process.env.SET === "common") process.exit(0);
 
 const { Effect, Layer, ManagedRuntime, Option } = await import("effect");
 const Cluster = await import("effect/cluster");
 
-// No runner listens: the runners of this program send each other nothing.
+// Nothing listens on these addresses, because the runners in this program exchange no messages.
 const places = [1, 2, 3].map((port) => Cluster.RunnerAddress.make("127.0.0.1", port));
 const nodes = [];
 

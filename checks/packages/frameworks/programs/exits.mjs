@@ -1,5 +1,6 @@
 /**
- * Promise: SIGTERM is a graceful leave, although the framework calls `process.exit()` right after its own shutdown.
+ * Promise: SIGTERM causes a graceful leave, although the framework calls `process.exit()` right
+ * after its own shutdown.
  * @module
  */
 import assert from "node:assert/strict";
@@ -24,7 +25,7 @@ for (const args of [
   }
   servers[1].signal("SIGTERM");
   for (const { ended } of servers) {
-    // Before 11.1, NestJS ignores the option, and raises the signal again.
+    // Before 11.1, NestJS ignores the option `useProcessExit`, and raises the signal again.
     assert.ok([0, ...(args[0] === "nest" ? ["SIGTERM"] : [])].includes(await ended), args[0]);
   }
 }

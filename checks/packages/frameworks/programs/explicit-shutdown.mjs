@@ -1,11 +1,12 @@
 /**
- * Promise: "stop serving, then `await node.close()`" works with NestJS, terminus and close-with-grace.
+ * Promise: "stop serving, then `await node.close()`" works with NestJS, terminus and
+ * close-with-grace.
  * @module
  */
 import assert from "node:assert/strict";
 import { startServer } from "./support/servers.mjs";
 
-// The other two have no adapter, so only the newest set has them.
+// terminus and close-with-grace have no adapter, so only the newest set includes them.
 const TOOLS = ["nest", ...(process.env.SET === "newest" ? ["terminus", "close-with-grace"] : [])];
 
 for (const tool of TOOLS) {

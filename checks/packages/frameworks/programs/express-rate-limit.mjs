@@ -1,6 +1,6 @@
 /**
- * Promise: limiters of express-rate-limit count together on three instances, also two without names on one route. Refunds and resets
- * hold at all instances.
+ * Promise: limiters of express-rate-limit share their counts across three instances, even when one
+ * route has two unnamed limiters. Refunds and resets take effect on all instances.
  * @module
  */
 import assert from "node:assert/strict";
@@ -12,7 +12,7 @@ import { askInTurn, HOUR_MS, isHours, passedThenRefused } from "./support/limite
 import { startNodes, until } from "./support/nodes.mjs";
 import { untilShared } from "./support/limited.mjs";
 
-// The limiter logs what it finds wrong with a store.
+// Capture the console, because the limiter logs any problem that it detects in a store.
 const complaints = [];
 console.error = console.warn = (...parts) => complaints.push(parts.join(" "));
 
@@ -54,7 +54,7 @@ await instances[2].login.resetAll();
 await until(async () => (await instances[0].login.get("ann")) === undefined);
 assert.deepEqual((await askInTurn(servers, "/login", 4)).statuses, passedThenRefused(3, 1));
 
-// Each hit is taken back at the end of its request, which makes a limit of requests under way.
+// Each hit is refunded when its request ends, so the limit applies to the requests in flight.
 for (const chosen of [servers, [servers[1], servers[1], servers[1]]]) {
   const slow = chosen.map((server) => askInTurn([server], "/slow", 1));
   await until(() => held.length === 3);

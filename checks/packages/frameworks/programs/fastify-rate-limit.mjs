@@ -1,5 +1,6 @@
 /**
- * Promise: @fastify/rate-limit counts together on three instances, with the window and the limit of each route.
+ * Promise: @fastify/rate-limit shares its counts across three instances, and applies the window and
+ * the limit of each route.
  * @module
  */
 import assert from "node:assert/strict";
@@ -56,7 +57,7 @@ for (const [path, limit, hours] of [
 }
 assert.deepEqual((await askInTurn(servers, "/banned", 3)).statuses, [200, 429, 403]);
 
-// The other sets have version 9, which lacks these.
+// The other sets have version 9 of the plugin, which lacks exponential backoff and refunds.
 if (process.env.SET === "newest") {
   assert.deepEqual((await askInTurn(servers, "/doubled", 4)).waits, [0, 3600, 7200, 14_400]);
   assert.deepEqual((await askInTurn(servers, "/refunded", 4)).statuses, passedThenRefused(4, 0));

@@ -1,5 +1,6 @@
 /**
- * A schema with `withFilter` on three instances: a mutation at one reaches the subscriptions of all.
+ * Tests a schema that uses `withFilter` on three instances: a mutation on one instance reaches the
+ * subscriptions on all instances.
  * @module
  */
 import assert from "node:assert/strict";
@@ -32,7 +33,7 @@ await engines[0].publish("SAID", { room: "coffee", said: "elsewhere" });
 await engines[0].publish("SAID", { room: "tea", said: "hello" });
 assert.deepEqual(await Promise.all(firsts), ["hello", "hello", "hello"]);
 
-// An exception of a listener is reported, and the other subscriptions continue.
+// An exception in a listener is reported, and the other subscriptions continue.
 const id = await engines[1].subscribe("SAID", () => {
   throw new Error("a mistake of the application");
 });

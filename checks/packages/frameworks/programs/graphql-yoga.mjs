@@ -1,5 +1,6 @@
 /**
- * GraphQL Yoga on three instances: clients get the events of all, and an error after a loss.
+ * Tests GraphQL Yoga on three instances: clients receive the events of all instances, and receive
+ * an error after an event was lost.
  * @module
  */
 import assert from "node:assert/strict";
@@ -19,7 +20,7 @@ const pubSubs = nodes.map((node) =>
 );
 const subscribers = (node) => node.topics().reduce((sum, topic) => sum + topic.subscribers, 0);
 
-/** Subscribes by server-sent events, and collects the text of the answer. */
+/** Subscribes with server-sent events, and collects the text of the response. */
 async function connect(instance) {
   const said = {
     subscribe: (_, { room }) => pubSubs[instance].subscribe("said", room),
@@ -60,7 +61,7 @@ for (const { text, ended } of clients) {
 }
 await until(() => nodes.every((node) => subscribers(node) === 0));
 
-// A reader that is too slow for Yoga's queue gets an error, and does not end the process.
+// A reader that is too slow for Yoga's queue gets an error, and the process does not crash.
 const slow = pubSubs[1].subscribe("numbers");
 const first = slow.next();
 for (let number = 0; number < 1100; number++) pubSubs[1].publish("numbers", number);

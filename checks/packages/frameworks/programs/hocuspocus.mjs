@@ -1,5 +1,6 @@
 /**
- * Three servers of Hocuspocus with real clients and one storage: edits, awareness, stateless messages, and one store.
+ * Tests three Hocuspocus servers with real clients and shared storage. Edits, awareness and
+ * stateless messages reach the other servers, and only one server stores a change.
  * @module
  */
 import assert from "node:assert/strict";
@@ -18,7 +19,7 @@ process.on("warning", (warning) => warning.name.startsWith("Hearsay") && complai
 let saved;
 const stores = [];
 
-/** As the transformers of Hocuspocus do with stored JSON. */
+/** Builds a new document from text, as the Hocuspocus transformers do from stored JSON. */
 function build(text) {
   const document = new Y.Doc();
   document.getText().insert(0, text);
@@ -29,7 +30,7 @@ async function startServer(node) {
   const configuration = {
     quiet: true,
     stopOnSignals: false,
-    // Only the end of a connection starts a store.
+    // With this long debounce, a document is stored only when a connection closes.
     debounce: 3_600_000,
     maxDebounce: 3_600_000,
     extensions: [createExtension(node)],
@@ -56,7 +57,7 @@ async function startServer(node) {
   return { server, instance: server.hocuspocus, port: server.address.port };
 }
 
-/** Resolves when the client is synced. */
+/** Connects a client, and resolves when the client has synchronized the document. */
 async function connect({ port }, user, name = "notes") {
   const url = `ws://127.0.0.1:${port}`;
   const socket = new HocuspocusProviderWebsocket({ url, WebSocketPolyfill: WebSocket });
@@ -67,7 +68,7 @@ async function connect({ port }, user, name = "notes") {
     websocketProvider: socket,
     name,
     document,
-    // Clients of version 2 would reach each other inside the process.
+    // Otherwise, clients of version 2 would talk to each other directly inside the process.
     broadcast: false,
     onSynced: () => (client.synced ??= text.toString()),
     onStateless: ({ payload }) => client.heard.push(payload),
@@ -111,7 +112,8 @@ ann.provider.sendStateless("grüß dich");
 await until(() => bob.heard.length > 0 && ann.heard.length > 0);
 assert.equal(c.instance.getDocumentsCount(), 0);
 
-// A deployment: the first server stores, and the second has nothing left to store.
+// Simulate a deployment: the first server stores the document as it shuts down, which leaves the
+// second server nothing to store.
 ann.end();
 await a.server.destroy();
 await nodes[0].close();

@@ -1,5 +1,5 @@
 /**
- * Keyv on two instances, and the suite that Keyv publishes.
+ * Tests Keyv on two instances, and runs the test suite that Keyv publishes.
  * @module
  */
 import assert from "node:assert/strict";
@@ -10,7 +10,7 @@ import { closeAll, startNodes } from "./support/nodes.mjs";
 import { runSuite, shows } from "./support/stored.mjs";
 
 const require = createRequire(import.meta.url);
-// Keyv 5.0.0 cannot be imported.
+// Use `require`, because Keyv 5.0.0 cannot be loaded with `import`.
 const loaded = require("keyv");
 const Keyv = loaded.default ?? loaded;
 
@@ -24,7 +24,7 @@ await other.set("ann", page);
 await a.set("ann", { age: 30 });
 await a.set("bob", 0, 3_600_000);
 await a.set("short", 1, 50);
-// Before a read: Keyv deletes what it finds expired.
+// Check the expiry before any read, because Keyv itself deletes an expired key when it reads it.
 await shows(
   () => [...nodes[0].map("keyv cache").keys()].some((key) => key.endsWith("short")),
   false,
@@ -35,7 +35,7 @@ const listed = {};
 for await (const [key, value] of b.iterator()) listed[key] = value;
 assert.deepEqual(listed, { ann: { age: 30 }, bob: 0 });
 
-// Keyv 6 has a result for each key.
+// In Keyv 6, `delete` returns a result for each key.
 const isSix = typeof b.setRaw === "function";
 assert.deepEqual(await b.delete(["bob", "none"]), isSix ? [true, false] : true);
 await shows(() => a.has("bob"), false);

@@ -1,4 +1,7 @@
-/** Two brokers of moleculer: an event right after the start, an exception, and streams in both directions to a slow reader. */
+/**
+ * Tests two moleculer brokers: an event right after the start, an exception in a handler, and
+ * streams in both directions to a slow reader.
+ */
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { createTransporter } from "@hearsay/adapters/moleculer";
@@ -7,7 +10,7 @@ import { ServiceBroker } from "moleculer";
 
 const CHUNK = "x".repeat(64 << 10);
 const CHUNKS = 48;
-/** 0.15 passes a stream beside the parameters. */
+/** moleculer 0.15 passes a stream separately from the parameters. */
 const isStreamBeside = !ServiceBroker.MOLECULER_VERSION.startsWith("0.14.");
 
 let made = 0;
@@ -22,7 +25,7 @@ function source() {
   });
 }
 
-/** It lets many calls pass before it reads, and they must not wait behind the stream. */
+/** Makes many calls before it reads the stream. The calls must not be blocked by the stream. */
 async function readLate(stream, call) {
   for (let i = 0; i < 2 * CHUNKS; i++) await call();
   assert.ok(made < CHUNKS, "the source waits for its reader");
@@ -55,7 +58,7 @@ worker.createService({
 });
 await worker.start();
 
-// Its node must end with the broker, or this process never ends.
+// The transporter's own node must close with the broker, or this process never exits.
 const transporter = createTransporter({ bind: "127.0.0.1:0", seeds: [node.address] });
 const web = new ServiceBroker({ transporter, nodeID: "web", logger: false });
 web.createService({ name: "web", actions: { ping: () => true } });

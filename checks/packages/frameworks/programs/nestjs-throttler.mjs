@@ -1,5 +1,6 @@
 /**
- * Promise: the guard of @nestjs/throttler counts together on three instances of a Nest application, and ends with it.
+ * Promise: the guard of @nestjs/throttler shares its counts across three instances of a Nest
+ * application, and its storage closes with the application.
  * @module
  */
 import "reflect-metadata";

@@ -1,6 +1,7 @@
 /**
- * Promise: what one instance of a Next.js application revalidates, all revalidate; also while it starts or ends, and one that starts
- * later with the pages of its image. The instances run the standalone output of a real build.
+ * Promise: a revalidation on one instance of a Next.js application reaches all instances, even if
+ * the instance is starting or shutting down. It also reaches an instance that starts later with the
+ * prebuilt pages of its image. The instances run the standalone output of a real build.
  * @module
  */
 import assert from "node:assert/strict";
@@ -11,19 +12,21 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { build, servesEarly } from "./support/next-application.mjs";
 import { Instance, until } from "./support/next-instance.mjs";
 
-// A build takes long, and the other two sets have both ends of one major version.
+// Skip this set, because a build is slow and the other two sets already cover the oldest and the
+// newest release of the same major version.
 if (process.env.SET === "common") process.exit(0);
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-next-"));
-// Not the variables of this process: those of a platform would take the nodes off loopback.
+// Do not inherit the environment, because a hosting platform's variables would make the nodes use a
+// network other than loopback.
 const env = {
   PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
   TMPDIR: folder,
   NEXT_TELEMETRY_DISABLED: "1",
   HOSTNAME: "127.0.0.1",
-  // The default on one machine, but without a warning in a container.
+  // This is the default on a single machine. Setting it explicitly avoids a warning in a container.
   HEARSAY_DISCOVERY: "local",
-  // Each instance has a folder of its own, as on several machines.
+  // Name the cluster, because each instance runs in its own folder, as it would on its own machine.
   HEARSAY_CLUSTER: "shop",
   PRICE: join(folder, "price.txt"),
 };
@@ -93,7 +96,8 @@ async function tell(standalone) {
   two.signal("SIGSTOP");
   writeFileSync(env.PRICE, "7");
   await one.change("tag");
-  // Real time: the other takes it for dead by then, and a longer pause changes nothing.
+  // Real time: by then the other instance has declared the paused instance dead, and a longer pause
+  // changes nothing.
   await sleep(12_000);
   two.signal("SIGCONT");
   await Promise.all([one.shows("7"), two.shows("7")]);

@@ -1,6 +1,7 @@
 /**
- * Promise: the option `storage` of Nitro mounts the driver by its name, and a rolling deployment loses no item and no request.
- * The instances run a copy of a real build, which has only the files that Nitro has traced.
+ * Promise: Nitro's `storage` option mounts the driver by its name, and a rolling deployment loses
+ * no item and no request. The instances run a copy of a real build, which contains only the files
+ * that Nitro has traced.
  * @module
  */
 import assert from "node:assert/strict";
@@ -44,7 +45,8 @@ for (const [file, text] of Object.entries(FILES)) {
   mkdirSync(dirname(join(application, file)), { recursive: true });
   writeFileSync(join(application, file), file.includes("/") ? IMPORTS + text : text);
 }
-// Without `devStorage`, Nitro itself imports the driver during the build, so both must be in one node_modules.
+// Without `devStorage`, Nitro itself imports the driver during the build, so Nitro and the driver
+// must be in the same node_modules folder.
 const installed = join(import.meta.dirname, "node_modules", name);
 cpSync(join(import.meta.dirname, "../node_modules", name), installed, { recursive: true });
 const { bin } = JSON.parse(readFileSync(join(installed, "package.json"), "utf8"));
@@ -69,7 +71,7 @@ cpSync(join(application, ".output"), join(FOLDER, "output"), {
 });
 
 async function start() {
-  // Nitro takes the port 0 for 3000.
+  // Patch `listen` to get a free port, because Nitro replaces port 0 with 3000.
   const preload =
     "data:text/javascript," +
     encodeURIComponent(`import { Server } from "node:http";

@@ -1,5 +1,6 @@
 /**
- * Promise: node-cron runs each time of a distributed task on one of three instances, and goes on when one of them has ended.
+ * Promise: node-cron runs each occurrence of a distributed task on one of three instances, and
+ * continues after one instance has shut down.
  * @module
  */
 import assert from "node:assert/strict";
@@ -8,7 +9,7 @@ import { createCoordinator } from "@hearsay/adapters/node-cron";
 import cron from "node-cron";
 import { startNodes } from "./support/nodes.mjs";
 
-/** For each time of the task: the instances that have run it, and those that have left it to another. */
+/** For each scheduled time of the task, the instances that ran it and those that skipped it. */
 const times = new Map();
 
 function note(date, list, name) {
@@ -16,7 +17,10 @@ function note(date, list, name) {
   times.get(+date)[list].push(name);
 }
 
-/** Waits for two times after now that so many instances have all decided. A busy machine lets node-cron miss some. */
+/**
+ * Waits for two future occurrences that `count` instances have each run or skipped. On a busy
+ * machine, node-cron misses some occurrences.
+ */
 async function untilDecidedBy(count) {
   const now = Date.now();
   const isDecided = ([at, { ran, skipped }]) => at > now && ran.length + skipped.length === count;
@@ -27,7 +31,8 @@ async function untilDecidedBy(count) {
 const nodes = await startNodes();
 const coordinators = nodes.map((node) => createCoordinator(node));
 
-// One process has one global coordinator, so the others are options of their tasks.
+// A process has only one global run coordinator, so the other coordinators are passed as options of
+// their tasks.
 cron.setRunCoordinator(coordinators[0]);
 const tasks = nodes.map(({ name }, i) => {
   const options = { name: "report", distributed: true, suppressMissedWarning: true };

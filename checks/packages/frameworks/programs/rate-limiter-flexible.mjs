@@ -1,6 +1,7 @@
 /**
- * Promise: `RateLimiterHearsay` has the whole interface of rate-limiter-flexible's store limiters, and counts together on three
- * instances. It works in the library's unions and wrappers, and falls back to its `insuranceLimiter`.
+ * Promise: `RateLimiterHearsay` implements the whole interface of rate-limiter-flexible's store
+ * limiters, and shares its counts across three instances. It works in the library's unions and
+ * wrappers, and falls back to its `insuranceLimiter`.
  * @module
  */
 import assert from "node:assert/strict";
@@ -15,13 +16,16 @@ const { RateLimiterMemory, RateLimiterRes } = library;
 const HOUR = 3600;
 const nodes = await startNodes();
 
-/** One limiter on each node. */
+/** Creates one limiter on each node. */
 function limiters(keyPrefix, options = {}, on = nodes) {
   const common = { keyPrefix, points: 3, duration: HOUR, ...options };
   return on.map((storeClient) => new RateLimiterHearsay({ storeClient, ...common }));
 }
 
-/** Outline treats every other rejection as a failure of the store. */
+/**
+ * Expects a rejection with a `RateLimiterRes`, because the Outline application treats any other
+ * rejection as a failure of the store.
+ */
 async function refusal(promise) {
   const reason = await promise.then(
     () => assert.fail("the limiter has let a request through"),
@@ -35,7 +39,7 @@ const lasts = ({ msBeforeNext }, hours) => isHours(msBeforeNext / 1000, hours);
 const probes = limiters("probe");
 await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoints);
 
-// The same calls give the same answers as with the library's limiter for one process.
+// The same calls give the same results as with the library's single-process limiter.
 {
   const shared = limiters("calls");
   const single = new RateLimiterMemory({ points: 3, duration: HOUR });
@@ -86,7 +90,7 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
   assert.throws(() => limiters("calls", { storeClient: { eval() {} } }), { code: "ERR_OPTION" });
 }
 
-// Concurrent requests get exactly the limit.
+// Of many concurrent requests, exactly as many are admitted as the limit allows.
 {
   const all = limiters("crowd", { points: 20 });
   const results = await Promise.allSettled(
@@ -95,7 +99,8 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
   assert.equal(results.filter(({ status }) => status === "fulfilled").length, 20);
 }
 
-// As in Outline: a limiter for each route, created at the route's first request. One of them is loaded with require().
+// As in Outline, each route has its own limiter, which is created on the route's first request. One
+// limiter is loaded with require().
 {
   const required = createRequire(import.meta.url)("@hearsay/adapters/rate-limiter-flexible");
   for (let route = 0; route < 150; route++) await limiters("rl")[0].consume(`/${route}:ann`);
@@ -104,7 +109,7 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
   assert.equal(await limiters("other")[1].get("/149:ann"), null);
 }
 
-// blockDuration holds on all instances, and a key expires.
+// `blockDuration` applies on all instances, and a key expires.
 {
   const [a, b, c] = limiters("block", { points: 1, blockDuration: 2 * HOUR });
   assert.ok(lasts(await a.consume("ann"), 1));
@@ -115,7 +120,7 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
   assert.equal((await c.consume("ann")).consumedPoints, 1);
 }
 
-// inMemoryBlockOnConsumed refuses without counting.
+// `inMemoryBlockOnConsumed` rejects requests without counting them.
 {
   const options = { points: 1, inMemoryBlockOnConsumed: 2, inMemoryBlockDuration: 3 * HOUR };
   const [a, b] = limiters("memory", options);
@@ -124,7 +129,7 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
   assert.equal((await b.get("ann")).consumedPoints, 2);
 }
 
-// execEvenly delays the second request by a share of the window.
+// `execEvenly` delays the second request by a fraction of the window.
 {
   const [a, b] = limiters("evenly", { points: 36_000, execEvenly: true });
   await a.consume("ann");
@@ -133,7 +138,7 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
   assert.ok(performance.now() - started >= 90);
 }
 
-// Unions and wrappers.
+// The limiter works in the library's unions and wrappers.
 {
   const [short, long] = [limiters("short", { points: 1 }), limiters("long")];
   const union = (i) => new library.RateLimiterUnion(short[i], long[i]);
@@ -157,7 +162,7 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
   }
 }
 
-// The counts outlive an instance.
+// The counts survive the shutdown of an instance.
 {
   const [a, b] = limiters("restart");
   const keys = Array.from({ length: 20 }, (_, i) => `client ${i}`);
@@ -167,7 +172,8 @@ await untilShared(async (i, key) => (await probes[i].penalty(key)).consumedPoint
 }
 await closeAll(nodes);
 
-// When the instances that count a key do not answer, the insuranceLimiter decides. Without one, each instance admits its share.
+// When the instances that count a key do not respond, the `insuranceLimiter` decides. Without an
+// `insuranceLimiter`, each instance admits its share of the limit.
 const cluster = new VirtualCluster({ seed: 1 });
 await cluster.run(async () => {
   const virtual = await cluster.form(["a", "b", "c"]);

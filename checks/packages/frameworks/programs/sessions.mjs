@@ -1,4 +1,4 @@
-/** Logins with express-session and @fastify/session, on three instances. */
+/** Tests logins with express-session and @fastify/session on three instances. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import fastifyCookie from "@fastify/cookie";
@@ -14,7 +14,7 @@ const secret = "a secret that has more than thirty-two characters";
 const cookie = { maxAge: 36_000_000, secure: false };
 const timeoutMs = 120_000;
 
-/** A request that has read its session, and changes it when the test says so. */
+/** Controls a slow request, which reads its session and then waits until the test releases it. */
 const slow = { begun() {}, held: undefined };
 
 async function changeSlowly(session) {
@@ -47,7 +47,10 @@ const ROUTES = {
   "/json": async (session) => JSON.stringify(session),
 };
 
-/** The id by which the store finds the session. Fastify's plugin encodes it with the generation since 11.2. */
+/**
+ * Extracts the session ID that the store uses from a cookie. Since 11.2, Fastify's plugin encodes
+ * the ID together with the generation.
+ */
 function idIn(jar) {
   const value = decodeURIComponent(jar.split("=")[1]);
   const [, pair] = /^@fastify\/session:v1\.([^.]+)/u.exec(value) ?? [];
@@ -88,7 +91,7 @@ const FRAMEWORKS = {
   async fastify(node) {
     const store = createFastifySessionStore(node, { name: "fastify", timeoutMs });
     const app = fastify();
-    // Before 11.2, the plugin fails a request whose save the store refuses.
+    // Before 11.2, the plugin fails a request if the store refuses to save its session.
     app.setErrorHandler((error, request, reply) => {
       request.session = null;
       void reply.send(error.code === "ENOENT" ? "changed" : error);
@@ -132,7 +135,7 @@ for (const [name, serve] of Object.entries(FRAMEWORKS)) {
 
   const map = nodes[0].map(`hearsay.sessions ${name}`);
   const stored = () => Promise.all([...map.keys()].map((key) => map.latest(key, { timeoutMs })));
-  // Fastify completes the cookie at the first request.
+  // Fastify fills in the remaining fields of the cookie on the first request.
   for (const index of [0, 1, 2]) await get(index, "/me");
   const before = await stored();
   for (let i = 0; i < 12; i++) assert.equal(await get(i % 3, "/me"), "ann", name);
@@ -157,7 +160,7 @@ for (const [name, serve] of Object.entries(FRAMEWORKS)) {
   assert.equal(await get(0, "/cart"), "tea", `${name}: a request can undo its own change`);
   assert.doesNotMatch(await get(0, "/json"), /hearsay/u, name);
 
-  // After a new login, so that the slow request is the first to load the session.
+  // Log in again, so that the slow request is the first to load the session.
   jar = "";
   await get(0, "/login");
   await duringSlowRequest(() => get(1, "/remember"), "/read", "ann");

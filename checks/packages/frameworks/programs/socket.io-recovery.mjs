@@ -1,4 +1,7 @@
-/** Promise: socket.io's own client recovers its state on another server, after a lost connection and after `io.close()`. */
+/**
+ * Promise: socket.io's own client recovers its state on another server, after a lost connection and
+ * after `io.close()`.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -18,7 +21,9 @@ for (const node of nodes) {
   servers.push({ io, url: `http://127.0.0.1:${http.address().port}` });
 }
 const [a, b, c] = servers;
-/** The answers follow all earlier messages of each server. */
+/**
+ * Waits for earlier messages to arrive: each server's response follows all its earlier messages.
+ */
 const settle = (...some) =>
   Promise.all(some.map(({ io }) => io.timeout(PATIENCE_MS).fetchSockets()));
 await settle(a, b, c);
@@ -36,7 +41,7 @@ void first.join("tea");
 first.emit("news", 0);
 await until(() => got.length === 1);
 
-/** Does what a load balancer does. */
+/** Reconnects the client to another server, as a load balancer would. */
 async function returnTo({ io, url }, expected) {
   await until(() => client.disconnected);
   client.io.uri = url;

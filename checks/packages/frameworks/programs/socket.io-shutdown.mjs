@@ -1,4 +1,7 @@
-/** Promise: a request that is in flight at `io.close()` keeps its event and its session change, and a closing server refuses clients. */
+/**
+ * Promise: a request that is in flight during `io.close()` can still emit an event and change its
+ * session, and a closing server refuses clients.
+ */
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { createServer } from "node:http";
@@ -18,7 +21,7 @@ async function serve(node) {
   const connectionStateRecovery = { maxDisconnectionDuration: PATIENCE_MS };
   const io = new Server(http, { adapter: createAdapter(node), connectionStateRecovery });
   io.on("connection", (socket) => socket.emit("news", "welcome"));
-  // Created after the adapter, so the node would close the store first.
+  // The store is created after the adapter, so the node would close the store first.
   const store = createExpressSessionStore(node);
   await once(http.listen(0, "127.0.0.1"), "listening");
   return { node, io, http, store, requests, url: `http://127.0.0.1:${http.address().port}` };
@@ -54,7 +57,8 @@ for (const [name, shutDown] of Object.entries(SHUTDOWNS)) {
   const [response] = await once(a.requests, "request");
   const closed = shutDown(a);
   await until(() => !a.http.listening);
-  // Real time: a node that does not wait would close its adapters meanwhile. No delay can fail the test.
+  // Real time: a node that did not wait for the server would close its adapters during this sleep.
+  // A longer delay cannot fail the test.
   await sleep(50);
   a.io.emit("news", name);
   const session = { cookie: { originalMaxAge: PATIENCE_MS }, name };
@@ -66,7 +70,7 @@ for (const [name, shutDown] of Object.entries(SHUTDOWNS)) {
   await until(() => got.length === 2);
   assert.deepEqual(got, ["welcome", name]);
 
-  // The node closes while its server still listens, as the shared node does at SIGTERM.
+  // The node closes while its server is still listening, as the shared node does on SIGTERM.
   const { id } = client;
   let attempts = 0;
   client.io.on("reconnect_attempt", () => attempts++);

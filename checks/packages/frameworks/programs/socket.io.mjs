@@ -1,4 +1,7 @@
-/** socket.io on three servers: events, rooms, answers, an exception, and a process that ends by `io.close()` alone. */
+/**
+ * Tests socket.io on three servers: events, rooms, acknowledgements, an exception in a listener,
+ * and that `io.close()` alone lets the process exit.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -17,7 +20,7 @@ const own = (name) => ({ name, bind: "127.0.0.1:0", seeds: [seed.address] });
 async function open(node, isSetLater) {
   const http = createServer();
   const adapter = createAdapter(node);
-  // NestJS sets the adapter of a server that exists.
+  // NestJS sets the adapter after the server has been created.
   const io = isSetLater ? new Server(http).adapter(adapter) : new Server(http, { adapter });
   io.of(/^\/shop-\d+$/u);
   await once(http.listen(0, "127.0.0.1"), "listening");
@@ -33,7 +36,7 @@ async function open(node, isSetLater) {
 const a = await open(seed, false);
 const b = await open(own("b"), true);
 assert.equal((await b.io.timeout(PATIENCE_MS).fetchSockets()).length, 2);
-/** Its answers come after the events before it. */
+/** The acknowledgements arrive only after the clients have received all earlier events. */
 const askClients = ({ io }) => io.timeout(PATIENCE_MS).emitWithAck("news", "?");
 
 void b.socket.join("tea");
@@ -69,7 +72,7 @@ task.to("tea").emit("last", 5);
 void task.close();
 assert.equal(await heard, 5);
 
-// The nodes of "b" and "task" must end with their servers, or this process never ends.
+// The nodes "b" and "task" must close with their servers, or this process never exits.
 for (const client of [shopper, a.client, b.client]) client.close();
 await Promise.all([a, b].map(({ io }) => new Promise((resolve) => void io.close(resolve))));
 await seed.close();

@@ -1,5 +1,5 @@
 /**
- * unstorage on two instances.
+ * Tests unstorage on two instances.
  * @module
  */
 import assert from "node:assert/strict";

@@ -1,4 +1,7 @@
-/** Uses of the types that compiled with 0.3, before a schema had an input type. This file is only compiled. */
+/**
+ * Uses of our types that compiled with 0.3, in which a schema had no input type. This file is
+ * type-checked but never run.
+ */
 import { defineMap, defineRequest, defineTopic } from "hearsay";
 import type { HearsayNode, ReplicatedMap, RequestDefinition, RequestHandler } from "hearsay";
 import type { RequestSchemas, Schema, Topic, ValueDefinition } from "hearsay";
@@ -15,7 +18,7 @@ type Order = z.infer<typeof order>;
 const value: Order = { count: 1, at: new Date() };
 const length = z.string().transform((text) => text.length);
 
-// Writes of the output type, where JSON turns it into an input.
+// A value of the output type can be written if JSON serialization turns it into a valid input.
 const orders = node.map(defineMap("orders", order));
 await orders.set("a", value);
 await orders.update("a", (old) => old && { ...old, count: old.count + 1 });
@@ -23,7 +26,7 @@ await node.topic(defineTopic("orders", order)).publish(value);
 const echo = defineRequest("echo", { value: order, answer: order });
 node.handle(echo, (given) => given);
 
-// Annotations with one type, also where the input has nothing in common with the output.
+// An annotation can give only the output type, even if the input type is unrelated to it.
 export const annotated: ReplicatedMap<Order> = orders;
 export const lengths: ReplicatedMap<number> = node.map(defineMap("lengths", length));
 export const topic: Topic<number> = node.topic(defineTopic("lengths", length));
@@ -41,7 +44,7 @@ node.handle("named", ({ count }: Order) => count);
 // @ts-expect-error An annotated map still checks its writes.
 await annotated.set("a", 1);
 
-// Explicit type arguments.
+// Calls can have explicit type arguments.
 await node.map<Order>(defineMap<Order>("orders", order)).set("a", value);
 await node.map<Order>(defineMap("orders", order)).set("a", value);
 await node.topic<Order>(defineTopic<Order>("orders", order)).publish(value);
@@ -82,7 +85,7 @@ export const read: Order | undefined = valueOf(orders);
 type ValueOf<M> = M extends ReplicatedMap<infer T> ? T : never;
 export const extracted: ValueOf<typeof orders> = value;
 
-// Recursive types.
+// Schemas can have recursive types.
 type Tree = Date | Tree[] | { [key: string]: Tree };
 declare const tree: z.ZodType<Tree, string>;
 await node.map(defineMap("json", z.json())).set("a", { list: [1] });

@@ -1,4 +1,7 @@
-/** The same program with each schema library: the compiler checks its types, and it prints what the other node has received. */
+/**
+ * Runs the same program with each schema library. The compiler checks the types, and the program
+ * prints what the second node has received.
+ */
 import { type } from "arktype";
 import { defineMap, defineRequest, defineTopic } from "hearsay";
 import type { HearsayNode, Schema } from "hearsay";
@@ -54,7 +57,7 @@ const SCHEMAS = {
 
 const INPUT = { items: [1], at: "2030-01-02T00:00:00.000Z" };
 
-/** Only compiled. */
+/** This function is type-checked but never called. */
 export async function types(node: HearsayNode): Promise<Output[]> {
   const zod = node.map(defineMap("a", SCHEMAS.zod));
   const valibot = node.topic(defineTopic("a", SCHEMAS.Valibot));

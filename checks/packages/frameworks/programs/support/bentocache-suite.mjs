@@ -1,5 +1,6 @@
 /**
- * The suite that bentocache publishes for drivers. Its drivers take turns on two nodes.
+ * Runs the test suite that bentocache publishes for drivers. The drivers that the suite creates
+ * alternate between two nodes.
  * @module
  */
 import { hearsayDriver } from "@hearsay/adapters/bentocache";

@@ -1,5 +1,6 @@
 /**
- * A server that shuts down as docs/production.md#shutdown says. Its request uses the node after the server has stopped listening.
+ * A server that shuts down as described in docs/production.md#shutdown. Its request handler uses
+ * the node after the server has stopped listening.
  * @module
  */
 import { once } from "node:events";

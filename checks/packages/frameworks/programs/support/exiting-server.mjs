@@ -1,5 +1,6 @@
 /**
- * A server of a framework that handles SIGTERM itself. It prints what its node sees of the other instance.
+ * A server whose framework handles SIGTERM itself. It prints the membership events that its node
+ * sees for the other instance.
  * @module
  */
 import { createNode, sharedNode } from "hearsay";
@@ -8,7 +9,7 @@ import { until } from "./nodes.mjs";
 const [framework, nodeKind, handler] = process.argv.slice(2);
 const hasOwnHandler = handler === "own-handler";
 
-/** Does what the framework's handler does. */
+/** With "own-handler", installs a SIGTERM handler that imitates the framework's handler. */
 function handleSignal(stop) {
   if (hasOwnHandler) process.on("SIGTERM", () => void stop().then(() => process.exit(0)));
 }
@@ -67,7 +68,7 @@ const START = {
 if (nodeKind === "own") await createNode().start();
 const node = sharedNode();
 for (const event of ["leave", "fail"]) node.on(event, () => console.log(`saw ${event}`));
-// Work that takes longer than the framework's own shutdown.
+// Simulate cleanup work that takes longer than the framework's own shutdown.
 node.onClose("work", () => new Promise((resolve) => setImmediate(resolve)));
 await START[framework]();
 const meet = () => node.members().length > 1 && console.log("met");

@@ -1,5 +1,6 @@
 /**
- * The suite that Keyv publishes for storage adapters. Its stores take turns on two nodes.
+ * Runs the test suite that Keyv publishes for storage adapters. The stores that the suite creates
+ * alternate between two nodes.
  * @module
  */
 import { createKeyvStore } from "@hearsay/adapters/keyv";

@@ -1,15 +1,16 @@
 /**
- * What the programs for rate limits share: requests to their servers.
+ * Helpers with which the rate-limit programs send requests to their servers.
  * @module
  */
 import { until } from "./nodes.mjs";
 
-/** No window ends while a program runs. */
+/** A rate-limit window that is long enough never to end while a program runs. */
 export const HOUR_MS = 3_600_000;
 
 /**
- * Waits until the instances count together: on a busy machine, that can take longer than first hits wait.
- * `hit` counts a key at an instance, and resolves with its number.
+ * Waits until the instances share their counts. On a busy machine, that can take longer than the
+ * adapter delays the first hits. `hit` counts a hit for a key on one instance, and resolves with
+ * the total for that key.
  */
 export async function untilShared(hit) {
   let round = 0;
@@ -24,7 +25,10 @@ export async function untilShared(hit) {
   });
 }
 
-/** Asks the servers in turn, and resolves with the status and the `Retry-After` of each answer. */
+/**
+ * Sends requests to the servers round-robin, and resolves with the status and the `Retry-After` of
+ * each response.
+ */
 export async function askInTurn(servers, path, times) {
   const statuses = [];
   const waits = [];
@@ -39,12 +43,12 @@ export async function askInTurn(servers, path, times) {
   return { statuses, waits };
 }
 
-/** The statuses of so many requests within a limit, and so many beyond it. */
+/** The expected statuses of `passed` admitted requests followed by `refused` rejected requests. */
 export function passedThenRefused(passed, refused) {
   return [...Array(passed).fill(200), ...Array(refused).fill(429)];
 }
 
-/** Whether a `Retry-After` is that many hours, less the time that a program may take. */
+/** Whether a `Retry-After` value equals `hours`, allowing for the time that a program takes. */
 export function isHours(seconds, hours) {
   return seconds <= hours * 3600 && seconds > hours * 3600 - 900;
 }

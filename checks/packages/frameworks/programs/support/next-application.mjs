@@ -1,5 +1,6 @@
 /**
- * A Next.js application with the setup of docs/adapters/README.md#nextjs. It shows the price that a file has.
+ * A Next.js application with the setup from docs/adapters/README.md#nextjs. It shows a price that
+ * it reads from a file.
  * @module
  */
 import { execFile } from "node:child_process";
@@ -9,7 +10,7 @@ import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 
 const project = dirname(import.meta.dirname);
-/** It has the frameworks, and the project has our packages. */
+/** The frameworks are installed in this folder, and our packages are installed in `project`. */
 const root = dirname(project);
 
 /** The folder of the application inside the standalone output. */
@@ -52,7 +53,7 @@ export async function price() {
   return readFileSync(/* turbopackIgnore: true */ process.env.PRICE, "utf8");
 }
 `,
-  // Made by the build, and then kept by each instance.
+  // The build renders this page, and each instance then caches it.
   "app/page.js": `import { price } from "./price";
 
 export default async function Page() {

@@ -1,5 +1,5 @@
 /**
- * One process of the Next.js application, with a copy of the standalone output that it shares with no other.
+ * One process of the Next.js application, with its own copy of the standalone output.
  * @module
  */
 import assert from "node:assert/strict";
@@ -11,18 +11,21 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { APPLICATION } from "./next-application.mjs";
 
-/** Only a program that fails waits so long. */
+/** Only a failing program reaches this timeout. */
 const PATIENCE_MS = 120_000;
 
 export class Instance {
-  /** How the first other instance has gone: "leave" or "fail". */
+  /** The first departure of another instance that this instance has seen: "leave" or "fail". */
   departure;
   #child;
   #ended;
   #port;
   #isHeld = false;
 
-  /** `folder` is outside the project, so the instance finds only the files that the build has traced. */
+  /**
+   * `folder` is outside the project, so the instance finds only the files that the build has
+   * traced.
+   */
   constructor(standalone, folder, env) {
     const copy = mkdtempSync(join(folder, "instance-"));
     cpSync(standalone, copy, { recursive: true, verbatimSymlinks: true });
@@ -36,29 +39,32 @@ export class Instance {
     });
   }
 
-  /** The price on the page of the build. */
+  /** Returns the price on the page that the build has prerendered. */
   async page() {
     return /price (\d+)/u.exec(await this.#ask("/"))?.[1];
   }
 
-  /** The price in a value of `"use cache"`. */
+  /** Returns the price that a `"use cache"` function has cached. */
   async value() {
     return /price (\d+)/u.exec(await this.#ask("/now"))?.[1];
   }
 
-  /** Resolves when both show this price. */
+  /** Resolves when both the page and the cached value show this price. */
   shows(price) {
     return until(`price ${price}`, async () => {
       return (await this.page()) === price && (await this.value()) === price;
     });
   }
 
-  /** Revalidates: by the `tag` or the `path`, `gently`, or `slowly`, which holds the request first. */
+  /**
+   * Triggers a revalidation. `how` is `tag`, `path`, `gently` (stale content may still be served)
+   * or `slowly` (the request first waits for `release`).
+   */
   async change(how) {
     assert.equal(await this.#ask("/change", { method: "POST", body: how }), "changed");
   }
 
-  /** Resolves when the instance waits for `release`. */
+  /** Resolves when the instance is waiting for `release`. */
   held() {
     return until("the instance waits", () => this.#isHeld);
   }
@@ -94,7 +100,7 @@ export class Instance {
       assert.equal(this.#child.exitCode, null, "the instance has ended");
       return this.#port !== undefined;
     });
-    // A connection that stays open could time out just when it is used again.
+    // Do not keep the connection alive, because it could time out just as it is reused.
     const options = { ...init, headers: { connection: "close" } };
     const answer = await fetch(`http://127.0.0.1:${this.#port}${path}`, options);
     const text = await answer.text();
@@ -103,7 +109,7 @@ export class Instance {
   }
 }
 
-/** Waits until a condition holds; `what` names it in the error. */
+/** Waits until a condition is true. `what` describes the condition in the timeout error. */
 export async function until(what, holds) {
   const end = performance.now() + PATIENCE_MS;
   while (!(await holds())) {

@@ -1,11 +1,11 @@
 /**
- * The nodes of a program, and the wait for them.
+ * Helpers that start the nodes of a program and wait for conditions.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
 
-/** Nodes on loopback that know each other. */
+/** Starts a cluster of nodes on loopback. */
 export async function startNodes(names = ["a", "b", "c"]) {
   const nodes = [];
   for (const name of names) {
@@ -18,7 +18,7 @@ export async function startNodes(names = ["a", "b", "c"]) {
   return nodes;
 }
 
-/** Waits until a condition holds. The runner's time limit ends a wait in vain. */
+/** Waits until a condition is true. If it never is, the runner's timeout kills the program. */
 export async function until(condition) {
   while (!(await condition())) await sleep(20);
 }
@@ -27,7 +27,7 @@ export function closeAll(nodes) {
   return Promise.all(nodes.map((node) => node.close()));
 }
 
-/** Resolves with the next exception of a listener that a node reports. */
+/** Resolves with the next exception that a listener throws and the node reports. */
 export function nextListenerError(node) {
   return new Promise((resolve) => {
     node.on("trouble", ({ error }) => error.code === "ERR_HANDLER" && resolve(error.cause));

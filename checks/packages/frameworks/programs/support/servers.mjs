@@ -1,5 +1,5 @@
 /**
- * Servers in processes of their own, which find each other as the instances on one machine do.
+ * Starts servers in separate processes, which find each other through local discovery.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "./nodes.mjs";
 
-/** A folder outside the project, which is removed at the exit. */
+/** A folder outside the project, which is removed when this process exits. */
 export const FOLDER = mkdtempSync(join(tmpdir(), "hearsay-servers-"));
 const children = [];
 process.on("exit", () => {
@@ -17,10 +17,16 @@ process.on("exit", () => {
   rmSync(FOLDER, { recursive: true, force: true });
 });
 
-/** Not the variables of this process: those of a platform would take the nodes off loopback. */
+/**
+ * The environment of the servers. It is not inherited, because a hosting platform's variables would
+ * make the nodes use a network other than loopback.
+ */
 export const ENV = { PATH: process.env.PATH, TMPDIR: FOLDER, HEARSAY_DISCOVERY: "local" };
 
-/** `says` waits for a pattern in the output, and returns its first group. `ended` resolves with the exit status or the signal. */
+/**
+ * Starts a server. In the result, `says` waits for a pattern in the output and returns its first
+ * group, and `ended` resolves with the exit status or the signal.
+ */
 export function startServer(args, env = {}) {
   const stdio = ["ignore", "pipe", "inherit"];
   const child = spawn(process.execPath, args, { env: { ...ENV, ...env }, stdio });

@@ -1,5 +1,5 @@
 /**
- * What the programs for stores and caches share.
+ * Helpers for the programs that test stores and caches.
  * @module
  */
 import assert from "node:assert/strict";
@@ -8,8 +8,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 
 /**
- * Waits until `read` gives a value. On a busy machine, a write can pass over a silent node; tests in virtual time show that it is
- * there at once otherwise.
+ * Waits until `read` returns the expected value. On a busy machine, a write can complete without
+ * waiting for an unresponsive node. Tests in virtual time show that the value is otherwise visible
+ * immediately.
  */
 export async function shows(read, expected) {
   const end = performance.now() + 60_000;
@@ -17,7 +18,7 @@ export async function shows(read, expected) {
   assert.deepEqual(await read(), expected);
 }
 
-/** Runs a suite that a framework publishes. Only the set `common` has their test runners. */
+/** Runs a framework's published test suite. Only the set `common` includes the test runners. */
 export function runSuite(...line) {
   const { status, stdout, stderr } = spawnSync(process.execPath, line, { encoding: "utf8" });
   assert.equal(status, 0, stdout + stderr);
