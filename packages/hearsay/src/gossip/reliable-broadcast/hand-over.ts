@@ -211,7 +211,7 @@ export class HandOverSearch {
     const { peers } = this.#shared;
     // A node with no messages to hand over sends no offer, so it sends its tally of forgotten
     // messages to the running peers here. It does not wait for an acknowledgement.
-    const heirs = this.#summaries.settleTally() ? this.#options.known.running : [];
+    const heirs = this.#summaries.hasTally ? this.#options.known.running : [];
     for (const [name, address] of new Map(heirs.map((one) => [one.name, one.address]))) {
       const peer = peers.intern(name, address);
       this.#summaries.bequeath(peer, context);
@@ -269,7 +269,7 @@ export class HandOverSearch {
     }
     if (isClosing) for (const row of this.#obligations.rows()) if (!page.add(row)) break;
     if (page.items.length === 0) return void this.attempts.delete(peer);
-    if (isClosing && this.#summaries.settleTally()) this.#summaries.bequeath(peer, context);
+    if (isClosing && this.#summaries.hasTally) this.#summaries.bequeath(peer, context);
 
     const ticket = ++this.tickets;
     Object.assign(attempt, {

@@ -287,4 +287,12 @@ describe("the tally outlives the nodes that have forgotten the messages:", () =>
   test("a newcomer that closes passes it on", () => {
     expect(tallyOf(successor().close().only("summary"))).toEqual(TALLY);
   });
+
+  test("a newcomer that closes does not combine it with its own records", () => {
+    const node = successor();
+    node.gossip("resumed", 1, START + 6000);
+    const { recent, cutoff } = agedNode().summary();
+    expect(node.close().sent("summary")[0]).toMatchObject({ ...TALLY, recent, cutoff });
+    expect(node.summary().horizon).toBe(0);
+  });
 });

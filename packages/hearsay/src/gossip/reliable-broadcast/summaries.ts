@@ -65,13 +65,9 @@ export class SummaryExchange {
     this.#send(peer, this.#summaryOf(period, context), context);
   }
 
-  /**
-   * Completes a closing node's tally of forgotten messages. Returns whether the node has a tally to
-   * hand over.
-   */
-  settleTally(): boolean {
-    this.#adoptLegacy();
-    return this.#shared.log.horizon > 0;
+  /** Whether a closing node has a tally of forgotten messages to hand over. */
+  get hasTally(): boolean {
+    return this.#shared.log.horizon > 0 || this.#missingFromLegacy() !== undefined;
   }
 
   /**
@@ -80,7 +76,16 @@ export class SummaryExchange {
    */
   bequeath(peer: PeerId, context: RepairContext): void {
     const { clock, links } = this.#shared;
-    const summary = this.#summaryOf(this.#periodUntil(clock.stampAt(context.now)), context);
+    const own = this.#summaryOf(this.#periodUntil(clock.stampAt(context.now)), context);
+    // A stored tally is only valid together with its sender's records. Beside this node's records,
+    // it could count the earlier messages of a resumed publisher twice.
+    const stored = this.#missingFromLegacy() === undefined ? undefined : this.legacy;
+    const summary = {
+      ...(stored ?? own),
+      time: own.time,
+      lostUntil: own.lostUntil,
+      isFinal: false,
+    };
     // On a link, the summary arrives before the offer whose receipt lets this node exit.
     if (links.isUp(peer)) context.effects.sendLinked(peer, summary);
     else if (!this.#isLinked) context.effects.send(peer, summary);
@@ -124,13 +129,22 @@ export class SummaryExchange {
   #adoptLegacy(): boolean {
     const { log } = this.#shared;
     const { legacy } = this;
+    const missing = this.#missingFromLegacy();
     this.legacy = undefined;
-    if (legacy?.old === undefined || legacy.horizon <= log.horizon) return false;
-    const { old } = log.summary(legacy.horizon, legacy.cutoff);
-    if (old === undefined || compareTallies(old, legacy.old) >= 0) return false;
-    log.adopt(legacy.horizon, minus(legacy.old, old));
+    if (legacy === undefined || missing === undefined) return false;
+    log.adopt(legacy.horizon, missing);
     log.dropEarlierTallies();
     return true;
+  }
+
+  /** Returns what the tally of the stored summary has beyond this node's, if it is larger. */
+  #missingFromLegacy(): Tally | undefined {
+    const { log } = this.#shared;
+    const { legacy } = this;
+    if (legacy?.old === undefined || legacy.horizon <= log.horizon) return undefined;
+    const { old } = log.summary(legacy.horizon, legacy.cutoff);
+    if (old === undefined || compareTallies(old, legacy.old) >= 0) return undefined;
+    return minus(legacy.old, old);
   }
 
   /**
