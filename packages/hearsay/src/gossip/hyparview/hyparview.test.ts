@@ -22,6 +22,8 @@ class Bench {
   readonly #effects = new RecordedEffects<HyParViewMessage>();
   readonly #rng = new Sfc32(1);
   now = 0 as Instant;
+  /** The number of the latest probe, which a reply must repeat. */
+  probeNumber = 0;
 
   constructor(config: Partial<HyParViewConfig> = {}, members = "", skippedShuffles = 0) {
     const self = entry("self");
@@ -42,8 +44,9 @@ class Bench {
   /** Hands in an input; returns what was asked for, links and signals aside. */
   put(input: Parameters<HyParView["handle"]>[0]): string[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
+    const lines = this.#effects.take().flatMap((effect) => this.#describe(effect));
     this.peers.sweep();
-    return this.#effects.take().flatMap((effect) => this.#describe(effect));
+    return lines;
   }
 
   hears(from: string, message: HyParViewMessage): string[] {
@@ -94,6 +97,9 @@ class Bench {
         }
         return [`${to}: ${message.type}`];
       }
+      case "sendTo":
+        if (effect.message.type === "probe") this.probeNumber = effect.message.number;
+        return [];
       case "link":
       case "unlink":
         return [`${effect.type} ${this.peers.nameOf(effect.peer)}`];
@@ -138,6 +144,23 @@ describe("a newcomer", () => {
     bench.put(join("a"));
     expect(bench.at(99)).toEqual([]);
     expect(bench.at(100)).toEqual(["unlink a", "link a"]);
+  });
+
+  test("joins through a contact that answers, while its requests to referrals time out", () => {
+    const bench = new Bench({ neighbourTimeoutMs: 2000, shuffleIntervalMs: 0 });
+    const sender = entry("a");
+    const reply = (isBusy: boolean): string[] => {
+      const [number, referrals] = [bench.probeNumber, [..."xyz"].map(entry)];
+      return bench.hears("a", { type: "probeReply", number, sender, isBusy, referrals });
+    };
+    const contacts = [{ address: sender.address }];
+    bench.put({ type: "command", command: { type: "join", contacts } });
+    expect(reply(true)).toEqual(["link x"]);
+    bench.at(500);
+    expect(reply(false)).toEqual([]);
+    expect(bench.at(2000)).toEqual(["unlink x", expect.stringMatching(/^link [yz]$/)]);
+    expect(reply(false)).toEqual(["link a"]);
+    expect(bench.up("a")).toEqual(["a: neighbour 2"]);
   });
 
   test("pauses before it dials a contact again that has refused the connection", () => {

@@ -719,7 +719,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     const outcome = this.contacts.onReply(reply, effects);
     if (outcome === undefined) return;
     const { sender, referrals, isBusy } = reply;
-    const isAlone = this.activeView.size === 0 && !this.requests.isWaiting;
+    // Only a pending join defers another join. Requests to passive peers can time out one after
+    // the other for a long time, because referrals may name nodes that have exited.
+    const isAlone = this.activeView.size === 0 && !this.requests.hasPriority(PRIORITY.join);
     this.#mergePassive(referrals, [], rng);
     if (outcome === "found" || isAlone) {
       // A busy contact would evict each newcomer before its walks end, so join through a referral.

@@ -64,6 +64,11 @@ export class PendingRequests {
     return this.backedOff.includes(peer) || this.waiting.some((one) => one.peer === peer);
   }
 
+  /** Whether a request with this priority is pending. */
+  hasPriority(priority: number): boolean {
+    return this.waiting.some((one) => one.priority === priority);
+  }
+
   get deadline(): Instant {
     return this.waiting[0]?.endsAt ?? NEVER;
   }
