@@ -222,6 +222,13 @@ class Scene extends GossipHistory {
   latecomer(): Run {
     return this.start("d", 101_000);
   }
+
+  /** Discovery lists the seeds only from `listedMs`, and the job is ready after 5 s. */
+  listLate(listedMs: number): this {
+    for (const seed of [this.a, this.b]) Object.assign(seed, { listedMs });
+    this.job.readyMs = 104_000;
+    return this;
+  }
 }
 
 const TINY_QUEUE = { options: { plumtree: { maxMissing: 1 } } };
@@ -237,6 +244,8 @@ type Case = [GossipChecker | "nothing", string, (scene: Scene) => unknown, Parti
 
 test.each<Case>([
   ["nothing", "a complete delivery", () => {}],
+  ["nothing", "a job whose list stays empty", (s) => s.listLate(106_000).vanish(), LISTED],
+  ["vanished", "a job whose list gains a node", (s) => s.listLate(103_000).vanish(), LISTED],
   ["repeated", "a duplicate", ({ a }) => a.receipts.push(...a.receipts)],
   [
     "altered",

@@ -133,6 +133,7 @@ export function spreadMs({ faults }: Pick<GossipHistory, "faults">, fromMs: numb
 
 /** The nodes that joined or were listed before a run closed, unless a partition or a pause hid them throughout the run. */
 function possiblePeers(history: GossipHistory, run: Run): Run[] {
+  if (wasListEmpty(history, run)) return [];
   const splits = faultsAround(history, run.startMs).filter(
     (fault) => isSplit(fault) && run.closeMs <= recoveredMs(fault),
   );
@@ -327,4 +328,12 @@ export function wereSeparated(
 
 function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {
   return wasKilled || troubles.some(({ code, atMs }) => code === "ERR_TIMEOUT" && atMs >= closeMs);
+}
+
+/** Whether discovery listed no node throughout a run, so that the run could meet no peer. */
+function wasListEmpty({ plan: { discovery }, runs }: GossipHistory, run: Run): boolean {
+  if (discovery === undefined) return false;
+  return runs.every(
+    ({ listedMs, exitMs }) => run.exitMs < listedMs || exitMs + discovery.lagMs < run.startMs,
+  );
 }
