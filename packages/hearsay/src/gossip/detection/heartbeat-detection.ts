@@ -501,7 +501,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
     const known = this.rows.get(name);
     if (known?.peer !== peer) this.#peers.retain(peer);
     if (known === undefined) {
-      const times = { heardAt: awake, settledAt: awake };
+      const times = { receivedAt: awake, settledAt: awake };
       this.rows.set(name, { name, peer, heartbeat: -1, state: "alive", ...times, gone: false });
       return this.detector.watch(name, awake);
     }

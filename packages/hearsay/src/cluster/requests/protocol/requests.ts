@@ -533,7 +533,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     }
     if (this.handledByPeer.get(peer)?.has(id) === true) return effects.drop("repeatedRequest");
     const handling = ++this.handlings;
-    const row = { handling, peer, id, handler, roomBytes: STREAM_WINDOW_BYTES };
+    const row = { handling, peer, id, handler, capacityBytes: STREAM_WINDOW_BYTES };
     const ofPeer = this.handledByPeer.get(peer) ?? new IdTable<HandledRequest>();
     ofPeer.set(id, row);
     this.handledByPeer.set(peer, ofPeer);

@@ -106,7 +106,7 @@ export class CombinedCalls {
   call(name: string, key: string, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
     return waitFor(({ resolve, reject }) => {
       const json = JSON.stringify(values);
-      const state = { lockedAttempts: 0, isOver: false, withdraw: undefined };
+      const state = { lockedAttempts: 0, isFinished: false, withdraw: undefined };
       const call: Call = { name, key, json, resolve, reject, ...state };
       this.#enqueue(call);
       return () => {

@@ -16,7 +16,8 @@ export function readAccountFile(directory: string, name: "token" | "ca.crt" | "n
   const path = join(directory, name);
   const failure = {
     expected: `the file ${path} of a service account`,
-    cure: "set automountServiceAccountToken: true in the pod, or give the option serviceAccountDirectory",
+    remedy:
+      "set automountServiceAccountToken: true in the pod, or give the option serviceAccountDirectory",
   };
   let text: string;
   try {
