@@ -1,10 +1,12 @@
 /**
- * Runs benchmarks one after another, with few rounds each.
+ * Runs benchmarks one after another, with a few rounds each.
  *
- *     npm run bench [-- --go FILE]      the comparisons with Redis, NATS and memberlist, and their table; about eight minutes
- *     npm run bench -- name…            some of them, or: core sim rumor
+ *     npm run bench [-- --go FILE]   runs the comparisons with Redis, NATS and memberlist, and
+ *                                    prints their summary table; takes about eight minutes
+ *     npm run bench -- name…         runs the named comparisons, or `core`, `sim` or `rumor`
  *
- * The comparisons need `redis-server`, `nats-server` and idle cores. `--go` is the program for memberlist that `membership/cluster.mjs` describes.
+ * The comparisons need `redis-server`, `nats-server` and idle cores. `--go` names the memberlist
+ * program that `membership/cluster.mjs` describes.
  * @see docs/benchmarks.md
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Makes the pictures of the README: `npm run build && node interop/pictures.mjs`. Needs Chromium.
+ * Takes the screenshots for the README. Run it with `npm run build && node interop/pictures.mjs`.
+ * It needs Chromium.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -15,7 +16,7 @@ const viewport = { width: 1180, height: 700 };
 const children = [];
 
 /**
- * Starts a program, and resolves to its first line.
+ * Starts a program, and resolves with the first line of its output.
  * @param {readonly string[]} args
  * @returns {Promise<string>}
  */

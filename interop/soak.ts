@@ -1,14 +1,16 @@
 /**
- * Hours of faults: a cluster of four Serf agents and four hearsay nodes, and for comparison one of
- * eight Serf agents. Both run from the first round to the last, as long as their members agree
- * again. Each round does every fault to one cluster and then to the other.
+ * A soak test that injects faults for hours. It runs a mixed cluster of four Serf agents and four
+ * hearsay nodes, and for comparison a cluster of eight Serf agents. Both clusters keep running from
+ * the first round to the last, provided that their members agree again after each fault. Each round
+ * applies every fault to one cluster and then to the other cluster.
  *
- *     npm run soak                              one round: some ten minutes
- *     HEARSAY_SOAK_MINUTES=240 npm run soak     rounds for this time
+ *     npm run soak                              one round, which takes about ten minutes
+ *     HEARSAY_SOAK_MINUTES=240 npm run soak     repeats rounds for this long
  *
- * The report is Markdown: the effect of each fault over all rounds, memory after each, CPU, false
- * deaths, and what Serf agents logged. It fails if packet loss caused more false deaths than among
- * Serf agents only, or an error in a log that these do not have.
+ * The report is in Markdown. It shows the effect of each fault over all rounds, the memory after
+ * each round, CPU usage, false deaths, and what the Serf agents logged. The test fails if packet
+ * loss caused more false deaths in the mixed cluster than in the Serf-only cluster, or if the mixed
+ * cluster logged an error that the Serf-only cluster did not.
  */
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,7 +22,7 @@ import { isUsual } from "./test/usual-complaints.ts";
 
 const MINUTES = Number(process.env["HEARSAY_SOAK_MINUTES"] ?? 0);
 const REPORT = process.env["HEARSAY_SOAK_REPORT"];
-/** For each share of packet loss. */
+/** The duration of the fault for each rate of packet loss. */
 const LOSS_MS = Number(process.env["HEARSAY_SOAK_LOSS_SECONDS"] ?? 120) * 1000;
 
 const BOUND_MS = 120_000;
@@ -32,28 +34,28 @@ const SIDES = [
   [2, 3, 6, 7],
 ] as const;
 
-/** The effect of one fault on one cluster, once. */
+/** The effect of one occurrence of a fault on one cluster. */
 interface Outcome {
   readonly fault: string;
-  /** Times in ms until a condition was met, by the condition's name. */
+  /** The time in ms until each condition was met, keyed by the condition's name. */
   readonly ms: Readonly<Record<string, number>>;
   /**
-   * The condition was not met within two minutes, and the cluster was restarted. Only Serf's
-   * cluster may do this.
+   * Whether a condition was not met within two minutes, so that the cluster was restarted. That is
+   * tolerated only for the Serf-only cluster.
    */
   readonly gaveUp: boolean;
-  /** Deaths that members of each kind reported during the fault. */
+  /** The number of deaths that members of each kind reported during the fault. */
   readonly deaths: Record<Kind, number>;
 }
 
-/** One cluster, from its start to its end. */
+/** Runs the faults on one cluster, and collects the results. */
 class Soak {
   readonly kinds: readonly Kind[];
   #eight: Eight;
-  /** Of clusters that were restarted. */
+  /** The logged complaints from before the cluster was restarted. */
   readonly #complaints: string[] = [];
   readonly outcomes: Outcome[] = [];
-  /** After each round. */
+  /** The memory and CPU usage of the members after each round. */
   readonly costs: ReturnType<Eight["costs"]>[] = [];
 
   private constructor(kinds: readonly Kind[], eight: Eight) {
@@ -75,7 +77,7 @@ class Soak {
     return new Set([...this.#complaints, ...this.#eight.complaints()]);
   }
 
-  /** Deaths that were reported under packet loss, when no member had died. */
+  /** The number of deaths that were reported during packet loss, although no member had died. */
   get falseDeaths(): number {
     return this.outcomes
       .filter(({ fault }) => fault.includes("loss"))
@@ -123,8 +125,8 @@ class Soak {
   }
 
   /**
-   * The last step of a cluster: 300 more members. One member of each kind must learn of all of them
-   * from the other.
+   * Runs a cluster's last step, which adds 300 members. One restarted member of each kind must
+   * learn about all of them from a member of the other kind.
    */
   async crowd(): Promise<void> {
     const eight = this.#eight;
@@ -175,7 +177,7 @@ class Soak {
   }
 }
 
-/** The effect of the same fault in several rounds, as text. */
+/** Formats the outcomes of the same fault in several rounds. */
 function told(outcomes: readonly Outcome[], kinds: readonly Kind[]): string {
   const whole = outcomes.filter(({ gaveUp }) => !gaveUp);
   const times = Object.keys(whole[0]?.ms ?? {}).map((what) => {
@@ -188,7 +190,7 @@ function told(outcomes: readonly Outcome[], kinds: readonly Kind[]): string {
   return [...times, `deaths told: ${by("serf")}${ours}`].join("; ");
 }
 
-/** The median, with the lowest and the highest value if they differ. */
+/** Formats the median, with the lowest and the highest value if they differ. */
 function spread(values: readonly number[]): string {
   const sorted = values.toSorted((a, b) => a - b);
   const text = (value = NaN): string => String(Number(value.toFixed(1)));
@@ -207,7 +209,7 @@ function report(mixed: Soak, alone: Soak): string {
   );
   const members = mixed.costs.at(-1)?.map(({ name, cpuPercent }, place) => {
     const memory = mixed.costs.map((round) => round[place]?.rssMiB.toFixed(1)).join(", ");
-    // Two have just been started, so most of their CPU time was for the start.
+    // The two victims have just been restarted, so most of their CPU time was spent on starting.
     const cpu = VICTIMS.includes(place) ? "started again in each round" : cpuPercent.toFixed(2);
     return `| ${name} | ${memory} | ${cpu} |`;
   });

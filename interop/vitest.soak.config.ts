@@ -1,4 +1,4 @@
-/** `npm run soak`, which takes hours and is not part of the tests. */
+/** The configuration of `npm run soak`, which takes hours and is not part of the test suite. */
 import { defineConfig } from "vitest/config";
 
 export default defineConfig({

@@ -1,18 +1,26 @@
 /**
- * One program with a framework's Redis adapter and with ours, on three processes, of which one is paused, one killed and one deployed.
+ * Runs the same program with a framework's Redis adapter and with hearsay's adapter, on three
+ * processes. During the run, one process is paused, one is killed, and one is replaced as in a
+ * deployment.
  *
- *     npm run build && node bench/adapters/adapter-trials.mjs [TRIAL…] [--rate 50] [--seconds 5] [--rounds 3] [--faults no]
+ *     npm run build
+ *     node bench/adapters/adapter-trials.mjs [TRIAL…] [--rate 50] [--seconds 5] [--rounds 3]
+ *         [--faults no]
  *
- * A trial is a file in `trials/`, which exports:
+ * A trial is a file in `trials/` that exports these functions:
  *
- * - `open({ node, redisPort, name })`, in each instance. It gets one of `node` and `redisPort`, and returns functions by name, and
- *   perhaps `close`.
- * - `exchange(from, to, number)`, in the leader. It does something at one instance, looks at another one, and returns `"ok"` or a word
- *   for what it saw. An instance is a function that calls one of the instance's: `from("set", "key", 1)`.
- * - `verify(instances, numbers)`, if wanted, at the end. It gets the exchanges that were `"ok"`, and returns how many are lost.
+ * - `open({ node, redisPort, name })` runs in each instance. It gets either `node` or `redisPort`,
+ *   and returns an object of named functions, which may include `close`.
+ * - `exchange(from, to, number)` runs in the parent process. It performs an action at one instance,
+ *   checks the effect at another instance, and returns `"ok"` or a short description of what it
+ *   found. Each instance is represented by a function that calls one of the instance's named
+ *   functions: `from("set", "key", 1)`.
+ * - `verify(instances, numbers)` is optional, and runs at the end. It gets the numbers of the
+ *   exchanges that returned `"ok"`, and returns how many of them were lost.
  *
- * Latency is that of an exchange in steady state. CPU is the time of the instances and of redis-server, for each exchange. Exchanges go
- * on during each fault, among the other instances.
+ * Latency is the duration of an exchange in steady state. CPU is the CPU time of the instances and
+ * of redis-server per exchange. During each fault, the exchanges continue among the other
+ * instances.
  * @module
  */
 import { readdirSync, rmSync } from "node:fs";
@@ -29,7 +37,7 @@ const FOLDER = join(import.meta.dirname, "trials");
 const WARM_UP = 1000;
 const FIGURES = ["p50", "p99", "cpu"];
 const PAUSE_MS = 3000;
-/** Long enough for the others to declare an instance dead. */
+/** This is long enough for the other instances to declare a killed instance dead. */
 const ABSENCE_MS = 12_000;
 
 const args = process.argv.slice(2);
@@ -39,7 +47,7 @@ const rounds = Number(option(args, "rounds", 3));
 const hasFaults = option(args, "faults", "yes") !== "no";
 const all = readdirSync(FOLDER).map((file) => basename(file, ".mjs"));
 
-/** Each takes the oldest instance, which is the likeliest to have a duty. */
+/** Each fault hits the oldest instance, which is the most likely to have a special role. */
 const FAULTS = {
   async paused(fleet) {
     await fleet.pause(PAUSE_MS);
@@ -58,7 +66,7 @@ const FAULTS = {
 };
 
 class Traffic {
-  /** The numbers of the exchanges that went well. */
+  /** The numbers of the exchanges that succeeded. */
   good = [];
   #count = 0;
 
@@ -67,12 +75,12 @@ class Traffic {
     this.fleet = fleet;
   }
 
-  /** Cold code takes several times as long. */
+  /** Warms up the code, because cold code takes several times as long. */
   async warmUp() {
     for (let count = 0; count < WARM_UP; count++) await this.#exchange({ outcomes: {}, times: [] });
   }
 
-  /** Exchanges at a steady rate until `work` is done. */
+  /** Runs exchanges at a steady rate until `work` is done. */
   async during(work) {
     const seen = { outcomes: {}, times: [] };
     const running = [];

@@ -1,11 +1,14 @@
 /**
- * The requests per second of three warm Express instances, with sessions in hearsay and in connect-redis. Nine of ten requests
- * read their session, and one changes it. It takes about 90 s, and needs `redis-server` and idle cores.
+ * Measures the requests per second of three warmed-up Express instances, with sessions in hearsay
+ * and in connect-redis. Nine out of ten requests read their session, and the tenth changes it. The
+ * benchmark takes about 90 s, and needs `redis-server` and idle cores.
  *
- *     npm run build && node bench/adapters/sessions.mjs [--warm-up 20] [--seconds 2] [--rounds 5] [--delay 0]
+ *     npm run build
+ *     node bench/adapters/sessions.mjs [--warm-up 20] [--seconds 2] [--rounds 5] [--delay 0]
  *
- * The two sides take turns, and each figure is the median of the rounds. CPU is the time of the instances and of redis-server.
- * `--delay` adds milliseconds in each direction between the instances, and between them and Redis, through a proxy.
+ * The two stores are measured alternately, and each figure is the median of the rounds. CPU is the
+ * CPU time of the instances and of redis-server. `--delay` uses a proxy to add that many
+ * milliseconds in each direction, both between the instances and between the instances and Redis.
  * @module
  */
 import { rmSync } from "node:fs";

@@ -1,5 +1,6 @@
 /**
- * The instances of a trial of `adapter-trials.mjs`, as a load balancer and a platform treat them. Also the program of an instance.
+ * Manages the instances of a trial of `adapter-trials.mjs` as a load balancer and a hosting
+ * platform would. This file is also the program that each instance runs.
  * @module
  */
 import { fork } from "node:child_process";
@@ -10,7 +11,7 @@ import { pathToFileURL } from "node:url";
 import { isChild } from "../harness/children.mjs";
 
 class Instance {
-  /** Exchanges under way. */
+  /** The exchanges that are in flight at this instance. */
   busy = new Set();
   #open = new Map();
   #count = 0;
@@ -38,11 +39,11 @@ class Instance {
 }
 
 export class Fleet {
-  /** Those that get traffic, the oldest first. */
+  /** The instances that receive traffic, from oldest to newest. */
   #serving = [];
   #all = [];
 
-  /** @param backend `{ redisPort }`, or nothing for hearsay */
+  /** @param backend `{ redisPort }` to use Redis. Omit it to use hearsay. */
   constructor(file, backend = {}) {
     this.file = file;
     this.backend = backend;
@@ -88,7 +89,7 @@ export class Fleet {
     this.#serving.shift().process.kill("SIGKILL");
   }
 
-  /** Drains the oldest instance, and ends it. */
+  /** Drains the oldest instance, and shuts it down. */
   async retire() {
     const oldest = this.#serving.shift();
     await Promise.allSettled(oldest.busy);
@@ -97,7 +98,7 @@ export class Fleet {
     await once(oldest.process, "exit");
   }
 
-  /** User and system time, in µs. */
+  /** Returns the user and system CPU time of the serving instances, in µs. */
   async cpu() {
     const times = await Promise.all(this.#serving.map(({ call }) => call("$cpu")));
     return times.reduce((sum, { user, system }) => sum + user + system, 0);

@@ -6,7 +6,10 @@ import { identify } from "@libp2p/identify";
 import { tcp } from "@libp2p/tcp";
 import { createLibp2p } from "libp2p";
 
-/** Gossipsub's mesh degree. libp2p does not find peers by itself. */
+/**
+ * The number of peers to dial, which is gossipsub's mesh degree. libp2p does not discover peers by
+ * itself.
+ */
 const DIALS = 6;
 
 export async function startGossipsub(

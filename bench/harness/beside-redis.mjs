@@ -1,5 +1,5 @@
 /**
- * What the comparisons with Redis share: a redis-server of Debian on a free port.
+ * Runs Debian's redis-server on a free port, for the benchmarks that compare hearsay with Redis.
  * @module
  */
 import { startBroker } from "./broker.mjs";

@@ -1,24 +1,31 @@
 /**
- * What the benchmarks of several processes share: processes that are asked questions, and answer them.
+ * Helpers for multi-process benchmarks, in which a parent process sends requests to its child
+ * processes.
  * @module
  */
 import { fork } from "node:child_process";
 
-/** The same in all processes of a machine. */
+/** Reads a clock that all processes of a machine share. */
 export const milliseconds = () => Number(process.hrtime.bigint()) / 1e6;
 
 export const sum = (rows, field) => rows.reduce((total, row) => total + row[field], 0);
 
-/** The value of `--name`, which is taken out of `args`. */
+/**
+ * Removes the option `--name` from `args` and returns its value. Returns `value` if the option is
+ * absent.
+ */
 export function option(args, name, value) {
   const at = args.indexOf(`--${name}`);
   return at < 0 ? value : args.splice(at, 2)[1];
 }
 
-/** Whether this process was started by `Child`. */
+/** Returns whether this process was started by `Child`. */
 export const isChild = () => process.send !== undefined;
 
-/** The next message of a process. Rejects if the process ends first, as it does when a package is missing. */
+/**
+ * Resolves with the next message from a child process. Rejects if the process exits first, which
+ * happens when a package is missing.
+ */
 export function next(child) {
   return new Promise((resolve, reject) => {
     const onExit = () => reject(new Error("a process of the benchmark has ended"));
@@ -30,11 +37,11 @@ export function next(child) {
   });
 }
 
-/** A process that runs `file`, as the leader sees it. */
+/** The parent's handle to a child process that runs `file`. */
 export class Child {
   #child;
 
-  /** With `hasOwnNetwork`, the process runs in a new network namespace of Linux. */
+  /** With `hasOwnNetwork`, the process runs in a new Linux network namespace. */
   constructor(file, { hasOwnNetwork = false } = {}) {
     const launcher = hasOwnNetwork && {
       execPath: "unshare",
@@ -56,7 +63,7 @@ export class Child {
 export const askAll = (children, question) =>
   Promise.all(children.map((child) => child.ask(question)));
 
-/** Answers the questions of the process that has started this one. */
+/** Answers the requests of the parent process. */
 export function serve(answers) {
   process.on("message", async (question) => {
     process.send((await answers[question.type](question)) ?? {});

@@ -1,5 +1,6 @@
-// Forwards TCP and UDP from one range of loopback ports to another. It adds a delay once its parent sends a message.
-// With `--one-way`, only traffic to the first of two ends is delayed, because no timer can wait for half of a 1 ms round trip.
+// Forwards TCP and UDP from one range of loopback ports to another. The proxy starts to add its
+// delay when the parent process sends it a message. With `--one-way`, it delays only the traffic to
+// the first of two endpoints, because no timer can wait for half of a 1 ms round trip.
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
@@ -29,7 +30,8 @@ for (const [i, socket] of sockets.entries()) {
     forward(client, target, i === 0);
     forward(target, client, i !== 0);
   });
-  // A datagram leaves from its sender's proxy port, which is the address that the receiver knows.
+  // A datagram is sent from its sender's proxy port, because the receiver knows the sender by that
+  // address.
   socket.on("message", (bytes, from) =>
     later(i === 0, () => sockets[from.port - firstPort].send(bytes, port, HOST)),
   );

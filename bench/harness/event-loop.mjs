@@ -1,11 +1,12 @@
 /**
- * Measures how long the event loop is blocked: the longest interval between two callbacks of a 1 ms timer.
+ * Measures how long the event loop is blocked: the longest interval between two callbacks of a 1 ms
+ * timer.
  * @module
  */
 import { openSync, readSync } from "node:fs";
 import { setImmediate as nextIteration } from "node:timers/promises";
 
-/** Returns a function that ends the measurement. */
+/** Starts the measurement, and returns a function that stops it and returns the results. */
 export function watchLoop() {
   const started = process.cpuUsage();
   const figures = { longestMs: 0, longestCpuMs: 0 };
@@ -25,7 +26,10 @@ export function watchLoop() {
   };
 }
 
-/** The floor of the longest block: what the machine itself adds to a program that only computes, in steps of 1 ms. */
+/**
+ * Measures the floor (the lowest achievable value) of the longest block: the delay that the machine
+ * itself adds to a program that only computes, in steps of 1 ms.
+ */
 export async function longestBlockOfFloor(ms) {
   const stop = watchLoop();
   for (const endsAt = performance.now() + ms; performance.now() < endsAt;) {
@@ -36,7 +40,7 @@ export async function longestBlockOfFloor(ms) {
   return stop().longestMs;
 }
 
-/** Opening the file for each reading would take a twentieth of the measured time. */
+/** The file stays open, because opening it for each reading would take 5% of the measured time. */
 const schedstat =
   process.platform === "linux" ? openSync("/proc/thread-self/schedstat") : undefined;
 const reading = Buffer.alloc(32);

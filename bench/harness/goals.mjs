@@ -1,22 +1,29 @@
 /**
- * The table of `npm run bench`: each benchmark reports its headline figures, and the runner prints them together.
+ * The summary table of `npm run bench`. Each benchmark reports its headline figures, and the runner
+ * prints them together.
  * @module
  */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { digits, table } from "./measure.mjs";
 
-/** Names the file in which the runner collects figures. */
+/** The environment variable that names the file in which the runner collects the figures. */
 export const GOALS_FILE = "HEARSAY_BENCH_GOALS";
 
-/** A figure that misses its goal should at least be within this factor of its floor. */
+/**
+ * A figure that misses its goal should at least be within this factor of its floor, which is the
+ * figure of a minimal program.
+ */
 const NEAR_FLOOR = 1.3;
 
 /**
- * @param {string} what with its unit
+ * Reports a figure and its goal to the runner. In `goal`, `times` is the upper limit of the ratio
+ * of hearsay's figure to the peer's figure, or the lower limit with `atLeast`. `atMost` limits
+ * hearsay's figure itself, and `floor` is the figure of a minimal program. A figure without a limit
+ * is only reported.
+ * @param {string} what the name of the figure, including its unit
  * @param {number} ours
- * @param {{ peer?: string, theirs?: number, times?: number, atMost?: number, atLeast?: boolean, floor?: number }} goal
- *   `times` limits the ratio to the peer, from below with `atLeast`; `atMost` limits our own figure;
- *   `floor` is the figure of a minimal program. Without a limit, the figure is only reported.
+ * @param {{ peer?: string, theirs?: number, times?: number, atMost?: number, atLeast?: boolean,
+ * floor?: number }} goal
  */
 export function reportGoal(what, ours, goal) {
   const file = process.env[GOALS_FILE];

@@ -1,12 +1,14 @@
 /**
- * A closed-loop HTTP load generator on bare sockets. `node:http` would take as much CPU time as the server that is measured.
+ * A closed-loop HTTP load generator. It uses raw sockets, because `node:http` would take as much
+ * CPU time as the server that is being measured.
  * @module
  */
 import { connect } from "node:net";
 import { milliseconds } from "./children.mjs";
 
 /**
- * Sends one request after another on one connection. Each response must have the status 200 and the body `done`.
+ * Sends one request after another on one connection. Each response must have the status 200 and the
+ * body `done`.
  * @param {() => string} nextRequest
  * @returns {Promise<number[]>} the latency of each request, in ms
  */

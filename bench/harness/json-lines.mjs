@@ -1,9 +1,10 @@
 /**
- * The framing of the minimal programs that show a floor.
+ * Newline-delimited JSON, the framing of the minimal programs that measure a floor (the best
+ * achievable figure).
  * @module
  */
 
-/** Calls back with the value of each line that a socket receives. */
+/** Calls `receive` with the parsed value of each line that a socket receives. */
 export function eachLine(socket, receive) {
   let rest = "";
   socket.on("error", () => {});

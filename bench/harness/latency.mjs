@@ -1,5 +1,5 @@
 /**
- * Adds network latency on loopback, with `delay-proxy.mjs` in a process of its own.
+ * Adds network latency on loopback by running `delay-proxy.mjs` in a separate process.
  * @module
  */
 import { fork } from "node:child_process";
@@ -22,7 +22,8 @@ export async function freePortRange(count) {
 }
 
 /**
- * Forwards a range of ports to the `count` ports from `target` on. Without a delay, it returns the target itself.
+ * Starts a proxy that forwards a range of ports to the `count` ports that begin at `target`. If the
+ * delay is 0, no proxy is started, and the result has the target port itself.
  * @param {number} target
  * @param {number} count
  * @param {number} delayMs

@@ -1,24 +1,29 @@
 /**
- * What the measuring programs share: one process per variant, rounds interleaved, medians with their range.
+ * Measurement helpers for the benchmarks: one process per variant, interleaved rounds, and medians
+ * with their range.
  *
- * A machine that does other work slows down whatever runs at that moment. So variants take turns, every
- * measurement is a process of its own (no variant warms or spoils another's types and inlining), and a
- * figure is the median of the rounds beside the lowest and the highest. Ratios within one run mean something;
- * nanoseconds of two different days do not.
+ * Other work on the machine slows down whichever variant is running at that moment, so the variants
+ * are measured alternately. Every measurement runs in its own process, so that no variant warms up
+ * or spoils the type feedback and inlining of another variant. A figure is the median of the
+ * rounds, shown with the lowest and the highest value. Ratios within one run are meaningful, but
+ * absolute times from different days are not comparable.
  * @module
  */
 import { execFileSync } from "node:child_process";
 import { cpus, loadavg } from "node:os";
 
-/** The young generation is large enough that none of the calls whose garbage is counted fills it. */
+/**
+ * These flags make the young generation so large that it does not fill up while the garbage of
+ * calls is being counted.
+ */
 const HEAP_FLAGS = ["--expose-gc", "--min-semi-space-size=128", "--max-semi-space-size=128"];
 const COUNTED_BYTES = 50 << 20;
 const BATCH_MS = 60;
 const BATCHES = 5;
 
 /**
- * Runs `node file variant` once a round for each variant; returns what each printed as JSON, by variant.
- * `left(variant)` may add arguments.
+ * Runs `node file --variant NAME` once per round for each variant. Returns a map from each variant
+ * to the JSON values that its processes printed.
  */
 export function interleave(file, variants, rounds) {
   const figures = new Map(variants.map((variant) => [variant, []]));
@@ -32,16 +37,20 @@ export function interleave(file, variants, rounds) {
   return figures;
 }
 
-/** The variant that this process is to measure, if it is one of `interleave`'s. */
+/**
+ * Returns the variant that this process must measure, or `undefined` if `interleave` did not start
+ * this process.
+ */
 export function variantAsked() {
   const at = process.argv.indexOf("--variant");
   return at < 0 ? undefined : process.argv[at + 1];
 }
 
 /**
- * Nanoseconds and bytes of garbage per call. `call(i)` is one call, or `perRun` of them. The time is the CPU time
- * of the process, so that waiting for a busy core does not count, and the best of a few batches: within a process
- * whatever is slower is the machine's other work or a collection.
+ * Measures the nanoseconds and the bytes of garbage per operation. `call(i)` performs `perRun`
+ * operations. The time is the CPU time of the process, so that waiting for a busy core does not
+ * count. It is taken from the fastest of a few batches, because within one process a slower batch
+ * is caused by other work on the machine or by a garbage collection.
  */
 export function perCall(call, perRun = 1) {
   let calls = 0;
@@ -60,9 +69,10 @@ export function perCall(call, perRun = 1) {
 }
 
 /**
- * Bytes that one call leaves on the heap and beside it (typed arrays above 64 bytes lie outside): the
- * median of some tries, because a collection in between hides what was made before it. The heap's own count
- * moves in steps of pages, so there are many calls, and the more of them the less each leaves.
+ * Measures the bytes that one call allocates on and off the heap (typed arrays above 64 bytes are
+ * off the heap). The result is the median of several attempts, because a garbage collection during
+ * an attempt hides the earlier allocations. V8 counts heap usage in whole pages, so each attempt
+ * makes many calls: the less a call allocates, the more calls are made.
  */
 function garbage(call) {
   const about = garbageOf(call, 2000);
@@ -85,7 +95,7 @@ export function median(numbers) {
   return { median: sorted[sorted.length >> 1], low: sorted[0], high: sorted.at(-1) };
 }
 
-/** `median (lowest..highest)`, each in three significant digits. */
+/** Formats numbers as `median (lowest..highest)`, each with three significant digits. */
 export function spread(numbers) {
   const { median: middle, low, high } = median(numbers);
   return low === high ? digits(middle) : `${digits(middle)} (${digits(low)}..${digits(high)})`;
@@ -100,7 +110,7 @@ export function digits(number) {
   });
 }
 
-/** The `q`-th quantile by nearest rank. */
+/** Returns the `q`-th quantile, by the nearest-rank method. */
 export function quantile(numbers, q) {
   const sorted = numbers.toSorted((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)];
@@ -118,7 +128,7 @@ export function table(head, rows) {
   console.log();
 }
 
-/** Says on what and when. */
+/** Prints the time, the version of Node.js, the CPU and the load average. */
 export function printMachine() {
   const [cpu] = cpus();
   const load = loadavg()[0].toFixed(1);

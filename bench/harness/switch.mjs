@@ -1,9 +1,11 @@
 /**
- * A network of hosts that can delay or drop every packet, including TCP's handshakes and
- * acknowledgements, which a proxy would answer itself. It needs `ip` and `ethtool`, but no `netem`.
+ * A virtual network that can delay or drop every packet between its hosts. That includes TCP's
+ * handshakes and acknowledgements, which a proxy would answer itself. The network needs `ip` and
+ * `ethtool`, but not `netem`.
  *
- * Each host is a network namespace, whose VXLAN device sends all frames to a UDP socket of the
- * switch. The switch creates devices, so its process must have a network namespace of its own too.
+ * Each host is a network namespace whose VXLAN device sends all frames to a UDP socket of the
+ * switch. The switch creates network devices, so its process must also have its own network
+ * namespace.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -11,7 +13,10 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 
 const VXLAN_PORT = 4789;
-/** The last byte of a frame's destination MAC address, after the 8 bytes of VXLAN's header. */
+/**
+ * The offset of the last byte of a frame's destination MAC address, which follows the 8-byte VXLAN
+ * header.
+ */
 const RECEIVER_OFFSET = 13;
 
 /** The address at which other hosts reach a host. Hosts are numbered from 0. */
@@ -50,7 +55,7 @@ export async function startSwitch(pids, delayMs) {
   };
 }
 
-/** Connects the network namespace of this process to the switch, after `startSwitch`. */
+/** Connects the network namespace of this process to the switch. Call it after `startSwitch`. */
 export function connectHost(host, hosts) {
   const { atSwitch, atHost } = tunnelOf(host);
   const tunnel = `vxlan id 1 remote ${atSwitch} dstport ${VXLAN_PORT} nolearning`;
@@ -61,12 +66,14 @@ export function connectHost(host, hosts) {
     `link add wire address ${macOf(host)} mtu 1500 type ${tunnel}`,
     `address add ${addressOf(host)}/24 dev wire`,
     "link set wire addrgenmode none up",
-    // Unanswered ARP requests would tell a sender that the address is unreachable.
+    // Use static neighbour entries, because unanswered ARP requests would tell a sender that the
+    // address is unreachable.
     ...Array.from(
       { length: hosts },
       (_, other) => `neighbour add ${addressOf(other)} lladdr ${macOf(other)} dev wire`,
     ),
   ]);
-  // Otherwise, the kernel leaves checksums and segmentation to hardware that does not exist.
+  // Disable offloading, or the kernel leaves checksums and segmentation to hardware that does not
+  // exist.
   execFileSync("ethtool", ["--offload", "wire", "tx", "off"]);
 }

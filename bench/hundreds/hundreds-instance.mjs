@@ -1,34 +1,41 @@
 /**
- * One instance of the application of `hundreds.mjs`. Its place among the instances decides its role; its successor in a deployment
- * gets the same place, and a new name.
+ * One instance of the application that `hundreds.mjs` runs. An instance's place (its index among
+ * the instances) determines its role. In a deployment, the instance's successor gets the same place
+ * and a new name.
  * @module
  */
 
 const TOPICS = 1000;
 const SUBSCRIBERS = 3;
 const SHARD_HOLDERS = 5;
-/** Keys that one instance asks for. It keeps a link to each owner, so its sockets follow this number. */
+/**
+ * The number of keys for which one instance sends requests. The instance keeps a link to each key's
+ * owner, so its number of sockets depends on this value.
+ */
 const REQUEST_KEYS = 4;
 export const JOBS = Array.from({ length: 50 }, (_, i) => `job-${i}`);
-/** With its id, a value has about 100 bytes. */
+/** Together with its id, a padded value has about 100 bytes. */
 const PADDING = "x".repeat(70);
 
 export class Instance {
   maps = [];
-  /** Whether all that it has opened is ready, and it is not closing. */
+  /** Whether all topics and maps of this instance are ready, and the instance is not closing. */
   isWorking = false;
   #place;
   #size;
   #note;
   #stage;
   #faults;
-  /** The topics that it publishes on, in turn. It opens each with its first publication, and so never receives it. */
+  /**
+   * The topics on which this instance publishes, in rotation. It opens each topic only when it
+   * first publishes there, so it never receives these messages.
+   */
   #own = [];
   #calls = new Set();
   #sent = 0;
   #rounds = 0;
 
-  /** `note` makes an entry for the ledger. `faults` are those that are still to be planted. */
+  /** `note` adds an entry to the ledger. `faults` are the faults that have yet to be injected. */
   constructor(node, place, { size, note, stage, faults }) {
     this.node = node;
     this.#place = place;
@@ -40,7 +47,7 @@ export class Instance {
 
   async join() {
     const { node } = this;
-    // The ledger judges what comes of troubles.
+    // Ignore `trouble` events, because the ledger checks their consequences.
     node.on("trouble", () => {});
     node.handle("work", ({ id }) => {
       this.#note("handled", id);
@@ -61,7 +68,7 @@ export class Instance {
     this.isWorking = true;
   }
 
-  /** What each instance does once in a round. */
+  /** Does the work that each instance does once per round. */
   work() {
     const round = this.#rounds++;
     if (this.#own.length > 0) this.#publish(this.#own[round % this.#own.length]);
@@ -72,24 +79,30 @@ export class Instance {
     });
   }
 
-  /** What reaches all instances. They take turns, so that each receives the same at every size. */
+  /**
+   * Does the work that reaches all instances. The instances take turns at it, so that each instance
+   * receives the same load at every cluster size.
+   */
   workForAll() {
     this.#publish("all");
     this.#write(this.maps[0]);
   }
 
-  /** What the three holders of the settings do once in a round. */
+  /** Does the work that the three replicas of the `settings` map do once per round. */
   workForFew() {
     if (this.maps.length > 2) this.#write(this.maps[2]);
   }
 
-  /** Resolves when its calls are over. */
+  /** Stops working, and resolves when all pending calls have settled. */
   async rest() {
     this.isWorking = false;
     await Promise.all(this.#calls);
   }
 
-  /** The holders of a map are far apart: in different waves of a deployment, and on both sides of a cut. */
+  /**
+   * The replicas of a map have places that are far apart, so they are in different waves of a
+   * deployment and on both sides of a partition.
+   */
   #mapNames() {
     const [place, size] = [this.#place, this.#size];
     const shard = `shard-${place % Math.floor(size / SHARD_HOLDERS)}`;
@@ -97,7 +110,10 @@ export class Instance {
     return ["flags", shard, ...(holdsSettings ? ["settings"] : [])];
   }
 
-  /** Returns the promises of `ready()`. */
+  /**
+   * Subscribes to this instance's topics, and returns promises that resolve when the topics are
+   * ready.
+   */
   #openTopics() {
     const [place, size] = [this.#place, this.#size];
     const subscribed = ["all"];
@@ -151,7 +167,10 @@ export class Instance {
   }
 }
 
-/** The publisher of a topic, and its subscribers: all different, and scattered over the cluster. */
+/**
+ * Returns the places of a topic's publisher and subscribers. They are all different, and are
+ * scattered over the cluster.
+ */
 function placesOf(topic, size) {
   const places = new Set([topic % size]);
   for (let state = topic + 1; places.size <= SUBSCRIBERS;) {

@@ -1,14 +1,18 @@
 /**
- * What the nodes of `hundreds.mjs` were asked to do, and what they did. It is outside the nodes, and trusts none of their counters.
+ * The ledger compares what the nodes of `hundreds.mjs` were asked to do with what they did. It is
+ * kept outside the nodes, and relies on none of their counters.
  * @module
  */
 
-/** A subscriber that closes must have what was published this long before. */
+/**
+ * A subscriber that closes must have received every message that was published at least this long
+ * before it closed.
+ */
 const CLOSING_MS = 5000;
 const EXAMPLES = 3;
 
 export class Ledger {
-  /** How much was checked. */
+  /** The number of operations that were checked, for each kind. */
   counts = {
     deliveries: 0,
     writes: 0,
@@ -16,27 +20,31 @@ export class Ledger {
     "job runs": 0,
     "calls failed in the partition": 0,
   };
-  /** The time of the entry at hand, and of the first. */
+  /** The times of the current entry and of the first entry. */
   #now;
   #startedAt;
-  /** Calls may fail from the cut until all nodes see each other again. */
+  /**
+   * Calls are allowed to fail from the start of the partition until this time, when all nodes see
+   * each other again.
+   */
   #cutEndsAt = -Infinity;
-  /** By topic: `{ id, at }` of each publication that was accepted. */
+  /** Maps each topic to the `{ id, at }` of its accepted publications. */
   #published = new Map();
-  /** By node and topic. */
+  /** The subscriptions, keyed by node name and topic. */
   #subscriptions = new Map();
   #closedAt = new Map();
-  /** By map: the keys of acknowledged writes. */
+  /** The keys of the acknowledged writes to each map. */
   #written = new Map();
   #handled = new Set();
-  /** By job: the names of its runners. */
+  /** The names of the nodes that are running each job. */
   #runners = new Map();
-  /** By kind: how many, and the first examples. */
+  /** The count and the first examples of each kind of violation. */
   #violations = new Map();
 
   /**
-   * Judges a run as if it ended now.
-   * @param entries of all processes, which share one clock: `[time, method, ...arguments]`
+   * Checks a run as if it ended now.
+   * @param entries the entries of all processes, which share one clock, as
+   * `[time, method, ...arguments]`
    * @param holdings the keys of each map at each node
    */
   constructor(entries, holdings, jobs) {
@@ -51,11 +59,14 @@ export class Ledger {
     for (const job of jobs) {
       if (listOf(this.#runners, job).length === 0) this.violate("jobs without a runner", job);
     }
-    /** Whether nothing is missing that could still come. */
+    /**
+     * The ledger is complete if no delivery, write or job runner is missing. Missing ones could
+     * still arrive later.
+     */
     this.isComplete = this.#count() === before;
   }
 
-  /** Lines for all that went wrong. */
+  /** One line of text for each kind of violation that occurred. */
   get violations() {
     return Array.from(this.#violations, ([kind, { count, examples }]) => {
       return `${kind}: ${count}, such as ${examples.join("; ")}`;

@@ -1,25 +1,29 @@
 /**
- * What a node of `hundreds.mjs` costs in one phase. CPU time and memory are those of the processes, divided by the number of nodes.
+ * Measures the resources that a node of `hundreds.mjs` uses in one phase. CPU time and memory are
+ * measured per process, and divided by the number of nodes.
  * @module
  */
 import { sum } from "../harness/children.mjs";
 import { NO_TRAFFIC, tapMachines } from "./hundreds-traffic.mjs";
 import { digits } from "../harness/measure.mjs";
 
-/** A node has one socket for UDP, and one that listens. */
+/** Each node has one UDP socket and one listening TCP socket. */
 const BOUND_SOCKETS = 2;
 
 /** Measures the nodes of one process. */
 export class Meter {
   #emptyBytes = memoryBytes();
   #sent = tapMachines();
-  /** By name: the traffic at the end of the last phase. */
+  /** The traffic counters of each node at the end of the previous phase, keyed by node name. */
   #before = new Map();
-  /** By name: the sockets at each sample of this phase. */
+  /** The number of sockets of each node at each sample of this phase, keyed by node name. */
   #sockets = new Map();
   #cpu = process.cpuUsage();
 
-  /** Counts the sockets of these nodes. Returns those whose `stats()` disagree with the traffic that was seen. */
+  /**
+   * Samples the number of sockets of these nodes. Returns the nodes whose `stats()` disagree with
+   * the observed traffic.
+   */
   sample(nodes) {
     return nodes.filter((node) => {
       const { streams, totalBytesSent } = node.stats();
@@ -30,7 +34,7 @@ export class Meter {
     });
   }
 
-  /** Returns the reading of the phase that ends now, and begins the next. */
+  /** Returns the measurements of the current phase, and begins the next phase. */
   endPhase() {
     const { user, system } = process.cpuUsage(this.#cpu);
     const nodes = Array.from(this.#sent, ([name, sent]) => {
@@ -46,7 +50,10 @@ export class Meter {
   }
 }
 
-/** The cells of one phase by their titles, from the readings of all processes. */
+/**
+ * Computes the table cells of one phase, keyed by column title, from the measurements of all
+ * processes.
+ */
 export function cellsOf(readings, size, seconds) {
   const nodes = readings.flatMap((reading) => reading.nodes);
   const rate = (field, unit = 1) => digits(sum(nodes, field) / size / seconds / unit);

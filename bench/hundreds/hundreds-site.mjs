@@ -1,6 +1,8 @@
 /**
- * The instances of `hundreds.mjs` that run in one process. Arguments and results are plain data, so that the process can be another
- * one: a node on sockets has a file descriptor for each link, and a process has only so many.
+ * A site is the group of instances of `hundreds.mjs` that run in one process. Its arguments and
+ * results are plain data, so that a site can run in a child process. That is necessary because a
+ * node on real sockets uses a file descriptor for each link, and a process has a limited number of
+ * descriptors.
  * @module
  */
 import { fork } from "node:child_process";
@@ -16,11 +18,11 @@ export class Site {
   #size;
   #faults;
   #meter = new Meter();
-  /** By name. */
+  /** The instances, keyed by name. */
   #instances = new Map();
-  /** Nodes that have started, and do not close yet. */
+  /** The nodes that have started and are not closing yet. */
   #running = new Set();
-  /** For the ledger: `[time, kind, ...facts]`. */
+  /** The entries for the ledger, as `[time, kind, ...facts]`. */
   #entries = [];
 
   constructor(stage, size, faults) {
@@ -29,7 +31,7 @@ export class Site {
     this.#faults = new Set(faults);
   }
 
-  /** Resolves with the address of the node when it has joined. */
+  /** Starts an instance, and resolves with the address of its node when the node has joined. */
   async join(name, place, seeds) {
     const node = this.#stage.createNode(name, seeds);
     const [size, stage, faults] = [this.#size, this.#stage, this.#faults];
@@ -41,12 +43,15 @@ export class Site {
     return node.address;
   }
 
-  /** Resolves when its topics and maps are ready. */
+  /** Opens an instance's topics and maps, and resolves when they are ready. */
   open(name, runsJobs) {
     return this.#instances.get(name).open(runsJobs);
   }
 
-  /** Each list has the names of those that do this kind of work now, in any process. */
+  /**
+   * Each list names the instances that must do that kind of work now, including instances of other
+   * processes.
+   */
   work({ each, forAll, forFew }) {
     const working = (names) => {
       return names.map((name) => this.#instances.get(name)).filter((one) => one?.isWorking);
@@ -66,7 +71,7 @@ export class Site {
     this.#stage.forget(instance.node);
   }
 
-  /** Resolves when no call is under way. */
+  /** Stops all work, and resolves when no call is in flight. */
   async rest() {
     await Promise.all(Array.from(this.#instances.values(), (instance) => instance.rest()));
   }
@@ -97,12 +102,12 @@ export class Site {
     return this.#meter.endPhase();
   }
 
-  /** The entries since the last call. */
+  /** Removes and returns the ledger entries that were added since the previous call. */
   takeEntries() {
     return this.#entries.splice(0);
   }
 
-  /** The keys of each map at each node. */
+  /** Returns the keys of each map at each node. */
   holdings() {
     return [...this.#instances].flatMap(([name, { maps }]) => {
       return maps.map((map) => ({ name, map: map.name, keys: new Set(map.keys()) }));
@@ -114,7 +119,10 @@ export class Site {
   }
 }
 
-/** A `Site` on sockets in a process of its own. Each method returns a promise. */
+/**
+ * Creates a `Site` that uses real sockets, in a child process. Each of its methods returns a
+ * promise.
+ */
 export function remoteSite(size, faults) {
   const child = fork(FILE, [`${size}`, ...faults], { serialization: "advanced" });
   const answers = new Map();

@@ -1,5 +1,6 @@
 /**
- * Where `hundreds.mjs` runs its nodes: in virtual time, or on sockets on 127.0.0.1. Both can cut the network.
+ * The two environments in which `hundreds.mjs` runs its nodes: virtual time, and real sockets on
+ * 127.0.0.1. Both can partition the network.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,7 +13,7 @@ export class VirtualStage {
   startsAtOnce = 50;
   replacesAtOnce = Infinity;
   #cluster;
-  /** By name. */
+  /** The nodes, keyed by name. */
   #nodes = new Map();
 
   constructor(seed) {
@@ -36,7 +37,10 @@ export class VirtualStage {
     return this.#nodes.get(name);
   }
 
-  /** The cluster keeps the last node of each name. One that never starts frees the memory of the one that has ended. */
+  /**
+   * The virtual cluster keeps the latest node of each name. Replacing a closed node with a node
+   * that never starts frees the closed node's memory.
+   */
   forget({ name }) {
     this.createNode(name);
   }
@@ -51,12 +55,18 @@ export class VirtualStage {
   }
 }
 
-/** A cut loses datagrams. Streams deliver nothing until the repair, and then all that they have held back, as TCP does. */
+/**
+ * Runs nodes on real sockets. A partition drops datagrams. As with TCP, streams deliver nothing
+ * until the partition heals, and then deliver everything that they have held back.
+ */
 export class SocketStage {
-  /** The nodes share few cores. With more, they would be so late that they suspect each other. */
+  /**
+   * The nodes share a few cores. If more nodes started at once, they would respond so late that
+   * they would suspect each other.
+   */
   startsAtOnce = 4;
   replacesAtOnce = 1;
-  /** Addresses of one side of the cut. */
+  /** The addresses on one side of the partition. */
   #side = new Set();
   #held = [];
 
@@ -99,7 +109,10 @@ export class SocketStage {
     };
   }
 
-  /** Only the side that dials knows both addresses, so it holds back both directions. */
+  /**
+   * Only the side that opens a stream knows both addresses, so that side holds back the data of
+   * both directions.
+   */
   #open(sockets, to, listener, isCut) {
     const pass = (act) => void (isCut() ? this.#held.push(act) : act());
     let [stream, isAborted] = [undefined, false];

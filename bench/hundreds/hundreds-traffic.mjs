@@ -1,11 +1,13 @@
 /**
- * What each node of this process sends, by protocol. `stats()` has only the total, so this reads the effects of the node machines.
+ * Counts the traffic that each node of this process sends, for each protocol. `stats()` has only
+ * the total, so this module intercepts the effects of each `NodeMachine`.
  *
  *     membership   probes, gossip about members, and state exchanges
- *     directory    frames of sessions, as far as they carry its messages
- *     work         all else: topics, maps, requests, jobs, and the upkeep of links, sessions and relays
+ *     directory    the parts of session frames that carry directory messages
+ *     work         everything else: topics, maps, requests, jobs, and the maintenance of links,
+ *                  sessions and relays
  *
- * @see core/composition/sessions/wire.ts and cluster/directory/wire.ts for the bytes
+ * @see core/composition/sessions/wire.ts and cluster/directory/wire.ts for the wire formats
  * @module
  */
 import { EXCHANGE_OPENER, LINK_OPENER, NodeMachine } from "hearsay/composition";
@@ -25,7 +27,10 @@ export const NO_TRAFFIC = {
   membershipPackets: 0,
 };
 
-/** Returns the counters of each node by its name. They go on counting. */
+/**
+ * Starts counting, and returns a map from each node's name to its counters, which keep being
+ * updated.
+ */
 export function tapMachines() {
   const counters = new Map();
   const taps = new WeakMap();
@@ -40,13 +45,15 @@ export function tapMachines() {
   return counters;
 }
 
-/** The effects of one machine, on their way to its host. */
+/** Counts the effects of one machine, and forwards them to the machine's host. */
 class Tap {
   sent = { ...NO_TRAFFIC };
   #host;
-  /** By stream: `link`, or the protocol of an exchange. */
+  /** The use of each stream: `link`, or the protocol of an exchange. */
   #streams = new Map();
-  /** By stream and flow: the protocol of a message whose next piece is still to come. */
+  /**
+   * The protocol of each message whose next piece is still to be sent, keyed by stream and flow.
+   */
   #unfinished = new Map();
 
   before(input, host) {
@@ -99,7 +106,7 @@ class Tap {
     this.#host.notify(event);
   }
 
-  /** The headers of a frame count for its last piece. */
+  /** The headers of a frame are counted towards the protocol of the frame's last piece. */
   #countFrame(stream, bytes) {
     let at = LENGTH_BYTES;
     let protocol = bytes[at] === PACKET_FRAME ? "membership" : "work";

@@ -1,14 +1,17 @@
 /**
- * One whole application on hundreds of nodes with default options, through a rolling deployment and a partition. It prints what a
- * node costs, and ends with 1 if anything was lost or repeated.
+ * Runs a complete application on hundreds of nodes with default options, through a rolling
+ * deployment and a partition. It prints the resources that a node uses, and exits with 1 if
+ * anything was lost or duplicated.
  *
- *     npm run build && node bench/hundreds/hundreds.mjs [--virtual 10,100,500] [--sockets 200] [--seed 1]
+ *     npm run build
+ *     node bench/hundreds/hundreds.mjs [--virtual 10,100,500] [--sockets 200] [--seed 1]
  *         [--every 5] [--rest 90] [--replaced 50] [--workers 10] [--plant loss,repeat,write,job]
  *
- * With only one of `--virtual` and `--sockets`, it runs only these sizes. Each size has processes of its own. Each node works
- * once in `--every` seconds. The steady state begins `--rest` seconds after the start. `--replaced` nodes
- * are replaced, and `--workers` nodes take part in the jobs; both can be `all`. `--plant` puts faults into the application,
- * which the ledger must find.
+ * If only one of `--virtual` and `--sockets` is given, only the cluster sizes of that option are
+ * run. Each size runs in its own processes. Each node does its work once every `--every` seconds.
+ * The steady state begins `--rest` seconds after the start. The deployment replaces `--replaced`
+ * nodes, and `--workers` nodes take part in the jobs; both options accept `all`. `--plant` injects
+ * faults into the application, which the ledger must detect.
  * @see docs/results/hundreds.md for the application, the phases and the checks
  * @module
  */
@@ -25,35 +28,41 @@ import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 const FAULTS = ["loss", "repeat", "write", "job"];
 const LEAST_NODES = 10;
 const SEEDS = 3;
-/** Nodes on sockets in one process. With a link to each of 200 members, they need 10,000 file descriptors. */
+/**
+ * The number of nodes on real sockets per process. If each has a link to each of 200 members, they
+ * need 10,000 file descriptors.
+ */
 const SITE_NODES = 50;
-/** Nodes are replaced in at least so many groups. */
+/** A deployment replaces the nodes in at least this many groups. */
 const WAVES = 10;
 const WAVE_PAUSE_MS = 2000;
-/** The start and the healing continue for this time after all nodes see each other: their gossip is over by then. */
+/**
+ * The start and healing phases continue for this long after all nodes see each other, so that the
+ * gossip of these phases has died down.
+ */
 const SETTLING_MS = 10_000;
 const STEADY_MS = 15_000;
 const CUT_MS = 30_000;
-/** What has not happened after this time counts as lost. */
+/** Anything that has not happened after this timeout counts as lost. */
 const PATIENCE_MS = 120_000;
-/** Work is spread over so many moments of a round. */
+/** The work of a round is spread over this many points in time. */
 const BEATS = 10;
-/** Many nodes share one heap, so it is larger than that of one. */
+/** Many nodes share one heap, so the heap is larger than a single node would need. */
 const HEAP_FLAGS = ["--expose-gc", "--max-old-space-size=4096", "--min-semi-space-size=64"];
 
 class Trial {
   #stage;
-  /** The processes. A place is always in the same one. */
+  /** The sites, one per process. The instances of a place always run in the same site. */
   #sites;
   #size;
-  /** Places that the deployment replaces, and those that run jobs. */
+  /** The places that the deployment replaces, and the places that run jobs. */
   #replaced;
   #workers;
   #roundMs;
   #restMs;
-  /** For the ledger. */
+  /** The entries for the ledger. */
   #entries = [];
-  /** By place: name and address of the latest instance that is ready. */
+  /** The name and address of the latest ready instance, indexed by place. */
   #placed = [];
   #names = 0;
   #hasStarted = false;
@@ -88,7 +97,7 @@ class Trial {
       await this.#takeEntries();
       const readings = await this.#atAll((site) => site.endPhase());
       rows.push({ phase: name, ...cellsOf(readings, this.#size, seconds) });
-      // A large run takes long, so each phase is shown at once.
+      // A large run takes a long time, so print each phase as soon as it ends.
       console.error(`${this.#size} nodes: ${JSON.stringify(rows.at(-1))}`);
     }
     this.#isOver = true;
@@ -97,7 +106,9 @@ class Trial {
     return { rows, counts, violations };
   }
 
-  /** It does not wait for the sites, so that a late one does not slow the work down. */
+  /**
+   * This loop does not wait for the sites, so that a slow site does not reduce the rate of work.
+   */
   async #work() {
     for (let beat = 0; !this.#isOver; beat++) {
       await this.#stage.sleep(this.#roundMs / BEATS);
@@ -125,7 +136,7 @@ class Trial {
     await this.#stage.sleep(SETTLING_MS);
   }
 
-  /** New instances are ready before the old ones of their places close. */
+  /** Each new instance is ready before the old instance of the same place closes. */
   async #deploy() {
     for (const places of wavesOf(this.#replaced, this.#stage.replacesAtOnce)) {
       const staying = this.#placed.filter(({ place }) => !places.includes(place));
@@ -156,7 +167,7 @@ class Trial {
     await this.#stage.sleep(SETTLING_MS);
   }
 
-  /** Returns the ledger when nothing is missing, or when the patience is over. */
+  /** Returns the ledger as soon as nothing is missing, or after `PATIENCE_MS`. */
   async #check() {
     await this.#atAll((site) => site.rest());
     let ledger;
@@ -194,7 +205,7 @@ class Trial {
     this.#note("violate", "waited in vain", `all nodes see each other after ${after}`);
   }
 
-  /** Returns whether it holds. */
+  /** Polls the condition for up to `PATIENCE_MS`, and returns whether it became true. */
   async #until(holds) {
     const end = this.#stage.now() + PATIENCE_MS;
     while (!(await holds())) {
@@ -212,7 +223,10 @@ class Trial {
     this.#entries.push([this.#stage.now(), ...entry]);
   }
 
-  /** Roles have places at equal distances. With the remainder alone, one process would get all newcomers and all jobs. */
+  /**
+   * The places of a role are evenly spaced, so a plain modulo would put all new instances and all
+   * jobs into one process.
+   */
   #siteOf(place) {
     const { length } = this.#sites;
     return this.#sites[(place + Math.floor(place / length)) % length];
@@ -223,7 +237,7 @@ class Trial {
   }
 }
 
-/** So many places, or `all`, at equal distances. */
+/** Returns `count` evenly spaced places, or every place if `count` is `all`. */
 function scattered(count, size) {
   const length = count === "all" ? size : Math.min(Number(count), size);
   return Array.from({ length }, (_, i) => Math.floor((i * size) / length));
@@ -242,7 +256,7 @@ const [virtual, sockets, faults = []] = ["virtual", "sockets", "plant"].map(list
 const seed = Number(option(args, "seed", 1));
 const [replaced, workers] = [option(args, "replaced", "50"), option(args, "workers", "10")];
 const roundMs = 1000 * Number(option(args, "every", 5));
-// Links of the start stay for up to 90 s, and so do its extra state exchanges.
+// The links and the extra state exchanges of the start phase persist for up to 90 s.
 const restMs = 1000 * Number(option(args, "rest", 90));
 
 if (variantAsked() === undefined) lead();
@@ -251,7 +265,8 @@ else await runVariant(variantAsked());
 async function runVariant(variant) {
   const [size, isVirtual] = [Number.parseInt(variant), variant.endsWith("virtual")];
   const stage = isVirtual ? new VirtualStage(seed) : new SocketStage();
-  // At least two, so that a small run also has what a large one has.
+  // Use at least two processes, so that a small run is also spread over processes, as a large run
+  // is.
   const length = Math.max(2, Math.ceil(size / SITE_NODES));
   const sites = isVirtual
     ? [new Site(stage, size, faults)]

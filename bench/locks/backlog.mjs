@@ -1,6 +1,7 @@
 /**
- * CPU time of a lock hand-over and of `ring.once`, in an empty and in a busy ring of three simulated
- * nodes. Exits with 1 if a busy ring costs more than twice as much.
+ * Measures the CPU time of a lock hand-over and of `ring.once`, in an empty and in a busy ring of
+ * three simulated nodes. Exits with 1 if an operation costs more than twice as much in the busy
+ * ring.
  *
  *     npm run build && node bench/locks/backlog.mjs [--rounds 3]
  *
@@ -26,7 +27,8 @@ async function queueForLock(cluster, nodes, waiters, isGrouped) {
     for (;;) await node.lock("stock", hold, { ring: "busy" });
   };
   const first = await nodes[0].acquireLock("stock", { ring: "busy" });
-  // The nodes alternate in the queue, or the waiters of each node form one group.
+  // With `isGrouped`, the waiters of each node are adjacent in the queue. Otherwise, the nodes
+  // alternate.
   for (let i = 0; i < waiters; i++) {
     void call(nodes[isGrouped ? Math.floor((i * nodes.length) / waiters) : i % nodes.length]);
     await cluster.sleep(2);
@@ -35,12 +37,16 @@ async function queueForLock(cluster, nodes, waiters, isGrouped) {
   return () => new Promise((resolve) => (onRound = resolve));
 }
 
-/** Fills the ring, and returns a function that runs `OPERATIONS` ticks, which expire soon. */
+/**
+ * Fills the ring with `remembered` keys of `once`, and returns a function that makes `OPERATIONS`
+ * more calls of `once`, whose keys expire soon.
+ */
 async function rememberTicks(cluster, rings, remembered) {
   let keys = 0;
   const once = (ttlMs) => {
     const key = `event-${keys++}`;
-    // Any other node would first wait for the key's owner, and heartbeats would hide the cost.
+    // Call `once` at the key's owner. Any other node would first wait for the owner, and the
+    // heartbeats during that wait would hide the cost.
     return rings.find((ring) => ring.isMine(key)).once(key, { ttlMs });
   };
   for (let i = 0; i < remembered; i += 500)

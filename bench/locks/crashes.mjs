@@ -1,8 +1,9 @@
 /**
- * Time from `kill -9` of one of three workers on this machine until a job and a lock have moved, the worker's presence is gone, and a
- * request to it has failed. `pg_advisory_lock` is measured in the same crash.
+ * Kills one of three workers on this machine with `kill -9`, and measures the time until a job and
+ * a lock have moved, the worker's presence is gone, and a request to the worker has failed.
+ * `pg_advisory_lock` is measured in the same crash.
  *
- * Run it: `node bench/locks/crashes.mjs [ROUNDS] [JOB_POLICY]`. It needs PostgreSQL.
+ * Run it with `node bench/locks/crashes.mjs [ROUNDS] [JOB_POLICY]`. It needs PostgreSQL.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -16,7 +17,7 @@ import { printMachine, spread, table } from "../harness/measure.mjs";
 
 const WORKERS = 3;
 const MEASURES = ["job", "lock", "presence", "request", "pg_advisory_lock"];
-/** Until the workers have agreed, and all waiters wait. */
+/** The time allowed for the workers to reach agreement, and for all waiters to be queued. */
 const SETTLE_MS = 3000;
 const GIVE_UP_MS = 15_000;
 
@@ -24,7 +25,7 @@ if (isChild()) work();
 else await compare(Number(process.argv[2] ?? 9), process.argv[3] ?? "majority");
 
 function work() {
-  /** When each of `MEASURES` last happened in this process. */
+  /** The time at which each of `MEASURES` last happened in this process. */
   const times = {};
   const note = (what) => void (times[what] = milliseconds());
   const forever = () => new Promise(() => {});
@@ -73,7 +74,10 @@ async function compare(rounds, policy) {
   }
 }
 
-/** Kills the worker that runs the job. Random names decide whether that worker also leads the ring. */
+/**
+ * Kills the worker that runs the job. The names are random, so that worker may or may not also be
+ * the ring's leader.
+ */
 async function crash(options) {
   const workers = Array.from({ length: WORKERS }, () => new Child(new URL(import.meta.url)));
   try {
@@ -95,7 +99,8 @@ async function crash(options) {
       const all = await askAll(survivors, { type: "times" });
       const delays = MEASURES.map((what) => {
         const after = all.map((times) => (times[what] > killedAt ? times[what] : Infinity));
-        // One survivor takes a job or lock; both must notice the rest.
+        // Only one survivor takes over a job or a lock, but both survivors must notice the lost
+        // presence and the failed request.
         const isForAll = what === "presence" || what === "request";
         return [what, (isForAll ? Math.max(...after) : Math.min(...after)) - killedAt];
       });

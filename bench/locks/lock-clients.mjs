@@ -1,5 +1,6 @@
 /**
- * The four locks that `locks.mjs` compares, behind one interface: `lock(name, fn)`, and the number of statements so far.
+ * The four locks that `locks.mjs` compares. They share one interface: `lock(name, fn)`, and a count
+ * of the statements sent so far.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -9,14 +10,17 @@ import { postgresArbiter } from "hearsay/arbiters";
 import { Redis } from "ioredis";
 import { Pool } from "pg";
 
-/** As long as a lease of hearsay with the preset `lan`. */
+/** This equals the duration of a hearsay lease with the `lan` preset. */
 const REDIS_TTL_MS = 5000;
 const REDIS_RETRY_MS = 100;
 const IF_OWN = 'if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call';
 const RENEW = `${IF_OWN}("pexpire", KEYS[1], ARGV[2]) end`;
 const RELEASE = `${IF_OWN}("del", KEYS[1]) end`;
 
-/** Each takes `{ scope, name, seeds, postgres, redisPort }`. Clients of one scope share their locks. */
+/**
+ * The factory of each kind of lock client, which takes
+ * `{ scope, name, seeds, postgres, redisPort }`. Clients with the same scope share their locks.
+ */
 export const LOCKS = {
   "hearsay, majority": (place) => hearsay(place, "majority", { statements: 0 }),
   "hearsay, PostgreSQL arbiter": arbitrated,
@@ -42,7 +46,7 @@ function arbitrated(place) {
   return hearsay(place, { arbiter: postgresArbiter(query, { cluster: place.scope }) }, counts);
 }
 
-/** A session for each lock that is held or waited for. */
+/** Uses one PostgreSQL session for each lock that is held or waited for. */
 function advisory({ scope, postgres }) {
   const pool = new Pool({ ...postgres, max: 200 });
   const counts = { statements: 0 };

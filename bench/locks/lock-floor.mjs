@@ -1,6 +1,7 @@
 /**
- * The floor of a fair lock that a majority of three processes has agreed on: the messages of hearsay's algorithm as lines of JSON on
- * TCP, and nothing else. There are no leases, elections, retransmissions, options or signals.
+ * A minimal fair lock that a majority of three processes agrees on, which shows the floor (the best
+ * achievable figure). It sends only the messages of hearsay's algorithm, as lines of JSON over TCP.
+ * There are no leases, elections, retransmissions, options or signals.
  * @module
  */
 import { once } from "node:events";
@@ -30,7 +31,7 @@ export function minimalLock({ name, seeds }) {
 
 async function lead(take) {
   const followers = [];
-  /** By key, the holder and then the waiters. */
+  /** The queue of each key, which has the lock's holder followed by the waiters. */
   const queues = new Map();
   const changed = new Set();
   let version = 0;
@@ -65,11 +66,12 @@ async function follow(port, take) {
   const socket = connect({ port, host: "127.0.0.1", noDelay: true });
   const write = (messages) => socket.write(`${JSON.stringify(messages)}\n`);
   eachLine(socket, ([version, grants]) => {
-    // The commit must not wait for the function of the lock.
+    // Acknowledge first, because the commit must not wait for the lock's callback.
     write([["accepted", version]]);
     take(grants);
   });
-  // A grant that the leader sends before it has accepted a follower would never commit.
+  // Wait for the leader's first message, because a grant that the leader sends before it has
+  // accepted a follower's connection would never commit.
   await once(socket, "data");
   return { send: batched(write) };
 }

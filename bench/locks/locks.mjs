@@ -1,10 +1,12 @@
 /**
- * `node.lock` compared with `pg_advisory_lock` and a Redis lock: the time until a waiter gets the lock of a holder that was killed or paused,
- * the load on the database while locks are held, and locks a second. All on loopback, with the preset `lan`.
+ * Compares `node.lock` with `pg_advisory_lock` and a Redis lock. It measures the time until a
+ * waiter gets the lock of a killed or paused holder, the load on the database while locks are held,
+ * and locks per second. Everything runs on loopback, with the `lan` preset.
  *
- *     node bench/locks/locks.mjs [ROUNDS]                      needs PostgreSQL and redis-server
- *     node bench/locks/locks.mjs failover [ROUNDS]             only the failover times
- *     node bench/locks/locks.mjs rates [ROUNDS] [--ms 1500]    only locks a second, compared with Redis and with `lock-floor.mjs`
+ *     node bench/locks/locks.mjs [ROUNDS]                     needs PostgreSQL and redis-server
+ *     node bench/locks/locks.mjs failover [ROUNDS]            only the failover times
+ *     node bench/locks/locks.mjs rates [ROUNDS] [--ms 1500]   only locks per second, compared with
+ *                                                             Redis and with `lock-floor.mjs`
  *
  * @module
  */
@@ -19,16 +21,19 @@ import { minimalLock } from "./lock-floor.mjs";
 import { digits, printMachine, quantile, spread, table } from "../harness/measure.mjs";
 
 const PROCESSES = 3;
-/** Until the members of a new cluster have agreed, and all waiters wait. */
+/**
+ * The time allowed for the members of a new cluster to reach agreement, and for all waiters to be
+ * queued.
+ */
 const SETTLE_MS = 4000;
 const GIVE_UP_MS = 30_000;
 const LOAD_MS = 10_000;
-/** On two cores, the rate of hearsay grows for about 6 s, while V8 compiles its code. */
+/** On two cores, hearsay's rate keeps rising for about 6 s while V8 compiles its code. */
 const WARM_UP_MS = 8000;
 const LOADS = [3, 20].flatMap((nodes) => [1, 100].map((locks) => ({ nodes, locks })));
 
 const CLIENTS = { ...LOCKS, floor: minimalLock };
-/** The names that process `i` locks. */
+/** For each workload, a function that returns the lock names that process `i` uses. */
 const WORKLOADS = {
   "one name": () => ["lock"],
   "30 names": (i) => Array.from({ length: 10 }, (_, key) => `${i} ${key}`),
@@ -51,7 +56,7 @@ function serveLocks() {
       return { address: clients.at(-1).address };
     },
     warm: ({ client }) => clients[client].lock("warm", () => {}),
-    /** Asks for a lock, and never gives it back. */
+    /** Requests a lock, and never releases it. */
     take({ key, client = 0 }) {
       const forever = (resolve) => () => new Promise(() => resolve({ at: milliseconds() }));
       holding.push(new Promise((resolve) => void clients[client].lock(key, forever(resolve))));
@@ -85,7 +90,7 @@ async function compare(rounds, { onlyFailover }) {
   const servers = { postgres: postgres.connection, redisPort: redis.port };
   const kinds = Object.keys(LOCKS);
   const rows = [];
-  /** These measurements mostly wait, so all kinds run side by side. */
+  /** These measurements spend most of their time waiting, so all kinds of lock run concurrently. */
   const addRow = async (title, measure) => {
     rows.push([title, ...(await Promise.all(kinds.map(measure)))]);
   };
@@ -159,7 +164,7 @@ async function withCluster(kind, servers, nodes, measure) {
       const { address } = await children[i % PROCESSES].ask({ type: "open", kind, place });
       if (i === 0 && address !== undefined) seeds.push(address);
     }
-    // Each takes a lock once, so that all members vote.
+    // Every node takes a lock once, so that all members become voters.
     for (let i = 0; i < nodes; i++)
       await children[i % PROCESSES].ask({ type: "warm", client: Math.floor(i / PROCESSES) });
     return await measure(children);
@@ -168,7 +173,10 @@ async function withCluster(kind, servers, nodes, measure) {
   }
 }
 
-/** Each process is the holder in turn: a node of hearsay may be the leader too, or not. */
+/**
+ * Each process is the holder in turn, because with hearsay the holder may or may not also be the
+ * leader.
+ */
 async function failovers(kind, servers, signal, rounds) {
   const seconds = [];
   for (let round = 0; round < rounds; round++) {
@@ -186,7 +194,7 @@ async function failover(holder, children, signal) {
   await holder.ask({ type: "take", key: "lock" });
   await holder.ask({ type: "held" });
   await askAll(waiters, { type: "take", key: "lock" });
-  // The fault comes at any moment between two renewals.
+  // The random delay lets the fault occur at any moment between two renewals.
   await sleep(SETTLE_MS + Math.random() * 2000);
   const faultAt = milliseconds();
   holder.end(signal);
@@ -196,7 +204,9 @@ async function failover(holder, children, signal) {
   return at - faultAt;
 }
 
-/** Each lock has a holder, and a waiter on the next node. */
+/**
+ * Measures the statements per second while each lock has a holder, and a waiter on the next node.
+ */
 async function load(children, nodes, locks) {
   for (let lock = 0; lock < locks; lock++) {
     for (const node of [lock % nodes, (lock + 1) % nodes]) {
@@ -211,7 +221,7 @@ async function load(children, nodes, locks) {
   return digits((((await count()) - before) * 1000) / (milliseconds() - startedAt));
 }
 
-/** The function of each lock returns at once. */
+/** Measures locks per second and CPU time per lock. Each lock's callback returns immediately. */
 function ratesOf(kind, servers, rounds, serverCpu = () => 0) {
   return withCluster(kind, servers, PROCESSES, async (children) => {
     const rates = {};

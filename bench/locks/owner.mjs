@@ -1,5 +1,5 @@
 /**
- * CPU time of looking up the owner of a key, by the number of members.
+ * Measures the CPU time of looking up the owner of a key, for several numbers of members.
  *
  *     npm run build && node bench/locks/owner.mjs [--rounds 7]
  *

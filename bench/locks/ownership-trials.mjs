@@ -1,8 +1,10 @@
 /**
- * One trial of the ownership bench: how long two nodes act for the same key, and how long none does, while something goes wrong. Each node
- * has a ring for each policy.
+ * One trial of the ownership benchmark. It injects a fault, and measures for how long two nodes act
+ * as the owner of the same key, and for how long no node does. Each node has one ring for each
+ * policy.
  *
- * Each node asks `isMine` every 100 ms, as a program with a timer would, with the preset `lan` and in virtual time.
+ * Each node calls `isMine` every 100 ms, as a program with a timer would. The trial runs in virtual
+ * time, with the `lan` preset.
  * @module
  */
 import { VirtualArbiter, VirtualCluster, way } from "hearsay/sim";
@@ -11,16 +13,22 @@ import { Rendezvous } from "../../packages/hearsay/build/hearsay/src/cluster/own
 const KEY_COUNT = 10;
 const LOOK_MS = 100;
 const FAULT_MS = 30_000;
-/** After the fault, a trial ends when each key has had one owner for a second, or after this time. */
+/**
+ * After the fault, a trial ends when each key has had exactly one owner for a second, or after this
+ * time at the latest.
+ */
 const AFTER_MS = 25_000;
-/** In larger clusters a node asks for the keys that it has had, and for the others only when its ring changes. */
+/**
+ * In clusters with more nodes than this, a node polls only the keys that it has owned. It checks
+ * the other keys only when its ring changes.
+ */
 const FEW = 5;
 
 /** @typedef {import("hearsay").RingPolicy} RingPolicy */
 /**
  * @typedef {object} Scene
  * @property {VirtualCluster} cluster
- * @property {string[]} most three fifths of the nodes, with the oldest
+ * @property {string[]} most three fifths of the nodes, including the oldest node
  * @property {string[]} rest
  * @property {string} one a member that is not the oldest
  * @property {() => Promise<unknown>} join
@@ -40,8 +48,11 @@ export const FAULTS = {
   "a fifth of all packets is lost": ({ cluster }) => cluster.links.setLoss(0.2),
 };
 
-/** What happened to the key for which it took longest, by the policy of the ring. */
-/** @typedef {Readonly<Record<string, { readonly twoMs: number, readonly noneMs: number }>>} Durations */
+/** For each ring policy, the worst key's time with two owners and its time without an owner. */
+/**
+ * @typedef {Readonly<Record<string, { readonly twoMs: number, readonly noneMs: number }>>}
+ * Durations
+ */
 
 /**
  * @param {string} faultName
@@ -57,7 +68,10 @@ export async function measure(faultName, size, seed) {
   const names = Array.from({ length: size }, (_, i) => `n${String(i).padStart(3, "0")}`);
   const [one, newcomer, cutAt] = ["n001", "x", (3 * size) / 5];
   const keys = keysFor(names, one, newcomer);
-  /** Keys of each ring, and how many nodes act for them, by the time. */
+  /**
+   * For each key of each ring, `turns` counts the nodes that act as the owner in each polling
+   * interval.
+   */
   const watched = POLICIES.flatMap((name) => {
     return keys.map((key) => ({ name, key, turns: new Uint8Array((4 * FAULT_MS) / LOOK_MS) }));
   });
@@ -118,7 +132,7 @@ export async function measure(faultName, size, seed) {
 }
 
 /**
- * More than half of the members.
+ * Returns the smallest number that is more than half of the members.
  * @param {number} size
  * @param {string} faultName
  */
@@ -127,7 +141,7 @@ function quorumOf(size, faultName) {
 }
 
 /**
- * Some keys, and one for each member that a fault strikes.
+ * Returns `KEY_COUNT` keys, plus one key owned by each member that a fault affects.
  * @param {readonly string[]} names
  * @param {string} one
  * @param {string} newcomer
@@ -152,7 +166,7 @@ function durationsOf(watched, last) {
   for (const { name, turns } of watched) {
     const longest = /** @type {{ twoMs: number, noneMs: number }} */ (durations[name]);
     let [doubled, gap] = [0, 0];
-    // The first turn is not whole.
+    // Skip the first polling interval, which is incomplete.
     for (let turn = 1; turn < last; turn++) {
       const count = turns[turn] ?? 0;
       if (count > 1) doubled++;

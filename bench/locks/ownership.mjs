@@ -1,11 +1,12 @@
 /**
- * How long two nodes act for the same key, and how long none does, for each fault and each policy of a ring: median and worst of
- * simulated clusters.
+ * Measures for how long two nodes act as the owner of the same key, and for how long no node does.
+ * For each fault and each ring policy, it reports the median and the worst of several simulated
+ * clusters.
  *
  *     npm run build && node bench/locks/ownership.mjs [seeds=3] [nodes=5] [--write]
  *
- * It prints CSV. `--write` also replaces the table in docs/internals/rings.md. The number of nodes must be a multiple of 5; with 150
- * nodes, each fault takes minutes.
+ * It prints CSV. `--write` also replaces the table in docs/internals/rings.md. The number of nodes
+ * must be a multiple of 5; with 150 nodes, each fault takes minutes.
  * @module
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -15,11 +16,11 @@ import { quantile } from "../harness/measure.mjs";
 const PAGE = new URL("../../docs/internals/rings.md", import.meta.url);
 const HEAD =
   "nodes,fault,policy,two_acted_median_s,two_acted_worst_s,none_acted_median_s,none_acted_worst_s";
-/** Policies of one column, which differ little. */
+/** The policies of each table column. Policies share a column if their results differ little. */
 const COLUMNS = [["all"], ["quorum", "majority", "oldest"], ["arbiter"], ["none"]];
 
 /**
- * The CSV lines for one fault.
+ * Measures one fault, and returns its CSV lines.
  * @param {string} fault
  * @param {number} size
  * @param {number} seeds
@@ -39,7 +40,7 @@ async function measureFault(fault, size, seeds) {
 const spread = (ms) => [0.5, 1].map((q) => (quantile(ms, q) / 1000).toFixed(1));
 
 /**
- * The table of docs/internals/rings.md: the worst run of each fault.
+ * Builds the table for docs/internals/rings.md, which shows the worst run of each fault.
  * @param {readonly string[]} csv
  */
 function tableOf(csv) {
@@ -59,7 +60,7 @@ function tableOf(csv) {
 }
 
 /**
- * The greatest value of some policies.
+ * Returns the greatest value in a column, among the rows of the given fault and policies.
  * @param {readonly (readonly string[])[]} rows
  * @param {string} fault
  * @param {readonly string[]} policies

@@ -1,9 +1,14 @@
 /**
- * Durable maps, Keyv and sessions, compared with plain `pg`, `@keyv/postgres` and connect-pg-simple on one PostgreSQL with `fsync`.
+ * Compares durable maps, Keyv and sessions with plain `pg`, `@keyv/postgres` and connect-pg-simple,
+ * on one PostgreSQL server with `fsync`.
  *
- * Run it: `node bench/maps/database.mjs [--rounds 21] [--instances 3] [--failover] [--sessions] [--commit-ms 0]`. It needs PostgreSQL and Linux, and takes about
- * four minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
- * With `--sessions`, it compares only the session stores, in one minute. `--commit-ms` adds a delay to each commit, as a slower disk does.
+ *     node bench/maps/database.mjs [--rounds 21] [--instances 3] [--failover] [--sessions]
+ *         [--commit-ms 0]
+ *
+ * It needs PostgreSQL and Linux, and takes about four minutes. With `--failover`, all clients
+ * connect through PgBouncer, and commits wait for a synchronous standby. With `--sessions`, it
+ * compares only the session stores, which takes one minute. `--commit-ms` adds a delay to each
+ * commit, as a slower disk would.
  * @see docs/benchmarks.md
  * @module
  */
@@ -32,8 +37,8 @@ const DURABLE = { fsync: "on", shared_buffers: "128MB" };
 const PADDING = "x".repeat(70);
 
 /**
- * Each operation handles `size` keys in a row, or at once. The first `warmUp` slices do not count:
- * V8 compiles the code of a single write for about ten seconds.
+ * Each operation handles `size` keys, sequentially or concurrently. The first `warmUp` time slices
+ * are discarded, because V8 keeps compiling the code of a single write for about ten seconds.
  */
 const OPERATIONS = {
   read: { size: 100, goal: 0.01, warmUp: 8, run: readInTurn },
@@ -189,7 +194,10 @@ async function compareOperations(pairs, rounds, otherPids) {
   table(["operation", "store", "µs per key", ...cpu, "time ratio (goal)"], rows);
 }
 
-/** µs per key: elapsed, CPU time of this process, and CPU time of the other processes. */
+/**
+ * Returns three times in µs per key: the elapsed time, the CPU time of this process, and the CPU
+ * time of the other processes.
+ */
 async function measure(client, { size, run }, pids) {
   const before = pids.map(cpuMsOf);
   const usage = process.cpuUsage();
@@ -229,7 +237,8 @@ async function measureLoad(node, pool, connection, rounds) {
     await Promise.all(KEYS.map(write));
   }
   await map.close();
-  // Otherwise the server does this in the background, and the cores are not idle.
+  // Run these now, or the server runs them in the background and occupies the cores during the
+  // measurement.
   for (const text of ["VACUUM ANALYZE", "CHECKPOINT"]) await pool.query(text);
   const samples = [];
   for (let round = 0; round < rounds; round++) {

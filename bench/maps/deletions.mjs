@@ -1,9 +1,10 @@
 /**
- * How long the deletions of a large map block the event loop: expiry, `clear()`, and the removal of their tombstones.
+ * Measures how long deletions in a large map block the event loop: expiry, `clear()`, and the
+ * removal of the resulting tombstones.
  *
  *     npm run build && node bench/maps/deletions.mjs [keys=1000000] [--conflict observed-remove]
  *
- * All keys expire in the same millisecond. See `event-loop.mjs` for the longest block.
+ * All keys expire in the same millisecond. `event-loop.mjs` defines the longest block.
  * @module
  */
 import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/promises";
@@ -15,7 +16,7 @@ import { printMachine, table } from "../harness/measure.mjs";
 const args = process.argv.slice(2);
 const conflict = option(args, "conflict", "last-writer-wins");
 const [keys = 1_000_000] = args.map(Number);
-/** Longer than writing or deleting all keys takes. */
+/** This is longer than it takes to write or delete all keys. */
 const PHASE_MS = 10_000 + keys / 50;
 
 async function fill(map, expiresAt) {
@@ -25,7 +26,7 @@ async function fill(map, expiresAt) {
   }
 }
 
-/** The time counts from the first change. */
+/** Measures the time from the first change of `read()` until `read()` returns 0. */
 async function measure(name, read, act = () => {}) {
   const before = read();
   const end = watchLoop();

@@ -1,11 +1,14 @@
 /**
- * A large map compared with Redis: memory per key, local reads, listing by prefix, and the first copy to a node that joins.
+ * Compares a large map with Redis. It measures the memory per key, local reads, listing by prefix,
+ * and the first copy to a node that joins.
  *
  *     npm run build && node bench/maps/large-maps.mjs [keys=1000000] [--bytes 100] [--ttl 0]
  *
- * hearsay's memory is the growth of the heap and the array buffers after a full collection. Redis's is the growth of `used_memory`, with
- * the same keys and values. `--ttl` gives every key a time to live, in ms. The blocking time is the longest interval between two
- * callbacks of a 1 ms timer: as elapsed time, and as the CPU time of the main thread, which other processes cannot inflate (Linux only).
+ * hearsay's memory is the growth of the heap and the array buffers after a full garbage collection.
+ * Redis's memory is the growth of `used_memory`, with the same keys and values. `--ttl` gives every
+ * key a time to live, in ms. The blocking time is the longest interval between two callbacks of a 1
+ * ms timer. It is reported as elapsed time, and as the CPU time of the main thread, which other
+ * processes cannot inflate (Linux only).
  * @module
  */
 import { connect } from "node:net";

@@ -1,18 +1,23 @@
 /**
- * A shared map compared with Redis: reads, writes, acknowledged writes, and the time until another process sees a write.
+ * Compares a shared map with Redis. It measures reads, writes, acknowledged writes, and the time
+ * until another process sees a write.
  *
- *     npm run build && npm install --no-save ioredis && node bench/maps/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 50000]
- *         [--holders 3] [--replicas holders−1]
+ *     npm run build && npm install --no-save ioredis
+ *     node bench/maps/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD]
+ *         [--warm 50000] [--holders 3] [--replicas holders−1]
  *
- * hearsay: `--holders` processes, each with the map.
- * Redis: a server with `--replicas` replicas, by default as many copies as hearsay keeps, and two processes with a client each. It starts
- * `redis-server` on free ports of 127.0.0.1, without persistence, and stops it at the end. Both systems run all the time, and take
- * turns with each figure. CPU is that of all processes of a system, until half a second after the calls.
+ * hearsay runs as `--holders` processes, each with a replica of the map. Redis runs as a server
+ * with `--replicas` replicas (by default, it keeps as many copies as hearsay), and two processes
+ * with one client each. The benchmark starts `redis-server` on free ports of 127.0.0.1, without
+ * persistence, and stops it at the end. Both systems run throughout, and each figure is measured on
+ * them alternately. CPU is the CPU time of all processes of a system, until half a second after the
+ * last call.
  *
- * One process reads and writes 1,000 keys: one call after the other, and with 100 calls at a time. An acknowledged write has a copy
- * at another node (`copies: 1`), or at a replica (`SET`, then `WAIT 1`).
- * With `copies: "all"` it has one at each other holder, or at each replica. Another process watches the map, or has
- * Redis notify it of the key, and reads the value: the time is from the call of `set` to the value there.
+ * One process reads and writes 1,000 keys, with one call at a time and with 100 concurrent calls.
+ * An acknowledged write has reached one other node (`copies: 1`), or one Redis replica (`SET`, then
+ * `WAIT 1`). With `copies: "all"`, the write has reached every other replica, in both systems. A
+ * second process watches the map, or subscribes to Redis's notifications for the key and then reads
+ * the value. The reported time is from the call of `set` until the second process has the value.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,9 +29,12 @@ import { printMachine, quantile, spread, table } from "../harness/measure.mjs";
 const FILE = fileURLToPath(import.meta.url);
 const KEYS = 1000;
 const AT_ONCE = 100;
-/** Calls between two looks at the clock. */
+/** The number of calls between two readings of the clock. */
 const BATCH = 100;
-/** Calls of each kind before the first that is measured; V8 compiles hearsay's path for that long. */
+/**
+ * The number of unmeasured warm-up calls of each kind. V8 needs this many to finish compiling
+ * hearsay's code path.
+ */
 const WARM_CALLS = 50_000;
 const SIGHTINGS = 300;
 
@@ -55,7 +63,7 @@ async function lead(args) {
   try {
     await sleep(2000);
     for (const system of systems) await warmUp(system, calls, warm, bytes);
-    // By the name of each figure: what each system has reached in each round.
+    // Maps the name of each figure to the results of each system in each round.
     const figures = new Map(
       [...calls.map(([words]) => words), SEEN].map((name) => [name, [[], []]]),
     );
@@ -87,7 +95,10 @@ async function lead(args) {
   }
 }
 
-/** The engine compiles what runs often: a program that has just started would be measured by that. */
+/**
+ * V8 compiles hot code while it runs, so measuring a program that has just started would measure
+ * the compiler.
+ */
 async function warmUp({ children }, kinds, calls, bytes) {
   for (const [, act, atOnce] of kinds) {
     await children[0].ask({ type: "run", act, atOnce, bytes, calls });
@@ -121,7 +132,7 @@ async function rateOf(system, question) {
   return { rate: (1000 * calls) / ms, cpu: ((await cpuOf(system)) - before) / calls };
 }
 
-/** Of all its processes since they began, in µs. */
+/** Returns the CPU time that all processes of a system have used since they started, in µs. */
 async function cpuOf({ children, servers }) {
   const used = await askAll(children, { type: "cpu" });
   return sum(used, "cpu") + servers.reduce((total, server) => total + server.cpu(), 0);
@@ -136,7 +147,9 @@ async function sightings({ children: [writer, watcher] }, bytes) {
   return { p50: quantile(seen, 0.5), p99: quantile(seen, 0.99) };
 }
 
-/** Each opens its client, and returns how it reads, writes and watches. */
+/**
+ * Each function opens the client of one system, and returns its functions to read, write and watch.
+ */
 const clients = {
   async hearsay(at) {
     const { bytesEncoding, createNode } = await import("hearsay");
@@ -182,7 +195,7 @@ const clients = {
   },
 };
 
-/** A process, from inside. */
+/** Returns the request handlers of a child process. */
 function answersOfChild() {
   let client;
   let watches = false;

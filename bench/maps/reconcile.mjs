@@ -1,12 +1,16 @@
 /**
- * Two replicas of many keys, some of which differ: what each strategy says until they are the same.
+ * Reconciles two replicas that have many keys, some of which differ, and measures what each
+ * strategy sends until the replicas are equal.
  *
- *     npm run build && node bench/maps/reconcile.mjs [keys=1000000] [differing=1000] [strategy…=all]
+ *     npm run build
+ *     node bench/maps/reconcile.mjs [keys=1000000] [differing=1000] [strategy…=all]
  *
- * `map` is a map of `node.map`; the others are a `KeyedStore`.
- * `fresh`: half of the differing keys were written last at either side. `old`: they were written first of all, and are missing at
- * one side. Keys have 11 bytes, values 8. `set` is one local write; a key's overhead is the whole heap's growth without key and value
- * themselves. Each line is a process of its own; a million keys want 3 GiB.
+ * The strategy `map` uses the store behind `node.map`, and the other strategies use a `KeyedStore`.
+ * In the `fresh` case, the differing keys are the latest writes, half of them on each side. In the
+ * `old` case, they are the earliest writes, and are missing on one side. Keys have 11 bytes, and
+ * values have 8. `set` measures one local write. The overhead of a key is the growth of the whole
+ * heap per key, minus the key and the value themselves. Each line of output is measured in its own
+ * process, and a million keys need 3 GiB.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -99,7 +103,7 @@ function measureSets(keys, make) {
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     return heapUsed + arrayBuffers;
   };
-  // Warm, and then from nothing.
+  // Warm up on a throwaway store, and then measure with an empty store.
   for (let i = 0, store = make(); i < 50_000; i++) store.set(keyOf(i), "v", i);
   const store = make();
   const before = heap();
@@ -111,7 +115,7 @@ function measureSets(keys, make) {
   return { nsPerSet: ((user + system) * 1e3) / keys, overhead };
 }
 
-/** By ranges of rows, as `node.map` does. */
+/** Measures the comparison by ranges of rows, which `node.map` uses. */
 function measureMap(keys, differing, _what, age) {
   const rng = new Sfc32(1);
   const now = 3 * HOUR;
@@ -152,7 +156,7 @@ function measureStrategy(keys, differing, strategy, age) {
   const write = (i, wallMs) => a.set(keyOf(i), `v${1_000_000 + i}`, wallMs);
   const options = { rng, wallMs: 3 * HOUR };
   const turn = turnOf(options);
-  // What is missing at b was written first; its vector says that there is a gap.
+  // The keys that `b` lacks are the earliest writes, and the version vector of `b` shows the gap.
   const isMissing = (i) => age === "old" && i < differing;
   for (let i = 0; i < keys; i++) {
     const entry = write(i, HOUR + i / 100);

@@ -1,15 +1,21 @@
 /**
- * First copies and repairs of a map at several round-trip times, compared with Redis's full synchronization.
+ * Measures first copies and repairs of a map at several round-trip times, compared with Redis's
+ * full synchronization.
  *
- *     npm run build && node bench/maps/replication.mjs [--rtt 0,1,80] [--keys 100000,1000000] [--bytes 8] [--gossip]
+ *     npm run build
+ *     node bench/maps/replication.mjs [--rtt 0,1,80] [--keys 100000,1000000] [--bytes 8] [--gossip]
  *
- * A first copy lasts from `node.map()` to `ready()` in a new process, and for Redis from `REPLICAOF` until the replica has loaded the
- * data, without disks. A repair lasts from the anti-entropy round that notices the changes until the last changed key has arrived. Each replica starts one
- * repair, and the table has the worse figures. Bytes are all traffic of both nodes, relative to the changed rows in the plain encoding.
- * With `--gossip`, the nodes are gossip nodes. Their first copy includes the start of the node, and no repair is measured.
+ * A first copy lasts from `node.map()` to `ready()` in a new process. For Redis, it lasts from
+ * `REPLICAOF` until the replica has loaded the data, with diskless replication. A repair lasts from
+ * the anti-entropy round that notices the changes until the last changed key has arrived. Each
+ * replica starts one repair, and the table shows the worse figures of the two. The bytes are all
+ * traffic of both nodes, divided by the size of the changed rows in the plain encoding. With
+ * `--gossip`, the nodes are gossip nodes. Their first copy includes the start of the node, and no
+ * repair is measured.
  *
- * A proxy adds the round trip. It emulates neither TCP's handshake nor slow start, so both systems need a few more round trips on a
- * real network. The pause is the longest interval between two callbacks of a 1 ms timer, in either node.
+ * A proxy adds the round-trip time. It emulates neither TCP's handshake nor slow start, so both
+ * systems need a few more round trips on a real network. The pause is the longest interval between
+ * two callbacks of a 1 ms timer, in either node.
  * @module
  */
 import { execFile } from "node:child_process";
@@ -27,7 +33,10 @@ import { digits, printMachine, table } from "../harness/measure.mjs";
 const HOST = "127.0.0.1";
 /** Repairs are measured in maps of up to this size. */
 const REPAIRED_KEYS = 100_000;
-/** A row without its value: the key, the writer, its sequence number, the timestamp and the headers. */
+/**
+ * The size of a row without its value: the key, the writer, the writer's sequence number, the
+ * timestamp and the headers.
+ */
 const ROW_BYTES = 38;
 const FIRST_KEY = 10_000_000;
 const IS_GOSSIP = process.argv.includes("--gossip");
@@ -64,11 +73,12 @@ async function lead(args) {
   );
 }
 
-/** Returns the figures by the number of changed keys. */
+/** Measures repairs, and returns a map from the number of changed keys to the figures. */
 async function repairs(keys, bytes, rtt) {
   const results = new Map();
   for (const starter of [0, 1]) {
-    // Changes are not broadcast, and nothing is probed, so the starter's next packet begins the repair.
+    // Changes are not broadcast and no probes are sent, so the next packet of the `starter` node is
+    // the start of the repair.
     const options = [0, 1].map((i) => ({
       antiEntropy: { newsFanout: 0, intervalMs: i === starter ? 1000 : 86_400_000 },
       membership: { probeIntervalMs: 3_600_000 },
@@ -101,7 +111,7 @@ async function repairs(keys, bytes, rtt) {
 async function measure(pair, act) {
   await askAll(pair, { type: "watch" });
   const { ms } = await act();
-  // The last messages of the comparison count too.
+  // Wait, so that the last messages of the comparison are counted too.
   await sleep(250);
   const sides = await askAll(pair, { type: "figures" });
   const [pauseMs, pauseCpuMs] = ["longestMs", "longestCpuMs"].map((name) =>
@@ -177,7 +187,10 @@ function answersOfChild() {
       node = createNode(options);
       await node.start();
     },
-    /** A gossip node copies every map as soon as it has joined, so only `open` starts it. */
+    /**
+     * A gossip node copies every map as soon as it has joined, so the node is not started until
+     * `open`.
+     */
     createGossip({ options }) {
       node = createGossip(options);
       isStarted = false;

@@ -1,10 +1,13 @@
 /**
- * The snapshot of a large map: saving it, loading it after a crash, and the CPU time of one write a second.
+ * Measures the snapshot of a large map: saving it, loading it after a crash, and the CPU time that
+ * one write per second causes.
  *
  *     npm run build && node bench/maps/snapshots.mjs [keys=1000000] [--bytes 100] [--seconds 11]
  *
- * The longest block is the longest interval between two callbacks of a 1 ms timer: as elapsed time, and as the CPU time of the main
- * thread, which other processes cannot inflate (Linux only). A second member, which does not open the map, watches the first load.
+ * The longest block is the longest interval between two callbacks of a 1 ms timer. It is reported
+ * as elapsed time, and as the CPU time of the main thread, which other processes cannot inflate
+ * (Linux only). During the first load, a second member, which does not open the map, counts how
+ * often it suspects the loading node.
  * @module
  */
 import { mkdtempSync, rmSync, statSync } from "node:fs";

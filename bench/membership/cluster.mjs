@@ -1,35 +1,40 @@
 /**
- * A cluster of N nodes with the preset `lan` in one process, on sockets of 127.0.0.1, compared with Go's
- * memberlist.
+ * Compares a cluster of N nodes with Go's memberlist. The nodes use the `lan` preset, and run in
+ * one process, on sockets of 127.0.0.1.
  *
- *     npm run build && node bench/membership/cluster.mjs [sizes=100] [rounds=1] [--go FILE] [--peer NAME=FILE] [--rest SECONDS] [--gap MS]
- *         [--rest-only] [--together]
+ *     npm run build
+ *     node bench/membership/cluster.mjs [sizes=100] [rounds=1] [--go FILE] [--peer NAME=FILE]
+ *         [--rest SECONDS] [--gap MS] [--rest-only] [--together]
  *
  *     node bench/membership/cluster.mjs 100,250,500 3 --go ./mlcluster
  *
- * All nodes join the first one, one after another. When only probes are sent, the cluster rests for
- * 30 s. Then random nodes send 100 broadcasts of 64 bytes, 200 ms apart, 3 nodes crash, and 3
- * leave.
+ * All nodes join the first node, one after another. Once the only traffic is probes, the cluster
+ * idles for 30 s. Then random nodes send 100 broadcasts of 64 bytes, 200 ms apart. Finally, 3 nodes
+ * crash and 3 nodes leave.
  *
- * - `--rest-only`: without broadcasts, crashes, leaves and, unless `--memory` is given, the measurement of memory.
- * - `--together`: both programs run at the same time, so other work on the machine hits both. By
- *   default they take turns.
- * - `--gap`: milliseconds between joins. Go's nodes overload two cores if many join at once.
- * - Agreed: every node has reported every other one in an event.
- * - CPU is user and system time of the process per node and second, with sockets and garbage
- *   collection.
- * - Packets and bytes are those given to the socket, with encryption and checksums.
- * - Memory is the growth of the process per further node after the first, after a garbage
- *   collection. It is measured in a process of its own, in which a cluster of 8 has run before, so
- *   that most compiled code does not count. The code that V8 optimizes later still counts, and
- *   has a row of its own. Go keeps no code in its heap.
+ * - `--rest-only` skips the broadcasts, crashes and leaves. It also skips the measurement of
+ *   memory, unless `--memory` is given.
+ * - `--together` runs both programs at the same time, so that other work on the machine affects
+ *   both. By default, they run alternately.
+ * - `--gap` is the number of milliseconds between joins. Go's nodes overload two cores if many join
+ *   at once.
+ * - The nodes agree when every node has reported every other node in an event.
+ * - CPU is the user and system time of the process per node and second, including sockets and
+ *   garbage collection.
+ * - Packets and bytes are counted as they are passed to the socket, including encryption and
+ *   checksums.
+ * - Memory is the growth of the process for each node after the first, after a garbage collection.
+ *   It is measured in a separate process, in which a cluster of 8 has run before, so that most
+ *   compiled code does not count. The code that V8 optimizes later still counts, and has its own
+ *   row. Go keeps no code in its heap.
  *
- * `--go FILE`: a program that does the same with memberlist's preset, takes `-n -config -messages
- * -burst -kills -leaves -steady`, and prints JSON (`join`, `steady`, `spaced`, `kills`, `leaves`).
- * Each cluster is a process of its own. 500 nodes open 1,000 sockets: see `ulimit -n`.
+ * `--go FILE` names a program that does the same with memberlist's preset, takes `-n -config
+ * -messages -burst -kills -leaves
+ * -steady`, and prints JSON (`join`, `steady`, `spaced`, `kills`, `leaves`). Each cluster runs in
+ * its own process. 500 nodes open 1,000 sockets, so check `ulimit -n`.
  *
- * `--peer NAME=FILE`: another system, as a module for `node` that takes the size and the seconds of
- * rest, and prints as JSON those figures of `measure` that it has.
+ * `--peer NAME=FILE` adds another system. The file is a Node.js program that takes the cluster size
+ * and the idle time in seconds, and prints as JSON whichever figures of `measure` it supports.
  * @module
  */
 import { execFile } from "node:child_process";
@@ -45,7 +50,7 @@ import { median, printMachine, quantile, spread, table } from "../harness/measur
 const MESSAGE_BYTES = 64;
 const MESSAGE_GAP_MS = 200;
 const PATIENCE_MS = 180_000;
-/** Ping and ack of each node in each second. */
+/** An idle node sends one ping and one ack per second. */
 const PACKETS_AT_REST = 2;
 
 const start = promisify(execFile);
@@ -135,7 +140,7 @@ const ROWS = [
   ["false positives", (run) => [run.falseFails]],
 ];
 
-/** What a system does not do, or does not tell, is a dash. */
+/** Shows a dash for a figure that a system does not support or does not report. */
 function shown(figures) {
   const known = figures.filter((figure) => Number.isFinite(figure));
   return known.length === 0 ? "–" : spread(known);
@@ -144,7 +149,8 @@ function shown(figures) {
 async function runOurs(size) {
   const doings = await runChild(size, "doings", []);
   if (restOnly && !withMemory) return doings;
-  // The engine keeps up to 32 MB of young generation in any process that was once busy: no node's either.
+  // Limit the young generation: V8 keeps up to 32 MB of it in any process that was once busy, and
+  // that memory belongs to no node.
   return { ...doings, ...(await runChild(size, "memory", ["--max-semi-space-size=2"])) };
 }
 
@@ -239,7 +245,10 @@ async function measure(size) {
   };
 }
 
-/** What is left when everything that can go has gone: the engine gives back its young generation by and by. */
+/**
+ * Returns the memory that remains in use after several garbage collections, because V8 releases its
+ * young generation only gradually.
+ */
 async function memory() {
   for (let i = 0; i < 5; i++) {
     globalThis.gc();
@@ -277,7 +286,7 @@ class Cluster {
     }
   }
 
-  /** The transport, its datagrams counted. */
+  /** Wraps a transport to count the datagrams that it sends. */
   #counted(transport) {
     return {
       bind: (listener) => transport.bind(listener),
@@ -291,7 +300,10 @@ class Cluster {
     };
   }
 
-  /** Seconds from the first join until every node sees every other. */
+  /**
+   * Joins all nodes, and returns the seconds from the first join until every node sees every other
+   * node.
+   */
   async join() {
     const began = performance.now();
     const [first, ...others] = this.nodes;
@@ -304,7 +316,7 @@ class Cluster {
     return (performance.now() - began) / 1000;
   }
 
-  /** Waits until, in two windows of 2 s running, little more is sent than probes. */
+  /** Waits until the traffic is little more than probes for two consecutive windows of 2 s. */
   async settle() {
     const quiet = 2 * 1.25 * PACKETS_AT_REST * (this.nodes.length - this.#down.size);
     for (let calm = 0; calm < 2;) {
@@ -354,11 +366,14 @@ class Cluster {
     return { delivered, p50: quantile(delays, 0.5), p99: quantile(delays, 0.99) };
   }
 
-  /** Takes nodes down one by one; seconds until the first and the last of the others has noticed. */
+  /**
+   * Takes nodes down one by one. For each, it returns the seconds until the first and the last of
+   * the remaining nodes has noticed.
+   */
   async takeDown(count, how, type) {
     const times = [];
     for (let i = 0; i < count; i++) {
-      // The first node stays, because all others have joined it.
+      // The first node stays up, because all other nodes have joined through it.
       const victim = this.nodes.find((node, at) => at > 0 && !this.#down.has(node.name));
       const { name } = victim;
       const seen = new Map();
@@ -390,6 +405,6 @@ if (child === undefined) await compare();
 else {
   const figures = await (what === "memory" ? measureMemory : measure)(Number(child));
   console.log(JSON.stringify(figures));
-  // Stopping hundreds of nodes one by one is not part of anything.
+  // Exit directly, because stopping hundreds of nodes one by one is not part of any measurement.
   process.exit(0);
 }

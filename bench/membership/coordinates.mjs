@@ -1,10 +1,12 @@
 /**
- * How well network coordinates estimate round-trip times, in simulated clusters.
+ * Measures how well network coordinates estimate round-trip times, in simulated clusters.
  *
- *     npm run build && node bench/membership/coordinates.mjs [nodes=60] [minutes=15] [--matrix FILE]
+ *     npm run build
+ *     node bench/membership/coordinates.mjs [nodes=60] [minutes=15] [--matrix FILE]
  *
- * The file has round-trip times between hosts, in ms: one line for each host, with a number for each other. Hosts between which a time
- * is missing are left out. Without a file, the hosts lie on a plane, each behind a link of its own.
+ * The file is a matrix of round-trip times in ms, with one line and one column for each host. Hosts
+ * are left out if a time between them is missing. Without a file, the hosts lie on a plane, and
+ * each host has an access link with its own latency.
  * @module
  */
 import { readFileSync } from "node:fs";
@@ -33,7 +35,9 @@ async function measure() {
   table(["minutes", "pairs", "median error %", "p90 %"], rows);
 }
 
-/** Relative errors between every two members, as the first one sees them. */
+/**
+ * Computes the relative error of the estimate for every pair of members, as seen by the first node.
+ */
 function errorsOf([observer, ...others], truth) {
   const errors = [];
   for (const [i, { name }] of others.entries()) {
@@ -58,7 +62,10 @@ const read = (path) => {
   );
 };
 
-/** So many hosts that all have a time to each other, the same both ways. */
+/**
+ * Chooses up to `wanted` hosts that all have a round-trip time to each other, and makes their
+ * matrix symmetric.
+ */
 function choose(matrix) {
   const chosen = [];
   for (let i = 0; i < matrix.length && chosen.length < wanted; i++) {

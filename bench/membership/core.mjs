@@ -1,13 +1,15 @@
 /**
- * What the core costs per call: nanoseconds, and bytes of garbage.
+ * Measures the cost of one call into the core, in nanoseconds and bytes of garbage, at three
+ * levels.
  *
  *     npm run build && node bench/membership/core.mjs [rounds=5]
  *
- * - Parts: what the prober does with a due timer and an ack, effects that do nothing.
- * - Membership: the same through the tenant, on a table of 100 members.
- * - Node: a datagram in, the answer encoded into a buffer, as the driver does it.
+ * - Parts: the prober handles a due timer and an ack, with effects that do nothing.
+ * - Membership: the same inputs go through the `Membership` tenant, with a table of 100 members.
+ * - Node: a datagram is received, and the response is encoded into a buffer, as in the driver.
  *
- * Each figure is the median of the rounds (lowest..highest); bytes are the least seen.
+ * Each time is the median of the rounds (lowest..highest). The bytes are the lowest value of all
+ * rounds.
  * @module
  */
 import { fileURLToPath } from "node:url";
@@ -56,7 +58,7 @@ function report() {
   table([`${MEMBERS} members`, "ns per call", "garbage B"], rows);
 }
 
-// Parts.
+// Benchmarks of single parts.
 
 function prober() {
   const member = { incarnation: 1 };
@@ -104,7 +106,7 @@ function gossiperIdle() {
   return perCall(() => gossiper.handleTimeout((now += 200), rng, { gossip: NOTHING }));
 }
 
-// The tenant.
+// Benchmarks of the `Membership` tenant.
 
 const QUIET = {
   send: NOTHING,
@@ -133,9 +135,12 @@ function aliveOf(i) {
   return { type: "alive", ...news, meta: undefined, versions: VERSIONS };
 }
 
-/** A membership that knows 100 members and probes for ever. */
+/**
+ * Creates a `Membership` that keeps probing indefinitely. The callers add the rest of the 100
+ * members.
+ */
 function membership(peers) {
-  // State exchanges have no place in these figures, so they are hours apart.
+  // State exchanges must not affect these figures, so they are a day apart.
   return new Membership({
     name: nameOf(0),
     address: addressOf(0),
@@ -153,7 +158,7 @@ function membershipOf100() {
   for (let i = 1; i < MEMBERS; i++) {
     tenant.handle(messageFrom(i, aliveOf(i), peers), 0, rng, QUIET);
   }
-  // As the node says when its queues are empty.
+  // The node sends this input when its queues are empty.
   tenant.handle({ type: "news", waiting: false }, 0, rng, QUIET);
   return { peers, tenant };
 }
@@ -200,9 +205,9 @@ function pingOf(i) {
   return { type: "ping", seq: 123_456 + i, node: nameOf(0), ...source };
 }
 
-// The node.
+// Benchmarks of the whole node.
 
-/** Writes what is sent into a buffer, as the driver does, and keeps the last ping. */
+/** Encodes outgoing packets into a buffer, as the driver does, and keeps the last ping. */
 class Host {
   buffer = new Uint8Array(1500);
   to = "";
@@ -222,7 +227,10 @@ class Host {
   notify() {}
 }
 
-/** A node whose queues are empty: the news of so many joins has gone out long ago. */
+/**
+ * Creates a node that knows 100 members. Its queues are empty, because it has long finished
+ * gossiping about their joins.
+ */
 function nodeOf100() {
   const peers = new PeerTable();
   const name = nameOf(0);
@@ -238,7 +246,7 @@ function nodeOf100() {
   const timeout = { type: "timeout" };
   const ack = { type: "ack", seq: 0, payload: undefined };
   const buffer = new Uint8Array(64);
-  /** Lets time pass until a member has been probed, and lets it answer. */
+  /** Advances time until a member has been probed, and delivers that member's ack. */
   const probe = () => {
     for (host.ping = undefined; host.ping === undefined;) {
       if (machine.deadline === Infinity) throw new Error("a node that waits for nothing");

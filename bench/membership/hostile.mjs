@@ -1,10 +1,12 @@
 /**
- * What a hostile packet costs a node until it is refused, from the transport's hands on.
+ * Measures what a hostile packet costs a node, from its delivery by the transport until it is
+ * rejected.
  *
  *     npm run build && node bench/membership/hostile.mjs [rounds=5]
  *
- * Each kind is refused in another place; a node alone, with all tenants of `createNode`, gets the same packet again and again,
- * as a flood does. The system's share, which is to read a datagram and hand it over, comes on top.
+ * Each kind of packet is rejected at a different place in the code. A single node, with all tenants
+ * of `createNode`, receives the same packet repeatedly, as in a flood. The operating system's cost
+ * of reading and delivering a datagram is not included.
  * @module
  */
 import { createNode } from "hearsay";

@@ -1,11 +1,13 @@
 /**
- * The least CPU time that idle members can take on Node.js: the packets, connections and timers of
- * the preset `lan`, without a protocol. It encodes and decodes nothing.
+ * Measures the minimum CPU time that idle members can use on Node.js. It has the packets,
+ * connections and timers of the `lan` preset, but no protocol: it encodes and decodes nothing.
  *
- *     node bench/membership/cluster.mjs 100 1 --rest-only --together --peer floor=bench/membership/idle-floor.mjs
+ *     node bench/membership/cluster.mjs 100 1 --rest-only --together \
+ *         --peer floor=bench/membership/idle-floor.mjs
  *
- * Each node sends one ping a second, waits for the ack with a timeout, and answers pings. It
- * exchanges the bytes of a state over TCP within the first 30 s, and then as rarely as hearsay.
+ * Each node sends one ping per second, waits for the ack with a timeout, and answers pings. It
+ * exchanges as many bytes as a state exchange over TCP, once within the first 30 s, and then at the
+ * same interval as hearsay.
  * @module
  */
 import { createSocket } from "node:dgram";
@@ -18,14 +20,14 @@ const PROBE_MS = 1000;
 const TIMEOUT_MS = 500;
 const EXCHANGE_MS = 30_000;
 const EXCHANGE_SCALE = 1 + Math.max(0, Math.ceil(Math.log2(size) - 5));
-/** About as long as a cluster takes to join and settle. */
+/** This is about as long as a real cluster takes to join and settle. */
 const SETTLE_MS = 8000;
 const [PING, ACK, STATE] = [Buffer.alloc(76, 0), Buffer.alloc(19, 2), Buffer.alloc(100 * size)];
 
 const nodes = [];
 const anyNode = () => nodes[Math.floor(Math.random() * nodes.length)];
 
-/** Only the callback of a send reports its errors. */
+/** The errors of a send are reported only to its callback. */
 function sent(error) {
   if (error) throw error;
 }

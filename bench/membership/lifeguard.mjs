@@ -1,13 +1,14 @@
-// False deaths and detection times in virtual time: plain SWIM, each part of Lifeguard, and
-// hearsay's default.
+// Measures false deaths and detection times in virtual time, for plain SWIM, for each component of
+// Lifeguard, and for hearsay's defaults.
 //
 //     npm run build && node bench/membership/lifeguard.mjs [seeds=10]
 //
-// Nodes in trouble are stopped again and again (SIGSTOP), cut off while their timers run (as in the
-// paper), or slow at each input. A false death is a `fail` about a healthy node; "by the healthy"
-// counts those that another healthy node reports. Deaths of nodes in trouble are counted
-// separately, because they really were silent for seconds. The preset is lan, the latency 1 to 10
-// ms, and the seeds are the same for every row.
+// The troubled nodes are repeatedly paused (SIGSTOP), repeatedly isolated while their timers keep
+// running (as in the Lifeguard paper), or slow to handle each input. A false death is a `fail`
+// event about a healthy node, and "by the healthy" counts the false deaths that another healthy
+// node reports. Deaths of troubled nodes are counted separately, because these nodes really were
+// silent for seconds. The preset is `lan`, the latency is 1 to 10 ms, and the seeds are the same
+// for every row.
 import { Sfc32 } from "hearsay/kernel";
 import { Cluster } from "hearsay/sim";
 
@@ -86,9 +87,7 @@ function formed(n, membership, seed) {
   return cluster;
 }
 
-/**
- * Runs a cluster in which some nodes are in trouble from time to time, and counts the false deaths.
- */
+/** Runs a cluster in which some nodes are paused, isolated or slow, and counts the false deaths. */
 function disturb({ n, troubled, stopMs, cutMs, workMs }, membership, seed) {
   const cluster = formed(n, membership, seed);
   const { world } = cluster;
@@ -129,7 +128,10 @@ function cut(world, off) {
   world.partition([others, ...[...off].map((name) => [name])]);
 }
 
-/** Ends one process; when the others say so. */
+/**
+ * Crashes one node, and returns the times until the first and the last of the other nodes reports
+ * the failure.
+ */
 function crash(n, membership, seed) {
   const cluster = formed(n, membership, seed);
   const { world } = cluster;

@@ -1,6 +1,6 @@
 /**
- * One host of `recovery.mjs`: a network namespace with nodes of `createNode`, which share this
- * process, or with Serf agents. It records when their member lists change.
+ * One host of `recovery.mjs`. It is a network namespace that runs either nodes of `createNode`,
+ * which share this process, or Serf agents. It records when their member lists change.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -36,7 +36,10 @@ const SYSTEMS = {
     await node.start();
     read();
   },
-  /** Serf logs each change at once, whereas it delays event handlers to coalesce their events. */
+  /**
+   * Read Serf's log, because Serf logs each change immediately, whereas it delays event handlers to
+   * coalesce their events.
+   */
   serf: ({ name, bind, seeds }) =>
     new Promise((resolve) => {
       const rpc = `-rpc-addr=127.0.0.1:${FIRST_RPC_PORT + agents.length}`;

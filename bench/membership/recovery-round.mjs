@@ -1,6 +1,6 @@
 /**
- * One round of `recovery.mjs`: starts a cluster, causes a fault, and times the recovery. This
- * process is also the switch between the cluster's hosts.
+ * One round of `recovery.mjs`. It starts a cluster, injects a fault, and times the recovery. This
+ * process is also the network switch between the cluster's hosts.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,9 +12,12 @@ const HOST = fileURLToPath(new URL("recovery-host.mjs", import.meta.url));
 const FIRST_PORT = 10_000;
 const SEEDS = 3;
 const SURVIVORS = 3;
-/** Lists count as right only if they stay right for this long. */
+/** The member lists count as correct only if they stay correct for this long. */
 const STABLE_MS = 10_000;
-/** Serf repairs a list that has missed a join with its state exchange, every 30 s. */
+/**
+ * Forming a cluster can take this long, because Serf repairs a member list that has missed a join
+ * only with its state exchange, every 30 s.
+ */
 const FORMING_MS = 120_000;
 const POLL_MS = 500;
 
@@ -24,7 +27,7 @@ const listOf = (nodes) =>
     .toSorted()
     .join();
 
-/** The fault of each case affects the last of its hosts. */
+/** In each case, the fault affects the last host. */
 const CASES = {
   partition: {
     hosts: 3,
@@ -47,7 +50,8 @@ const CASES = {
     hosts: SURVIVORS + 1,
     hostOf: (i) => Math.min(i, SURVIVORS),
     async run({ hosts, nodes, network }, { patienceMs }) {
-      // First, so that no reset or ICMP error tells the survivors about the exits.
+      // Isolate the host first, so that no TCP reset or ICMP error tells the survivors about the
+      // exits.
       network.isolate(SURVIVORS);
       const [seconds] = await Promise.all([
         secondsUntilListed(hosts.slice(0, SURVIVORS), nodes.slice(0, SURVIVORS), patienceMs),
@@ -58,7 +62,10 @@ const CASES = {
   },
 };
 
-/** The time until each node of `hosts` lists exactly `nodes`, or infinity after `patienceMs`. */
+/**
+ * Returns the seconds until each node of `hosts` lists exactly `nodes`, or `Infinity` if that takes
+ * longer than `patienceMs`.
+ */
 async function secondsUntilListed(hosts, nodes, patienceMs) {
   const [since, wanted] = [milliseconds(), listOf(nodes)];
   for (;;) {

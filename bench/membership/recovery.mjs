@@ -1,30 +1,32 @@
 /**
- * The recovery of member lists on real sockets: `createNode` compared with Serf agents.
+ * Measures how fast member lists recover on real sockets, for `createNode` compared with Serf
+ * agents.
  *
  *     npm run build && node bench/membership/recovery.mjs [--nodes 30] [--rounds 3] [--delay 0]
  *         [--cases partition,loss] [--systems hearsay,serf] [--partition-seconds 120]
  *         [--start-seconds 30] [--patience-seconds 600]
  *
- * - `partition`: one of three hosts, with a third of the nodes, is cut off. The figure is the time
+ * - `partition`: one of three hosts, with a third of the nodes, is isolated. The figure is the time
  *   from the end of the partition until every node lists all nodes.
- * - `loss`: all but three nodes get SIGKILL, and their addresses stay silent. The figure is the time
- *   until the survivors, each on its own host, list only each other.
+ * - `loss`: all but three nodes get SIGKILL, and packets to their addresses are silently dropped.
+ *   The figure is the time until the survivors, each on its own host, list only each other.
  *
- * A node lists a member until it declares the member dead, because Serf does not show suspicions.
- * The lists must then stay right for 10 s. `--delay` adds milliseconds to each packet between two
+ * A member counts as listed until the node declares it dead, because Serf does not show suspicions.
+ * The lists must then stay correct for 10 s. `--delay` adds milliseconds to each packet between two
  * hosts, in each direction; a list such as `0,20` measures several delays.
  *
  * Both systems have their default settings, no encryption, and the first three nodes as seeds. The
- * nodes start one by one over 30 s, which is Serf's `reconnect_interval`. Agents that start together
- * also reconnect together, so Serf's figure would depend on the moment at which the partition ends.
+ * nodes start one by one over 30 s, which is Serf's `reconnect_interval`. If the agents started
+ * together, they would also reconnect together, and Serf's figure would depend on the moment at
+ * which the partition ends.
  *
- * Each round of each system, case and delay is a cluster in network namespaces of its own. The
+ * Each round of each system, case and delay is a cluster in its own network namespaces. The
  * clusters mostly wait for timers, so they all run at the same time, for about five minutes. Each
  * Serf agent is a process, and the hearsay nodes of a host share one process. The default twelve
  * clusters need most of a core, so on two cores, measure one delay at a time.
  *
- * It needs Linux with VXLAN, `unshare`, `ip`, `ethtool` and `serf`.
- * @see ../README.md for the settings that decide Serf's times
+ * The benchmark needs Linux with VXLAN, `unshare`, `ip`, `ethtool` and `serf`.
+ * @see ../README.md for the settings that determine Serf's times
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -34,7 +36,10 @@ import { Child } from "../harness/children.mjs";
 import { digits, median, printMachine, table } from "../harness/measure.mjs";
 
 const ROUND = fileURLToPath(new URL("recovery-round.mjs", import.meta.url));
-/** Between the starts of two clusters, so that they do not load their code or heal together. */
+/**
+ * The delay between the starts of two clusters, so that they do not load their code or heal at the
+ * same time.
+ */
 const STAGGER_MS = 1000;
 
 const { values: args } = parseArgs({
@@ -102,7 +107,7 @@ function cellsOf({ fault, delayMs, results }) {
 
 printMachine();
 const running = [];
-// The losses take longest, so they start first.
+// The `loss` cases take longest, so they start first.
 for (const { fault, delayMs, results } of rows.toSorted((a, b) => a.fault.localeCompare(b.fault))) {
   for (let round = 0; round < rounds; round++) {
     for (const [i, system] of systems.entries()) {

@@ -1,9 +1,9 @@
 /**
- * What presence costs: 100,000 entries in 10,000 rooms on 20 nodes, in virtual time.
+ * Measures the cost of presence with 100,000 entries in 10,000 rooms on 20 nodes, in virtual time.
  *
  *     npm run build && node --expose-gc bench/messaging/presence.mjs [entries=100000] [nodes=20]
  *
- * CPU time includes the simulator's.
+ * The CPU time includes the time that the simulator uses.
  * @module
  */
 import { VirtualCluster } from "hearsay/sim";

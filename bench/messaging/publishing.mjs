@@ -1,17 +1,21 @@
 /**
- * What the benchmarks of topics share: messages that say when they were sent.
+ * Helpers for the topic benchmarks, whose messages carry the time at which they were sent.
  *
- * Latency is from the call of `publish` to the subscriber's handler, by the clock that all processes of a machine share.
+ * Latency is measured from the call of `publish` to the subscriber's handler, with the clock that
+ * all processes of a machine share.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { askAll, milliseconds, sum } from "../harness/children.mjs";
 
-/** How long what is on its way may take at the end. */
+/** How long to wait at the end for messages that are still in flight. */
 const PATIENCE_MS = 20_000;
 const STAMP_BYTES = 8;
 
-/** What a process has received since the last `reset`: answers for `serve`. */
+/**
+ * Records the messages that a process has received since the last `reset`. `answers` has the
+ * request handlers for `serve`.
+ */
 export class Heard {
   #latencies = [];
   #cpu = process.cpuUsage();
@@ -33,7 +37,11 @@ export class Heard {
   };
 }
 
-/** Asks until so many messages were heard, or `PATIENCE_MS` are over; then for what was heard, and the CPU time of each, in µs. */
+/**
+ * Polls the child processes until they have received `wanted` messages, or for at most
+ * `PATIENCE_MS`. Returns the number of received messages, their latencies, and the CPU time of each
+ * process in µs.
+ */
 export async function gather(children, wanted) {
   const end = milliseconds() + PATIENCE_MS;
   while (sum(await askAll(children, { type: "count" }), "heard") < wanted && milliseconds() < end) {
@@ -53,8 +61,10 @@ export async function gather(children, wanted) {
 }
 
 /**
- * Publishes `count` messages, one each `gapMs`: in bursts, as timers allow. Each burst waits until the one before was taken.
- * @returns how many were refused
+ * Publishes `count` messages at an average interval of `gapMs`. The messages are sent in bursts,
+ * because timers have a limited resolution. Each burst waits until the previous burst has been
+ * accepted.
+ * @returns the number of messages that were rejected
  */
 export async function publishAll(publish, { count, gapMs, bytes }) {
   const startedAt = milliseconds();

@@ -1,11 +1,14 @@
 /**
- * Requests between two processes, compared with NATS (Debian's nats-server) and HTTP on connections that stay open.
+ * Measures requests between two processes, compared with NATS (Debian's nats-server) and with HTTP
+ * on keep-alive connections.
  *
- *     npm run build && node bench/messaging/requests.mjs [seconds=3] [--rounds 3] [--in-flight 1,64,1000]
+ *     npm run build
+ *     node bench/messaging/requests.mjs [seconds=3] [--rounds 3] [--in-flight 1,64,1000]
  *
- * One process asks, the other answers; both parse and write JSON. `--in-flight` requests are open at any time: when one is
- * answered, the next is sent. The rounds of all ways alternate. CPU is user and system time for each request, of both processes and
- * of NATS's server.
+ * One process sends requests, and the other process responds. Both parse and serialize JSON.
+ * `--in-flight` requests are pending at any time: each response triggers the next request. The
+ * rounds of the three systems alternate. CPU is the user and system time per request, of both
+ * processes and of the NATS server.
  * @module
  */
 import { fork } from "node:child_process";

@@ -1,10 +1,13 @@
 /**
- * What a topic costs when a cluster has very many: memory while it is open, and bytes to open and close it. In virtual time.
+ * Measures the cost of a topic in a cluster that has very many topics: the memory while the topic
+ * is open, and the bytes sent to open and close it. It runs in virtual time.
  *
- *     npm run build && node --expose-gc bench/messaging/rooms.mjs [topics=100000] [nodes=3,12] [seconds=5]
+ *     npm run build
+ *     node --expose-gc bench/messaging/rooms.mjs [topics=100000] [nodes=3,12] [seconds=5]
  *
- * Each topic has one subscriber. Then 1,000 topics a second are closed and as many opened, each with one message after `ready()`.
- * Two sizes of the cluster tell the memory at the subscriber from that at each other node.
+ * Each topic has one subscriber. Then 1,000 topics per second are closed and 1,000 are opened, and
+ * each new topic gets one message after `ready()`. Comparing two cluster sizes separates the memory
+ * at the subscriber from the memory at each other node.
  * @module
  */
 import { VirtualCluster } from "hearsay/sim";

@@ -1,17 +1,22 @@
 /**
- * A topic compared with NATS and Redis: one publisher and three subscribers, each in a process of its own.
+ * Compares a topic with NATS and Redis, with one publisher and three subscribers, each in its own
+ * process.
  *
- *     npm run build && node bench/messaging/topics-brokers.mjs [rates=1000,10000,50000] [seconds=5] [--bytes 100] [--rounds 3]
- *         [--systems hearsay,nats,redis,sockets] [--warm-up 20]
+ *     npm run build
+ *     node bench/messaging/topics-brokers.mjs [rates=1000,10000,50000] [seconds=5] [--bytes 100]
+ *         [--rounds 3] [--systems hearsay,nats,redis,sockets] [--warm-up 20]
  *
- * It starts Debian's `nats-server` and `redis-server` on free ports of 127.0.0.1, without persistence. The rounds alternate.
- * `sockets` is the floor for any program in Node: the publisher writes each burst to three plain sockets, with no protocol.
- * The publisher sends a burst for each millisecond, and waits while its client has back-pressure. CPU is user and system time for
- * each message that was published: of all processes, that of the broker included, and of the busiest one, which sets the limit.
+ * The benchmark starts Debian's `nats-server` and `redis-server` on free ports of 127.0.0.1,
+ * without persistence. The rounds of the systems alternate. `sockets` is the floor, the best that
+ * any Node.js program can do: the publisher writes each burst to three plain sockets, with no
+ * protocol. The publisher sends one burst per millisecond, and waits while its client signals
+ * back-pressure. CPU is the user and system time per published message. It is reported for all
+ * processes together, including the broker, and for the busiest process, which limits the
+ * throughput.
  *
- * Each round of each system starts with the same warm-up, at the measured rate and size. It lasts
- * `--warm-up` seconds, and at least until it has filled the logs of hearsay's publisher and
- * subscribers: 16,384 messages of 100 bytes or of 1 KB.
+ * Each round of each system starts with the same warm-up, at the measured rate and size. The
+ * warm-up lasts `--warm-up` seconds, and at least until it has filled the logs of hearsay's
+ * publisher and subscribers, which takes 16,384 messages of 100 bytes or of 1 KB.
  * @module
  */
 import { once } from "node:events";
@@ -30,7 +35,9 @@ const SUBSCRIBERS = 3;
 const GOALS = Object.entries({ p50: "p50, ms", p99: "p99, ms", cpu: "CPU, µs" });
 const TOPIC = "bench";
 const TAKEN = Promise.resolve();
-/** On two cores, V8 compiles hearsay's code for more than 10 s, and the compilers delay messages meanwhile. */
+/**
+ * On two cores, V8 compiles hearsay's code for more than 10 s, and the compilation delays messages.
+ */
 const WARM_UP_SECONDS = 20;
 
 async function lead(args) {
@@ -106,7 +113,10 @@ async function round({ system, bytes, rate, seconds, warmUp }) {
   }
 }
 
-/** Each opens its client, and returns how it publishes, how it is ready, and where others join it. */
+/**
+ * Each function opens the client of one system. It returns the client's `publish` and `ready`
+ * functions, and the address that the other processes connect to.
+ */
 const systems = {
   async hearsay(at, onMessage) {
     const { bytesEncoding, createNode } = await import("hearsay");
@@ -114,7 +124,7 @@ const systems = {
     const seeds = at === undefined ? [] : [at];
     const node = createNode({ name, bind: "127.0.0.1:0", seeds });
     await node.start();
-    // The clients of both brokers hand out views, too.
+    // Use views of the receive buffer, because the clients of both brokers also deliver views.
     const topic = node.topic(TOPIC, { encoding: { ...bytesEncoding, takesViews: true } });
     if (onMessage !== undefined) topic.subscribe(({ value }) => onMessage(value));
     return {
@@ -179,7 +189,7 @@ const systems = {
   },
 };
 
-/** A process, from inside. */
+/** Runs in each child process, and handles the parent's requests. */
 function follow() {
   const heard = new Heard();
   let client;

@@ -1,15 +1,20 @@
 /**
- * What one agent process costs, and what its HTTP API serves while the probes of its node stay on time.
+ * Measures the cost of one agent process, and the load that its HTTP API can serve while its node's
+ * probes stay on time.
  *
- *     npm run build && node bench/startup/agent.mjs [starts=9] [--idle SECONDS=60] [--reads SECONDS=10]
+ *     npm run build && node bench/startup/agent.mjs [starts=9] [--idle SECONDS=60]
+ *         [--reads SECONDS=10]
  *
- * - Start: from `hearsay agent` to the line that says it is up, and to its first ping at a peer that it joins.
- * - Idle: an agent of the preset `lan` among three, resident memory and CPU as Linux counts them for its process,
- *   after 10 s of settling; and the same after its API has served for a while.
- * - Reads: 32 connections, one request at a time each, from a process of their own, which takes a core of its own where
- *   there are two. Meanwhile: timers of the node that came late, and what its peers suspected.
+ * - Start: the time from `hearsay agent` until the agent prints that it is ready, and until its
+ *   first ping arrives at a peer that it joins.
+ * - Idle: the resident memory and CPU time that Linux reports for one of three agents with the
+ *   `lan` preset, after 10 s of settling. They are measured again after the agent's API has served
+ *   requests for a while.
+ * - Reads: 32 connections, each with one request at a time. They come from a separate process,
+ *   which gets its own core if there are two. Meanwhile, the benchmark counts the node's late
+ *   timers, and the suspicions that its peers raise.
  *
- * Linux alone: figures are read from /proc.
+ * It runs only on Linux, because the figures are read from /proc.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -99,7 +104,10 @@ async function readRow(path, first, others, row) {
   );
 }
 
-/** One agent started and ended: when it was up, and when it first pinged the node that it joined. */
+/**
+ * Starts and stops one agent. Returns the times until the agent was ready, and until it first
+ * pinged the node that it joined.
+ */
 async function startOnce() {
   const bind = "127.0.0.1:0";
   let pinged = () => {};
@@ -150,7 +158,10 @@ function watched(transport, onDatagram) {
   };
 }
 
-/** Whether a packet, with or without checksum, is a ping or a compound with one in it. */
+/**
+ * Returns whether a packet, with or without a checksum, is a ping or a compound message that
+ * contains a ping.
+ */
 function hasPing(bytes) {
   const [PING, COMPOUND, CHECKSUM] = [0, 7, 12];
   const packet = bytes[0] === CHECKSUM ? bytes.subarray(5) : bytes;
@@ -187,7 +198,7 @@ async function cpuOver(pid, seconds) {
   return (100 * (cpuSeconds(pid) - before)) / seconds;
 }
 
-/** Repeats one request on open connections. All answers must be as long as the first. */
+/** Repeats one request on keep-alive connections. Every response must have the status 200. */
 async function read(at, path, seconds) {
   const [host, port] = at.split(":");
   const request = `GET ${path} HTTP/1.1\r\nHost: ${at}\r\n\r\n`;

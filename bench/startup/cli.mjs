@@ -1,12 +1,15 @@
 /**
- * What each command of the CLI costs beyond an empty Node process.
+ * Measures how much more each CLI command costs than an empty Node.js process.
  *
- *     npm run build && node bench/startup/cli.mjs [rounds=25] [command…]        such as: node bench/startup/cli.mjs 50 members "kv get"
+ *     npm run build && node bench/startup/cli.mjs [rounds=25] [command…]
  *
- * Every round runs each command once, and `node -e 0` just before it, so that both run under the same load. A figure is the median
- * of the differences within these pairs: of the time until the end, and of the CPU time. While other programs run, only the CPU
- * time and its share of what an empty process takes say something.
- * Commands that ask an agent ask the first of two that this program starts on loopback. The floor is `cli-floor.cjs`.
+ *     node bench/startup/cli.mjs 50 members "kv get"
+ *
+ * Every round runs each command once, directly after `node -e 0`, so that both run under the same
+ * load. A figure is the median of the differences within these pairs, in the time until exit and in
+ * CPU time. While other programs are running, only the CPU time and its ratio to the CPU time of an
+ * empty process are meaningful. This program starts two agents on loopback, and commands that need
+ * an agent use the first one. `cli-floor.cjs` is the minimal program that gives the floor.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -21,10 +24,13 @@ const REPORT_CPU = fileURLToPath(new URL("cpu-at-exit.cjs", import.meta.url));
 
 const FLOOR = fileURLToPath(new URL("cli-floor.cjs", import.meta.url));
 
-/** A ping of memberlist. */
+/** A ping in memberlist's wire format. */
 const PACKET = "0082a55365714e6f01a44e6f6465a162";
 
-/** `leave` would end the agent, and `agent`, `monitor`, `subscribe` and `demo` run until a signal ends them. */
+/**
+ * Some commands are left out: `leave` would shut down the agent, and `agent`, `monitor`,
+ * `subscribe` and `demo` run until they get a signal.
+ */
 const COMMANDS = [
   "--version",
   "--help",

@@ -1,11 +1,13 @@
 /**
- * What `import "hearsay"` adds to the start of Node, and what the start of a node adds.
+ * Measures how much `import "hearsay"` adds to the startup time of Node.js, and how much starting a
+ * node adds.
  *
  *     npm run build && node bench/startup/import.mjs [rounds=21]
  *
- * Each start is a process of its own. Empty programs and those that load the library take turns, so that both meet the
- * same other work of the machine. The package lies in a `node_modules` folder as npm puts it there: Node treats a linked one
- * differently. CPU time is the process's own, up to the end of the program.
+ * Each start is a separate process. Empty programs alternate with programs that load the library,
+ * so that other work on the machine affects both equally. The package is copied into a
+ * `node_modules` folder, as npm installs it, because Node.js treats a linked package differently.
+ * Each process measures its own CPU time, up to the end of its program.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -52,7 +54,7 @@ try {
   for (let round = 0; round <= rounds; round++) {
     for (const [file, taken] of Object.entries(starts)) {
       const start = startOnce(file);
-      // The first round reads the files from the disk.
+      // Discard the first round, which reads the files from the disk.
       if (round > 0) taken.push(start);
     }
   }
@@ -73,7 +75,8 @@ function startOnce(file) {
   const begun = performance.now();
   const { status, stdout, stderr } = spawnSync(process.execPath, [file], {
     cwd: folder,
-    // With this variable an empty start takes three times as long, and the ratio looks better than it is.
+    // With this variable set, an empty start takes three times as long, so the ratio would look
+    // better than it is.
     env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
     encoding: "utf8",
   });

@@ -1,5 +1,6 @@
 /**
- * The checks that `thousand.mjs` runs after each phase. Each uses one feature, and waits until all instances see the result.
+ * The checks that `thousand.mjs` runs after each phase. Each check uses one feature, and waits
+ * until all instances see the result.
  * @module
  */
 import { diagnose } from "hearsay";
@@ -8,7 +9,10 @@ import { diagnose } from "hearsay";
 const COUNT_TOLERANCE = 0.05;
 const REQUESTS = 20;
 
-/** `spoil(check)` is true if `--plant` asks for a fault that this check must find. */
+/**
+ * Runs all checks. `spoil(check)` returns true if `--plant` asks for a fault that the named check
+ * must detect.
+ */
 export async function checkFeatures(fleet, phase, spoil) {
   const all = fleet.instances;
   const one = all[(fleet.cluster.random() * all.length) >> 0];
@@ -46,7 +50,8 @@ export async function checkFeatures(fleet, phase, spoil) {
     checkRequests(fleet, phase, spoil("requests") ? "unknown" : "echo"),
   ]);
 
-  // Listing is quadratic, so each instance is asked only until its answer is right.
+  // Listing the members at all instances takes quadratic time, so each instance is polled only
+  // until its list is correct.
   const names = new Set(all.map(({ name }) => name));
   if (spoil("members")) names.add("absent");
   const isWhole = (listed) =>
@@ -63,7 +68,8 @@ export async function checkFeatures(fleet, phase, spoil) {
   const findings = diagnose({ reports: [report], silent: [] }).filter(
     ({ isNote }) => isNote !== true,
   );
-  // Hosts that were lost are a true finding.
+  // A finding about a lost host is correct, so only findings about live instances count as
+  // failures.
   for (const { about, sentence } of findings) {
     if (about.every((name) => names.has(name))) fleet.fail(`doctor after ${phase}: ${sentence}`);
   }

@@ -1,20 +1,23 @@
 /**
- * One instance of the application of `thousand.mjs`, with default options. It uses each feature that has no limit of 500 members,
- * and records only what a program can see.
+ * One instance of the application that `thousand.mjs` runs, with default options. It uses every
+ * feature that is not limited to 500 members, and records only what an application can observe.
  * @module
  */
 
 export class Instance {
-  /** The other members that this node considers live, by its events. */
+  /** The number of other members that this node considers live, according to its events. */
   others = 0;
   /** How often each message of the topic has arrived. */
   received = new Map();
   isReady = false;
-  /** The members that this node listed when it became ready. */
+  /** The number of members that this node listed when it became ready. */
   membersWhenReady = 0;
   runsJob = false;
 
-  /** `onFail` gets each member that the node declares dead, and the reason. A voter takes part in the job's ring. */
+  /**
+   * `onFail` is called with each member that the node declares dead, and with the reason. If
+   * `isVoter` is set, the instance takes part in the job's ring.
+   */
   constructor(node, { isVoter, onFail, onTrouble }) {
     this.node = node;
     this.name = node.name;
@@ -35,7 +38,10 @@ export class Instance {
     this.map = node.map("flags");
   }
 
-  /** A dead member can later count as left. */
+  /**
+   * The members that are gone. A dead member can later be reported as left, and must not be
+   * subtracted twice.
+   */
   #dead = new Set();
 
   #gone(name) {

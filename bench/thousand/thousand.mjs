@@ -1,12 +1,16 @@
 /**
- * Takes a cluster of `createNode` through a start, a deployment, a partition and the loss of a third of its hosts, in virtual time.
- * It prints what a node costs in each phase, and exits with 1 if a check fails.
+ * Takes a cluster of `createNode` nodes through a start, a deployment, a partition and the loss of
+ * a third of its hosts, in virtual time. It prints the resources that a node uses in each phase,
+ * and exits with 1 if a check fails.
  *
- *     npm run build && node --expose-gc --max-old-space-size=14000 bench/thousand/thousand.mjs [--nodes 1100] [--seed 1]
- *         [--phases idle,join,crash,deployment,partition,loss] [--replaced 110] [--limits low] [--plant tags,state,…]
+ *     npm run build
+ *     node --expose-gc --max-old-space-size=14000 bench/thousand/thousand.mjs [--nodes 1100]
+ *         [--seed 1] [--phases idle,join,crash,deployment,partition,loss] [--replaced 110]
+ *         [--limits low] [--plant tags,state,…]
  *
- * Every run begins with the start. `--plant` makes the named checks fail, to show that they can. `--limits low` lowers the
- * limits of queues and of lost members, so that 30 nodes exceed them.
+ * Every run begins with the start phase. `--plant` makes the named checks fail, to show that they
+ * can detect a fault. `--limits low` lowers the limits of queues and of lost members, so that 30
+ * nodes are enough to exceed them.
  * @see docs/results/thousand.md for the application, the phases and the checks
  * @module
  */
@@ -21,9 +25,9 @@ const VOTERS = 5;
 const STARTS_PER_SECOND = 50;
 const WAVES = 5;
 const POLL_MS = 250;
-/** The links of the start close within 90 s. */
+/** The links that are opened during the start phase close within 90 s. */
 const REST_MS = 90_000;
-/** What has not happened after this time counts as a failure. */
+/** Anything that has not happened after this timeout counts as a failure. */
 const PATIENCE_MS = 180_000;
 const PARTITION_MS = 60_000;
 const LOW_LIMITS = {
@@ -33,16 +37,25 @@ const LOW_LIMITS = {
 
 class Fleet {
   instances = [];
-  /** The number of failures, by the first word of their check. */
+  /** The number of failures, keyed by the first word of the failed check's description. */
   failures = {};
-  /** The keys of the map, and the messages of the topic with the instances that must get them. */
+  /**
+   * The keys written to the map, and the messages published on the topic, each with the instances
+   * that must receive it.
+   */
   written = [];
   published = [];
   troubles = {};
   #names = 0;
-  /** The side of the partition that each name is on. Hosts that are lost have a side of their own. */
+  /**
+   * The side of the partition that each instance is on, keyed by name. Lost hosts form a separate
+   * side.
+   */
   #sides = new Map();
-  /** Until this time, a side may still hear of the deaths that the partition has caused. */
+  /**
+   * The sides of a partition that is healing. Until all instances see each other again, they may
+   * still report deaths that the partition caused.
+   */
   #formerSides = new Map();
 
   constructor(seed) {
@@ -55,7 +68,10 @@ class Fleet {
     if (this.failures[check] <= 5) console.log(`FAILED  ${what}`);
   }
 
-  /** Resolves with the seconds until the condition holds. */
+  /**
+   * Resolves with the seconds until the condition holds. Records a failure if that takes longer
+   * than `PATIENCE_MS`.
+   */
   async expect(what, holds) {
     const began = this.cluster.now();
     while (!holds()) {
@@ -86,7 +102,7 @@ class Fleet {
       onFail: (dead, reason) => this.#onFail(name, dead, reason),
       onTrouble: ({ code }) => (this.troubles[code] = (this.troubles[code] ?? 0) + 1),
     });
-    // These members have been known for long enough that each seed lists them.
+    // The number of members that have been in the cluster long enough for every seed to list them.
     const known = Math.min(...this.instances.slice(0, SEEDS.length).map(({ others }) => others));
     this.instances.push(instance);
     await instance.start();
@@ -103,7 +119,9 @@ class Fleet {
     );
   }
 
-  /** Resolves with the seconds until each instance is ready, and counts all others. */
+  /**
+   * Resolves with the seconds until every instance is ready and considers all other instances live.
+   */
   untilWhole(phase) {
     const isWhole = ({ isReady, others }) => isReady && others === this.instances.length - 1;
     return this.expect(`all see each other after ${phase}`, () => this.instances.every(isWhole));
@@ -114,7 +132,7 @@ class Fleet {
     this.instances = this.instances.filter((one) => !instances.includes(one));
   }
 
-  /** Cuts these instances off from the others, and from the hosts that are lost. */
+  /** Partitions these instances from the other instances, and from the lost hosts. */
   cutOff(instances, side) {
     for (const { name } of instances) this.#sides.set(name, side);
     const names = (wanted) =>
@@ -143,7 +161,7 @@ class Fleet {
     return seconds;
   }
 
-  /** A third of the instances, with one seed and two of the five voters. */
+  /** Returns a third of the instances, including one seed and two of the five voters. */
   third() {
     const voters = this.instances.filter(({ isVoter }) => isVoter).slice(0, 2);
     const others = this.instances.filter(({ isVoter }, i) => !isVoter && i % 3 === 1);
@@ -163,7 +181,10 @@ const PHASES = {
     return { "s until all see each other": seconds };
   },
 
-  /** Lasts one interval of membership's state exchange, which grows with the cluster. */
+  /**
+   * The measurement lasts one interval of the membership state exchange, which grows with the size
+   * of the cluster.
+   */
   async idle(fleet) {
     await fleet.cluster.sleep(REST_MS);
     const seconds = exchangeSeconds;
@@ -176,7 +197,7 @@ const PHASES = {
     };
   },
 
-  /** The last three seconds let the gossip of the join finish. */
+  /** The last three seconds let the gossip about the join finish. */
   async join(fleet) {
     await fleet.launch(false);
     const seconds = await fleet.untilWhole("a join");
@@ -189,7 +210,10 @@ const PHASES = {
     return { "s until all notice": await fleet.untilWhole("a crash") };
   },
 
-  /** New instances are ready before the old ones close. The voters are among them. */
+  /**
+   * The new instances are ready before the old instances close. The voters are among the replaced
+   * instances.
+   */
   async deployment(fleet) {
     const old = fleet.instances.slice(SEEDS.length, SEEDS.length + replaced);
     for (let wave = 0; wave < WAVES; wave++) {
@@ -270,7 +294,10 @@ async function run(fleet, phase) {
   console.log(`  ${failures} failures so far; drops so far: ${JSON.stringify(drops(fleet))}`);
 }
 
-/** What the running nodes have dropped, by reason. It shows which limits the cluster has exceeded. */
+/**
+ * Returns the drop counts of the running nodes, by reason. They show which limits the cluster has
+ * exceeded.
+ */
 function drops({ instances }) {
   const total = {};
   for (const { node } of instances) {
@@ -285,7 +312,7 @@ function drops({ instances }) {
 
 const args = process.argv.slice(2);
 const size = Number(option(args, "nodes", 1100));
-/** The interval of membership's state exchange, which repairs what gossip has missed. */
+/** The interval of the membership state exchange, which repairs what gossip has missed. */
 const exchangeSeconds = 30 * Math.max(1, Math.ceil(Math.log2(size) - 5) + 1);
 const seed = Number(option(args, "seed", 1));
 const phases = option(args, "phases", "idle,join,crash,deployment,partition,loss")

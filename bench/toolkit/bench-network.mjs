@@ -1,5 +1,6 @@
 /**
- * The ports of one system of `gossip.mjs`. They are fixed, because each system has its own network namespace.
+ * Assigns the ports of one system of `gossip.mjs`. The ports can be fixed, because each system has
+ * its own network namespace.
  * @module
  */
 import { fork } from "node:child_process";
@@ -10,8 +11,9 @@ const FIRST_PROXY_PORT = 20_000;
 const PROXY = new URL("../harness/delay-proxy.mjs", import.meta.url);
 
 /**
- * Listener `i` binds `ports(i).own`, and is dialed at `ports(i).advertised`. With a delay, that is the port of
- * a proxy, which delays each hop after `beginDelay()`. The proxy's CPU time does not count.
+ * Sets up the ports. Listener `i` binds `ports(i).own`, and its peers connect to
+ * `ports(i).advertised`. With a delay, the advertised port belongs to a proxy, which delays each
+ * hop once `beginDelay()` has been called. The proxy's CPU time is not counted.
  */
 export async function startNetwork(listeners, delayMs) {
   const proxy =

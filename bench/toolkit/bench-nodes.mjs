@@ -1,5 +1,6 @@
 /**
- * Starts the nodes and clients that the message systems and the map systems of `gossip.mjs` share.
+ * Helpers that start nodes and clients, for both the message systems and the map systems of
+ * `gossip.mjs`.
  * @module
  */
 import { randomBytes } from "node:crypto";
@@ -7,7 +8,7 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { startServer } from "../harness/broker.mjs";
 
-/** Runs when the process exits, the newest first. */
+/** The functions that run when the process exits, in reverse order of their registration. */
 export const cleanups = [];
 process.on("exit", () => cleanups.toReversed().forEach((cleanup) => cleanup()));
 
@@ -17,7 +18,10 @@ export async function startEach(count, start) {
   return nodes;
 }
 
-/** `use(node, library, i)` runs for each node when it is ready. Resolves with its results. */
+/**
+ * Starts hearsay nodes, and calls `use(node, library, i)` for each node when it is ready. Resolves
+ * with the results of these calls.
+ */
 export async function startHearsay(create, { count, ports, checkout }, use) {
   const entry = create === "createGossip" ? "gossip.js" : "index.js";
   const library = await import(
@@ -38,14 +42,14 @@ export async function startHearsay(create, { count, ports, checkout }, use) {
   });
 }
 
-/** The server ends with this process. */
+/** Starts a server that is stopped when this process exits. */
 export async function startOwnServer(program, args) {
   const server = await startServer(program, args.map(String));
   cleanups.push(server.end);
   return server;
 }
 
-/** Starts a server, and runs `use(client, nats, i)` for each client. */
+/** Starts a NATS server and its clients, and calls `use(client, nats, i)` for each client. */
 export async function startNats(args, { count, ports }, use) {
   const nats = await import("nats");
   const address = ["--addr", "127.0.0.1", "--port", ports(0).own];

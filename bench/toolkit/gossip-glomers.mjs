@@ -1,5 +1,6 @@
 /**
- * Parts 3d and 3e of Fly.io's Gossip Glomers: broadcast among 25 processes, with 100 ms of delay and 100 operations a second, for 20 s.
+ * Runs parts 3d and 3e of Fly.io's Gossip Glomers challenges: broadcast among 25 processes, with
+ * 100 ms of delay and 100 operations per second, for 20 s.
  *
  *     npm run build && node bench/toolkit/gossip-glomers.mjs [batchMs…] [--rounds 3]
  *

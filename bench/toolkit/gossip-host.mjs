@@ -1,8 +1,9 @@
 /**
  * Runs all nodes of one system for `gossip.mjs`, in one process and network namespace.
  *
- * A delivery is the arrival of a message or a write at a node other than its publisher. Bytes and packets are
- * those of the loopback interface, with headers, acknowledgements and background traffic.
+ * A delivery is the arrival of a message or a write at a node other than its publisher. Bytes and
+ * packets are counted at the loopback interface, so they include headers, acknowledgements and
+ * background traffic.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -19,15 +20,21 @@ import { MAP_SYSTEMS } from "./map-systems.mjs";
 const SYSTEMS = { ...MESSAGE_SYSTEMS, ...MAP_SYSTEMS };
 const THIS_CHECKOUT = join(import.meta.dirname, "../..");
 const SETTLE_MS = 3000;
-/** V8 shrinks its heap about eight seconds after a busy period, which is no idle cost. */
+/**
+ * V8 shrinks its heap about eight seconds after a busy period. Wait for that, because it is not
+ * part of the idle cost.
+ */
 const COLLECTED_MS = 10_000;
-/** Delayed announcements are a part of the cost. */
+/**
+ * The measurement continues for this long after the last delivery, because delayed announcements
+ * are part of the cost.
+ */
 const TRAILING_MS = 250;
 const DELIVERY_TIMEOUT_MS = 10_000;
 const WINDOW_MESSAGES = 1000;
 const WINDOW_BYTES = 2_000_000;
 
-/** Counts the deliveries of one turn. */
+/** Counts the deliveries of one measurement. */
 class Deliveries {
   count = 0;
   latencies = [];
@@ -35,7 +42,10 @@ class Deliveries {
   #isTimed;
   #awaited;
 
-  /** Reading the clock would be a large part of the cost at full speed. */
+  /**
+   * Latencies are recorded only with `isTimed`, because reading the clock would be a large part of
+   * the cost at full speed.
+   */
   constructor(isTimed) {
     this.#isTimed = isTimed;
   }
@@ -74,7 +84,10 @@ function costSince(before, units) {
   return Object.fromEntries(costs);
 }
 
-/** Without a `rate`, the publishers send as fast as all nodes receive. They stop after `ms`, or after `maxDeliveries`. */
+/**
+ * Without a `rate`, the publishers send as fast as all nodes can receive. They stop after `ms`, or
+ * after `maxDeliveries`.
+ */
 async function publish({ publishers, bytes, rate, ms, maxDeliveries = Infinity }) {
   const { nodes, windowDeliveries = 20_000 } = running;
   const receivers = nodes.length - 1;
@@ -111,7 +124,7 @@ async function publish({ publishers, bytes, rate, ms, maxDeliveries = Infinity }
   };
 }
 
-// An orderly exit also ends the servers.
+// Exit in an orderly way, so that the servers are stopped too.
 for (const event of ["SIGTERM", "disconnect"]) process.on(event, () => process.exit(0));
 serve({
   async start({ system, nodes: count, delayMs }) {

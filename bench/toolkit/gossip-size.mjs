@@ -1,7 +1,7 @@
 /**
- * Shows how the cost of a gossip node depends on the size of its cluster. The clusters are simulated,
- * with default options and hops of 5 to 15 ms, so the figures do not depend on the machine. Bytes are
- * those that a node sends, without encryption and IP headers.
+ * Shows how the cost of a gossip node depends on the size of its cluster. The clusters are
+ * simulated, with default options and hops of 5 to 15 ms, so the figures do not depend on the
+ * machine. The byte counts are what a node sends, without encryption and IP headers.
  *
  *     npm run build && node bench/toolkit/gossip-size.mjs [50,500]
  * @module
@@ -11,11 +11,11 @@ import { sum } from "../harness/children.mjs";
 import { digits, table } from "../harness/measure.mjs";
 
 const VALUE = "x".repeat(98);
-/** The longest pause between the rounds of a quiet node. */
+/** The longest interval between two anti-entropy rounds of an idle map. */
 const SECONDS = 20;
 const COUNT = 10;
 const FREQUENT = { count: 200, pauseMs: 20 };
-/** Rounds reach that pause within a minute after a change. */
+/** The rounds slow down to their longest interval within a minute after a change. */
 const QUIET_AFTER = "1m";
 
 async function measure(cluster, size) {

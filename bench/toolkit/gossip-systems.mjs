@@ -1,6 +1,6 @@
 /**
- * The message systems that `gossip.mjs` compares. Each resolves with `nodes`, which can `publish`.
- * All other nodes then call `onMessage`.
+ * The message systems that `gossip.mjs` compares. Each system resolves with its `nodes`. When one
+ * node's `publish` is called, all other nodes call `onMessage`.
  * @module
  */
 import { startEach, startHearsay, startNats } from "./bench-nodes.mjs";
@@ -28,8 +28,8 @@ const gossipsub =
     const nodes = await startEach(count, (i, earlier) =>
       startGossipsub(ports(i), earlier, onMessage, policy),
     );
-    // Gossipsub does not batch, so a longer queue would only prolong its turns.
-    // The whole warm-up would take it ten minutes, and its message cache is full after 5 s.
+    // Gossipsub does not batch, so a larger window would only prolong its measurements. The full
+    // warm-up would take ten minutes with gossipsub, and its message cache is full after 5 s.
     return { nodes, windowDeliveries: 1000, maxWarmUpMs: 10_000 };
   };
 

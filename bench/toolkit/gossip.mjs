@@ -1,23 +1,26 @@
 /**
- * Gossip nodes and the topics of `createNode`, compared with NATS, js-libp2p's gossipsub and a bare
- * relay tree: at full speed, at a low rate, and idle. With `--maps`, it compares the maps of both
- * kinds of node with NATS KV, etcd, Redis and the relay tree. It takes about ten minutes, or about
- * three with `--maps`.
+ * Compares gossip nodes and the topics of `createNode` with NATS, js-libp2p's gossipsub and a
+ * minimal relay tree, at full speed, at a low rate, and while idle. With `--maps`, it compares the
+ * maps of both kinds of node with NATS KV, etcd, Redis and the relay tree. It takes about ten
+ * minutes, or about three with `--maps`.
  *
  *     npm run build && npm install --prefix bench/gossipsub --no-package-lock     # or bench/etcd
- *     node bench/toolkit/gossip.mjs [--maps] [--systems gossip,topics,nats,gossipsub,floor] [--cases 10:1:100,50:idle]
- *         [--delay 0] [--rounds 3] [--ms 1000] [--idle-ms 300000]
+ *     node bench/toolkit/gossip.mjs [--maps] [--systems gossip,topics,nats,gossipsub,floor]
+ *         [--cases 10:1:100,50:idle] [--delay 0] [--rounds 3] [--ms 1000] [--idle-ms 300000]
  *
- * A case is `nodes:publishers:bytes` for full speed, `nodes:publishers:bytes:messages per second`, or
- * `nodes:idle`. A system such as `gossip@FOLDER` is that of another built checkout, and
- * `gossipsub-signed` signs each message. `--delay` adds milliseconds to each hop, through a proxy.
+ * A case is `nodes:publishers:bytes` for full speed, `nodes:publishers:bytes:messages per second`,
+ * or `nodes:idle`. A system name such as `gossip@FOLDER` uses the built checkout in that folder,
+ * and `gossipsub-signed` signs each message. `--delay` adds milliseconds to each hop, through a
+ * proxy.
  *
- * Before each case of messages, all systems get the same warm-up, which fills the logs of hearsay's
- * publishers and subscribers with messages of the case's size: 16,384 of 100 bytes or of 1 KB. Only
- * gossipsub stops early, after 10 s. The systems then take turns of `--ms`, of which the first does
- * not count. Idle nodes are measured over five minutes, because gossip nodes swap neighbours rarely.
+ * Before each case with messages, all systems get the same warm-up. It fills the logs of hearsay's
+ * publishers and subscribers with messages of the case's size, which takes 16,384 messages of 100
+ * bytes or of 1 KB. Only gossipsub stops early, after 10 s. The systems are then measured
+ * alternately, for `--ms` at a time, and the first measurement of each is discarded. Idle nodes are
+ * measured over five minutes, because gossip nodes rarely swap neighbours.
  *
- * It needs Linux with `unshare`, `ip`, the peers' servers, and Node.js 22 for libp2p.
+ * It needs Linux with `unshare` and `ip`, the servers of the compared systems, and Node.js 22 for
+ * libp2p.
  * @see gossip-host.mjs for the measurements
  * @module
  */
@@ -36,7 +39,7 @@ const MAPS = {
   systems: "gossip-map,node-map,nats-kv,etcd,redis,floor-map",
   cases: "10:10:100,10:10:100:100",
 };
-/** The first 100,000 deliveries of a process cost up to five times as much. */
+/** The first 100,000 deliveries of a process cost up to five times as much as later deliveries. */
 const FIRST_WARM_UP = { bytes: 100, maxDeliveries: 200_000 };
 
 const { values: given } = parseArgs({
@@ -56,7 +59,8 @@ const delayMs = Number(args.delay);
 if (!(delayMs >= 0)) throw new Error(`--delay must be a number of ms, not "${args.delay}"`);
 const warm = new Set();
 
-// The loopback interface would count each packet twice: to the proxy, and from it.
+// Traffic is not shown with a delay, because the loopback interface would count each packet twice:
+// to the proxy, and from the proxy.
 const TRAFFIC = delayMs > 0 ? {} : { bytes: "bytes", packets: "packets" };
 const AT_FULL_SPEED = { ...TRAFFIC, perSecond: "deliveries/s", missing: "missing" };
 const AT_A_RATE = { ...TRAFFIC, p50: "p50 ms", p99: "p99 ms", missing: "missing" };
@@ -103,14 +107,14 @@ async function compareLoaded(hosts, { nodes, publishers, bytes, rate }) {
   );
 }
 
-/** `runs` has the rounds of each system. */
+/** Prints one table. `runs` has the results of each round, for each system. */
 function print(title, columns, runs) {
   const peer = Math.max(
     0,
     systems.findIndex((name) => name.startsWith("nats")),
   );
   const values = (i, key) => runs[i].map((round) => round[key]);
-  // A loss must show even if it happens in only one round.
+  // For missing deliveries, show the worst round, so that a loss in only one round is visible.
   const figure = (i, key) => median(values(i, key))[key === "missing" ? "high" : "median"];
   console.log(`## ${title}\n`);
   table(

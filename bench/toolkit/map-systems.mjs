@@ -1,8 +1,9 @@
 /**
- * The replicated maps that `gossip.mjs` compares. To `publish` is to write a key, and all other
- * replicas call `onMessage` when they apply the write.
+ * The replicated maps that `gossip.mjs` compares. `publish` writes a key, and all other replicas
+ * call `onMessage` when they apply the write.
  *
- * A replica of NATS KV, etcd and the floor is a `Map` in this process; a replica of Redis is a server.
+ * For NATS KV, etcd and the minimal relay tree (`floor-map`), a replica is a `Map` in this process.
+ * For Redis, a replica is a server.
  * @module
  */
 import { mkdtempSync, rmSync } from "node:fs";
@@ -10,7 +11,10 @@ import { cleanups, startEach, startHearsay, startNats, startOwnServer } from "./
 import { startRelayTree } from "./relay-floor.mjs";
 
 const MAP = "bench";
-/** A replica may skip a replaced value, so each node has more keys than it can have writes in flight. */
+/**
+ * A replica may skip a value that has been overwritten, so each node has more keys than it can have
+ * writes in flight.
+ */
 const KEYS_PER_NODE = 2000;
 const WAIT_MS = 60_000;
 
@@ -34,7 +38,7 @@ function replicaOf(i, onMessage) {
   };
 }
 
-/** A folder in memory, so that no server waits for a disk. */
+/** Creates a folder on an in-memory file system, so that no server waits for a disk. */
 function dataFolder() {
   const folder = mkdtempSync("/dev/shm/hearsay-bench-");
   cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
@@ -70,7 +74,7 @@ async function etcd({ count, ports, onMessage }) {
     `--listen-client-urls=${own}`,
     `--advertise-client-urls=${advertised}`,
     `--listen-peer-urls=http://127.0.0.1:${ports(1).own}`,
-    // With the default, the server would take up to a second to elect itself.
+    // With the default timing, the server would take up to a second to elect itself.
     "--heartbeat-interval=20",
     "--election-timeout=100",
   ]);
@@ -80,7 +84,10 @@ async function etcd({ count, ports, onMessage }) {
   return { nodes, servers: [server] };
 }
 
-/** The primary's reply counts for all replicas, and `settle` waits for them. So the latency is only that of the reply. */
+/**
+ * The primary's reply counts as a delivery to all replicas, and `settle` waits for the replicas to
+ * catch up. The measured latency is therefore only the latency of the reply.
+ */
 async function redis({ count, ports, onMessage }) {
   const { Redis } = await import("ioredis");
   const servers = await startEach(count, (i) =>
@@ -111,7 +118,7 @@ async function redis({ count, ports, onMessage }) {
   return { nodes, servers, settle };
 }
 
-/** A row has the length of its key in one byte, the key and the value. */
+/** A row is encoded as the length of the key in one byte, followed by the key and the value. */
 async function floor({ count, ports, onMessage }) {
   const replicas = Array.from({ length: count }, (_, i) => replicaOf(i, onMessage));
   const tree = await startRelayTree(count, ports(0), (row, i) =>

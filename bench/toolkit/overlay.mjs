@@ -1,16 +1,21 @@
 /**
- * How large an overlay one process holds: HyParView with Plumtree on it, in a crowd.
+ * Measures how large an overlay one process can simulate. It runs Plumtree on top of HyParView, in
+ * a `Crowd`.
  *
- *     npm run build && node bench/toolkit/overlay.mjs [size…=10000 100000 1000000]     grows, and carries broadcasts
- *     npm run build && node bench/toolkit/overlay.mjs cycles                           10,000 nodes, 250 cycles with deaths
+ *     npm run build
+ *     node bench/toolkit/overlay.mjs [size…=10000 100000 1000000]   grow, and send broadcasts
+ *     node bench/toolkit/overlay.mjs cycles                         10,000 nodes, with crashes
  *
- * - grow: nodes join one by one at first, then ever more at a time, each through one that joined some ms before; two cycles of
- *   shuffles; three broadcasts. The first floods, the others have a tree.
- * - cycles: the experiment of Plumtree's paper. Nodes join one by one, 50 cycles settle; then in each of 250 cycles a broadcast,
- *   and in the first 100 of them 50 nodes die before it.
+ * - grow: nodes join one by one at first, and then more and more at a time. Each node joins through
+ *   a node that joined some milliseconds earlier. Two shuffle cycles and three broadcasts follow.
+ *   The first broadcast floods the overlay, and the later broadcasts use the resulting tree.
+ * - cycles: the experiment of the Plumtree paper. Nodes join one by one, and the overlay settles
+ *   for 50 cycles. Then each of 250 cycles has one broadcast. In the first 100 of these cycles, 50
+ *   nodes crash before the broadcast.
  *
- * An event is an input that a tenant gets: a message, a deadline that is due, a link that goes up or down. CPU is user and
- * system time of the process, its collector's threads included. Each size is a process of its own; a million nodes want 8 GiB.
+ * An event is an input to a tenant: a message, a due deadline, or a link that goes up or down. CPU
+ * is the user and system time of the process, including the garbage collector's threads. Each size
+ * runs in its own process, and a million nodes need 8 GiB.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -22,9 +27,15 @@ import { Crowd } from "hearsay/sim";
 import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 
 const CYCLE_MS = 10_000;
-/** Newcomers join through nodes of this oldest share: younger ones may not be connected yet. */
+/**
+ * New nodes join through this oldest fraction of the nodes, because younger nodes may not be
+ * connected yet.
+ */
 const SETTLED = 0.9;
-/** Nodes that join in a ms, as a part of those that have: faster than links come up, and there are islands. */
+/**
+ * The number of nodes that join per millisecond, as a fraction of the nodes that have already
+ * joined. If nodes join faster than links come up, the overlay splits into islands.
+ */
 const GROWTH = 0.005;
 const HEAP_FLAGS = ["--max-old-space-size=16000", "--max-semi-space-size=64"];
 
@@ -128,7 +139,7 @@ class Lab {
     this.crowd.command(node, "hyparview", { type: "join", contacts });
   }
 
-  /** How many it reaches. */
+  /** Publishes a message, and returns the number of nodes that it reaches within `ms`. */
   publish(node, ms) {
     this.#reached = 0;
     const payload = new Uint8Array(64);

@@ -1,11 +1,14 @@
 /**
- * Many publishers in a crowd: the default protocols of `createGossip`, compared with flooding.
+ * Compares the default protocols of `createGossip` with flooding, in a `Crowd` that has many
+ * publishers.
  *
- *     npm run build && node bench/toolkit/publishers.mjs [nodes=1000] [seconds=24] [Plumtree's options as JSON…]
+ *     npm run build
+ *     node bench/toolkit/publishers.mjs [nodes=1000] [seconds=24] [Plumtree's options as JSON…]
  *
- * All nodes join through one seed at once. Then 20 nodes each publish 4 KB once a second. Each hop
- * takes 5 to 15 ms, and bandwidth is unlimited, which favours flooding. Payloads include those of
- * the repair. The whole run includes the floods that build the trees; its second half does not.
+ * All nodes join through one seed at the same time. Then 20 nodes each publish 4 KB once per
+ * second. Each hop takes 5 to 15 ms, and bandwidth is unlimited, which favours flooding. The count
+ * of payloads includes those that the repair protocol sends. The figures for the whole run include
+ * the floods that build the trees, but the figures for its second half do not.
  * @module
  */
 import { Flood } from "../../packages/hearsay/build/hearsay/src/gossip/flood/index.js";
@@ -47,7 +50,7 @@ function payloadsOf(message) {
   return message.payloads ?? (message.payload === undefined ? [] : [message.payload]);
 }
 
-/** Returns the copies and the latencies of each publication. */
+/** Returns the number of copies sent and the delivery latencies of each publication. */
 function run(broadcaster, seconds) {
   // A crowd passes payloads by reference, so a payload identifies its publication.
   const publications = new Map();

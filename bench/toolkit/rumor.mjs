@@ -1,12 +1,12 @@
 /**
- * The time that one rumor needs among many nodes: push, feedback, a counter, random peers,
- * synchronous rounds.
+ * Measures the time that it takes to spread one rumor among many nodes. The variant of rumor
+ * mongering is push with feedback and a counter, with random peers and synchronous rounds.
  *
  *     npm run build && node bench/toolkit/rumor.mjs [k=4] [size…=10000 100000 1000000]
  *
- * It runs until no node sends the rumor any more. An event is one input of a node: a rumor,
- * feedback, or the start of a cycle. CPU is user and system time of the process, with its garbage
- * collector. Each size is a process of its own; a million nodes need 4 GiB.
+ * It runs until no node sends the rumor any more. An event is one input to a node: a rumor,
+ * feedback, or the start of a cycle. CPU is the user and system time of the process, including its
+ * garbage collector. Each size runs in its own process, and a million nodes need 4 GiB.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -63,7 +63,7 @@ function run(k, size) {
     onEvent: () => heard++,
   });
   crowd.command(0, "rumor", { type: "publish", topic: "t", payload: new Uint8Array(8) });
-  // The first round is the one that it is published in.
+  // The rumor is published in the first round.
   for (; crowd.events > lastEvents; cycles++) {
     lastEvents = crowd.events;
     crowd.round(CYCLE_MS);
@@ -71,7 +71,7 @@ function run(k, size) {
   const { user, system } = process.cpuUsage(cpuAt);
   return {
     residue: 1 - heard / size,
-    // Each rumor is answered.
+    // Each rumor gets a feedback message, so only half of the messages are rumors.
     traffic: crowd.counts.sent / 2 / size,
     cycles: cycles - 1,
     events: crowd.events,

@@ -1,18 +1,20 @@
 /**
- * The speed of the simulator in events per second, and the largest cluster that it can run.
+ * Measures the speed of the simulator in events per second, and the largest cluster that it can
+ * run.
  *
  *     npm run build && node bench/toolkit/sim.mjs [rounds=3] [variant…]
  *
- * An event is one input of a machine: a packet, a part of a stream, or a timeout. Nodes run SWIM
- * with all of Lifeguard, preset `lan`, latency 1 to 10 ms, no loss. The world keeps no events
- * (`keepEvents: false`) and the nodes no histories (`historyEntries: 0`).
+ * An event is one input to a machine: a packet, a part of a stream, or a timeout. The nodes run
+ * SWIM with all of Lifeguard and the `lan` preset, with a latency of 1 to 10 ms and no packet loss.
+ * The simulator keeps no events (`keepEvents: false`), and the nodes keep no histories
+ * (`historyEntries: 0`).
  *
- * - objects, bytes, sealed: an idle cluster, whose packets are passed on as objects, encoded, or
- *   also encrypted with AES-256-GCM. Every measurement is a process of its own, variants take
- *   turns, and the fastest part of a run counts, in CPU time: only other work on the machine makes
- *   a part slower.
- * - grow: nodes join, one crashes, and all others detect it; once, with a heap of less than 8 GiB.
- *   The memory is the highest that the process had, with its garbage.
+ * - objects, bytes, sealed: an idle cluster whose packets are passed as objects, are encoded, or
+ *   are encoded and encrypted with AES-256-GCM. Every measurement runs in its own process, and the
+ *   variants alternate. The result is the slice of a run that took the least CPU time, because only
+ *   other work on the machine makes a slice slower.
+ * - grow: nodes join, one node crashes, and all other nodes detect the crash. It runs once, with a
+ *   heap of less than 8 GiB. The memory is the peak of the process, including garbage.
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -30,7 +32,7 @@ import { nodeAead } from "hearsay/node";
 import { Cluster } from "hearsay/sim";
 import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 
-/** What is promised: millions of events a second, or times real time. */
+/** `wanted` is the goal in events per second. */
 const VARIANTS = {
   "objects-100": { wire: "objects", nodes: 100, seconds: 8000, wanted: 2_000_000 },
   "objects-1000": { wire: "objects", nodes: 1000, seconds: 600, wanted: 1_000_000 },
@@ -40,13 +42,16 @@ const VARIANTS = {
   "grow-5000": { wire: "objects", nodes: 5000 },
 };
 const NETWORK = { latencyMs: [1, 10] };
-/** Nodes that start in one second: what gossip can carry, so that no queue of news overflows. */
+/**
+ * The number of nodes that start per second. Gossip can carry this many joins without overflowing a
+ * queue of updates.
+ */
 const JOINED_AT_ONCE = 10;
-/** Of a run, each timed: the fastest counts. */
+/** A run is split into this many timed slices, and the fastest slice counts. */
 const SLICES = 10;
-/** For the old generation; what is beside it takes some 300 MiB. */
+/** The limit of the old generation. The rest of the process takes about 300 MiB. */
 const HEAP_MIB = 7400;
-/** Longer than any news of joins takes to die away. */
+/** This is longer than the gossip about the joins takes to die down. */
 const SETTLE_MS = 60_000;
 
 const asked = variantAsked();
@@ -108,7 +113,8 @@ function rest(name) {
   const { wire, nodes, seconds: virtual } = VARIANTS[name];
   const cluster = form(wire, nodes);
   cluster.world.run(SETTLE_MS);
-  // Slices, because a busy machine slows some of them down; CPU time, because it takes turns with others.
+  // Take the best slice, because a busy machine slows some slices down. Measure CPU time, because
+  // the process shares its core with other processes.
   let best = { events: 0, ms: Infinity };
   let { steps } = cluster.world;
   for (let slice = 0; slice < SLICES; slice++) {
@@ -131,7 +137,7 @@ function grow(name) {
   const joined = world.now;
   world.crash("n1");
   const crashed = world.now;
-  // Suspected members are not alive either: the declaration is what is waited for.
+  // A suspected member does not count as alive either, so wait until the member is declared dead.
   waitFor(cluster, (membership) => membership.member("n1")?.state === "dead");
   const died = world.now - crashed;
   const rss = 1024 * process.resourceUsage().maxRSS;
@@ -144,7 +150,7 @@ function form(wire, nodes) {
     seed: 1,
     wire: wire === "objects" ? "objects" : "bytes",
     keepEvents: false,
-    // A history of each member at each node would be a third of the memory.
+    // Keeping a history of each member at each node would take a third of the memory.
     membership: { historyEntries: 0 },
     network: NETWORK,
     ...(wire === "sealed" && { envelopes: sealed }),
@@ -152,7 +158,7 @@ function form(wire, nodes) {
   const names = Array.from({ length: nodes }, (_, i) => `n${i}`);
   for (const [i, name] of names.entries()) {
     cluster.add(name);
-    // Each joins through another node, so that no node is asked by all.
+    // The joins are spread over the earlier nodes, so that no single node handles all of them.
     if (i > 0) cluster.join(name, [names[Math.floor(i / 2)]]);
     if (i % JOINED_AT_ONCE === 0) cluster.world.run(1000);
   }
@@ -160,7 +166,7 @@ function form(wire, nodes) {
   return cluster;
 }
 
-/** Until it is so at every live node, asked every 100 ms. */
+/** Runs the simulation until the condition holds at every live node, checking every 100 ms. */
 function waitFor(cluster, isSo) {
   const memberships = cluster.live.map((name) => cluster.membership(name));
   while (!memberships.every(isSo)) {
@@ -186,7 +192,7 @@ function sealed() {
   };
 }
 
-/** 1, 2, 3, …: runs must not differ. */
+/** The nonces are a counter, so that runs are deterministic. */
 function countingNonces() {
   let count = 0;
   const write = (target, at) => {

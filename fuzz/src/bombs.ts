@@ -1,6 +1,6 @@
 /**
- * Inputs that have crashed memberlist or Serf, or filled their memory, because of the lengths that
- * they claim. They are tried first, unchanged.
+ * Inputs that have crashed memberlist or Serf, or exhausted their memory, because of the lengths
+ * that the inputs declare. The fuzzer tries them first, without mutations.
  * @see docs/wire/memberlist.md
  * @module
  */
@@ -26,12 +26,12 @@ const alive = encode(ALIVE, {
   versions: Uint8Array.of(1, 5, 2, 2, 5, 4),
 });
 
-/** A text in msgpack's short form. */
+/** Encodes a string in msgpack's short form (fixstr). */
 function raw(text: string): Uint8Array {
   return concat(Uint8Array.of(0xa0 + text.length), TEXT.encode(text));
 }
 
-/** A message with fields that are already encoded. */
+/** Builds a message from fields whose values are already encoded, as hexadecimal digits. */
 function message(
   type: number,
   ...fields: readonly (readonly [name: string, value: string])[]
@@ -40,7 +40,10 @@ function message(
   return concat(Uint8Array.of(type, 0x80 + fields.length), ...pairs);
 }
 
-/** An alive with this many bytes of versions: 1 to 5 crash memberlist before 0.3. */
+/**
+ * Builds an `alive` message whose version list has `count` bytes. Counts from 1 to 5 crash
+ * memberlist before 0.3.
+ */
 function shortVersions(count: number): Uint8Array {
   const value = `a${count} ${"05".repeat(count)}`;
   return message(
@@ -57,12 +60,15 @@ const header = (nodes: string, userState: string): Uint8Array => {
   return message(6, ["Nodes", nodes], ["UserStateLen", userState], ["Join", "c3"]);
 };
 
-/** A small input from which LZW makes this many bytes, some thousand times its size. */
+/**
+ * Builds a small input that LZW expands to `size` bytes, which is a few thousand times the input's
+ * size.
+ */
 function lzwBomb(size: number): Uint8Array {
   return compress(new Uint8Array(size));
 }
 
-/** A state of one node with this many bytes of versions. */
+/** Builds a state exchange with one node, whose version list has `count` bytes. */
 function shortVersionsInState(count: number): Uint8Array {
   const node = message(
     0,
@@ -84,7 +90,7 @@ function times(count: number, part: Uint8Array): Uint8Array[] {
 export const PACKET_BOMBS: readonly Uint8Array[] = [
   NOTHING,
   ...[1, 2, 3, 4, 5].map(shortVersions),
-  // Compounds with empty parts, with only empty parts, and without parts.
+  // Compound messages with some empty parts, with only empty parts, and without parts.
   compoundOf([alive, NOTHING]),
   compoundOf(times(255, NOTHING)),
   bytes("07"),
@@ -100,15 +106,15 @@ export const PACKET_BOMBS: readonly Uint8Array[] = [
   lzwBomb(1 << 20),
   compress(lzwBomb(1 << 20)),
   compoundOf(times(30, lzwBomb(1 << 18))),
-  // Compounds in compounds: the inner ones are read more often.
+  // Nested compound messages, in which each level doubles the number of messages to read.
   [1, 2, 3, 4, 5, 6].reduce((inner) => compoundOf([inner, inner]), alive),
-  // Maps and arrays that claim more than they have.
+  // Maps and arrays that declare more elements than they contain.
   bytes("00 df ffffffff"),
   bytes("04 dd ffffffff"),
   bytes("01 8f"),
   concat(bytes("00 81"), raw("X"), new Uint8Array(1000).fill(0x91)),
   concat(bytes("00 81"), raw("X"), bytes("dd 00ffffff"), new Uint8Array(900).fill(0xc0)),
-  // Serf: an empty filter, and key requests without a body.
+  // Serf messages: a query with an empty filter, and a key request without a body.
   bytes("08 05 81 a7 46696c74657273 91 a0"),
   message(8, ["Payload", "a0"]),
 ];
@@ -127,7 +133,7 @@ export const STREAM_BOMBS: readonly Uint8Array[] = [
   message(8, ["UserMsgLen", "ce ffffffff"]),
   message(8, ["UserMsgLen", "d3 ffffffffffffffff"]),
   message(8, ["UserMsgLen", "00"]),
-  // Between hearsay nodes: frames of 4 GiB and of 0 bytes, an empty hello, exchanges on unknown
+  // hearsay's own streams: frames of 4 GiB and of 0 bytes, an empty hello, and exchanges on unknown
   // channels.
   bytes("e1 ffffffff"),
   bytes("e1 00000000"),

@@ -1,12 +1,15 @@
 /**
- * Mutations of bits and bytes that know no format. They also find structures that other mutations
- * do not know.
+ * Mutations of bits and bytes that assume no format. They also reach structures that the
+ * format-aware mutations do not know.
  * @module
  */
 import type { Rng } from "hearsay/kernel";
 import { concat, splice } from "./msgpack-mutations.ts";
 
-/** Mutations make no larger inputs: those are seeds. */
+/**
+ * The maximum size of a mutated input. Longer results are truncated, so a larger input can only be
+ * a seed.
+ */
 export const MAX_INPUT_BYTES = 64 * 1024;
 
 const EDGES = [0x00, 0x01, 0x7f, 0x80, 0xff];

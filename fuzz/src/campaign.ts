@@ -1,12 +1,12 @@
 /**
  * Tries inputs on one target until the budget is spent.
  *
- *     seeds ─▶ each as it is ─▶ mutator ─▶ a batch ─▶ run ─▶ threw? slow? large?  finding
- *                                  ▲                   └──── new blocks?          kept as a seed
- *                                  └──────────────────────────────────────────────┘
+ *     seeds ─▶ unchanged first ─▶ mutator ─▶ a batch ─▶ run ─▶ threw? slow? large?  finding
+ *                                    ▲                   └──── new blocks?          kept as a seed
+ *                                    └──────────────────────────────────────────────┘
  *
- * The same seed and budget make the same inputs, except with coverage: then useful inputs are kept
- * in a folder, and the next campaign begins with them.
+ * The same random seed and budget produce the same inputs, unless coverage is used. With coverage,
+ * inputs that reach new code are saved in a folder, and the next campaign begins with them.
  * @module
  */
 import { getHeapStatistics } from "node:v8";
@@ -17,11 +17,14 @@ import type { Target } from "./target.ts";
 
 export interface CampaignOptions {
   readonly seed: number;
-  /** Inputs between two checks of the budget. @default 256 */
+  /** The number of inputs between two checks of the budget. @default 256 */
   readonly batchSize?: number;
-  /** Inputs besides the target's own. */
+  /** Inputs to try in addition to the target's own seeds. */
   readonly learnt?: readonly Uint8Array[];
-  /** The coverage that selects inputs. Without it, only seeds are changed. */
+  /**
+   * The code coverage that decides which inputs become new seeds. Without it, only the initial
+   * seeds are mutated.
+   */
   readonly coverage?: Coverage;
   /** Called for each input that has reached new code. */
   readonly onLearnt?: (input: Uint8Array) => void;
@@ -30,7 +33,7 @@ export interface CampaignOptions {
 export interface CampaignReport {
   readonly executions: number;
   readonly ms: number;
-  /** Inputs that were used as seeds at the end. */
+  /** The number of inputs that were in use as seeds at the end. */
   readonly corpus: number;
   /** One finding for each place in the code that failed. */
   readonly findings: readonly Finding[];
@@ -42,8 +45,8 @@ const MAX_BYTES = 16 << 20;
 /** The campaign ends after this many findings. */
 const MAX_FINDINGS = 16;
 /**
- * An input that was slow or large must be so several times, because the machine may have caused it
- * once.
+ * An input counts as too slow or too large only if it exceeds a limit this many times, because a
+ * single excess may be caused by the machine.
  */
 const CONFIRMATIONS = 3;
 
@@ -67,7 +70,7 @@ export class Campaign {
     this.#mutator = new Mutator(options.seed, target.shape, this.#first);
   }
 
-  /** Goes on until `isOver`, which is asked after every batch. */
+  /** Runs until `isOver` returns true. `isOver` is called after every batch. */
   async run(isOver: (report: CampaignReport) => boolean): Promise<CampaignReport> {
     const start = performance.now();
     const spent = this.#ms;
@@ -103,7 +106,10 @@ export class Campaign {
     }
   }
 
-  /** Keeps the inputs of the last batch that have run new blocks. */
+  /**
+   * Bisects the last batch to find the inputs that have reached new blocks of code, and keeps them
+   * as seeds.
+   */
   async #learn(batch: readonly Uint8Array[], coverage: Coverage): Promise<void> {
     if (coverage.take().length === 0) return;
     for (const half of halves(batch)) {
@@ -121,7 +127,10 @@ export class Campaign {
   }
 }
 
-/** What is wrong with how the target handles this input; `undefined` if nothing is. */
+/**
+ * Runs the target on one input. Returns a description of the failure, or `undefined` if there was
+ * none.
+ */
 export async function attempt(target: Target, input: Uint8Array): Promise<string | undefined> {
   const { maxMs = MAX_MS, maxBytes = MAX_BYTES } = target;
   let cost = { ms: Infinity, bytes: Infinity };
@@ -130,13 +139,14 @@ export async function attempt(target: Target, input: Uint8Array): Promise<string
     const start = performance.now();
     const used = process.cpuUsage();
     try {
-      // A copy, because a target may change its input.
+      // Pass a copy, because a target may modify its input.
       const running = target.run(input.slice());
       if (running !== undefined) await running;
     } catch (error) {
       return error instanceof Error ? (error.stack ?? error.message) : `threw ${String(error)}`;
     }
-    // A busy machine adds to the time on the clock, and other threads add to the processor's.
+    // Use the lower of the two times: a busy machine inflates the elapsed time, and other threads
+    // inflate the CPU time.
     const { user, system } = process.cpuUsage(used);
     const ms = Math.min(cost.ms, performance.now() - start, (user + system) / 1000);
     cost = { ms, bytes: Math.min(cost.bytes, memory() - before) };
@@ -156,7 +166,9 @@ function halves<T>(all: readonly T[]): (readonly T[])[] {
   return [all.slice(0, middle), all.slice(middle)].filter(({ length }) => length > 0);
 }
 
-/** Two errors at one place are one finding, even if their messages have other numbers. */
+/**
+ * Two errors at the same place are one finding, even if their messages contain different numbers.
+ */
 function placeOf(what: string): string {
   const frame = what.split("\n").find((line) => line.trimStart().startsWith("at "));
   return frame ?? what.replaceAll(/\d+/gu, "#");

@@ -1,5 +1,5 @@
 /**
- * Three nodes talk to each other in virtual time, and everything that they send is recorded.
+ * Runs three nodes that communicate in virtual time, and records everything that they send.
  * @module
  */
 import type { NodeEffect, NodeInput } from "hearsay/composition";
@@ -10,11 +10,11 @@ import { once } from "./once.ts";
 import { bytesOf } from "./packet-bytes.ts";
 
 export interface Conversation {
-  /** Each datagram once. */
+  /** The distinct datagrams that were sent. */
   readonly packets: readonly Uint8Array[];
-  /** What the dialer of each stream wrote, and the answer. */
+  /** The bytes that were written in each direction of each stream. */
   readonly streams: readonly Uint8Array[];
-  /** The first node at the end. */
+  /** The saved state of the first node at the end of the conversation. */
   readonly house: SavedHouse;
   readonly now: Instant;
 }
@@ -30,7 +30,7 @@ const TALK_MS = 6000;
 
 const hello = new TextEncoder().encode("hello");
 
-/** Commands of applications, and when they come. */
+/** The commands that the applications issue, each with its time. */
 const COMMANDS: readonly (readonly [at: number, house: number, tenant: string, command: object])[] =
   [
     [0, 1, "membership", { type: "join", id: 1, addresses: [NEIGHBOURS[0]?.address] }],
@@ -61,7 +61,7 @@ const COMMANDS: readonly (readonly [at: number, house: number, tenant: string, c
     ...[0, 1, 2].flatMap((house) => storeCommands(house)),
   ];
 
-/** Two stores of a node, and changes by its application. */
+/** Returns the commands with which a node's application opens its stores and changes them. */
 function storeCommands(house: number): (readonly [number, number, string, object])[] {
   const own = NEIGHBOURS[house]?.name;
   const tenant = "antiEntropy";
@@ -101,7 +101,7 @@ interface End {
   readonly stream: StreamId;
 }
 
-/** The same context for all. */
+/** Returns the conversation, which is recorded once and shared by all targets. */
 export const conversation: () => Conversation = once(() => new Talk().run());
 
 class Talk {

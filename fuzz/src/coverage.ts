@@ -1,11 +1,11 @@
 /**
- * Which blocks of the library have run, by the counters of V8. It needs no native part and changes
- * no code.
+ * Tracks which blocks of the library's code have run, using V8's coverage counters. It needs no
+ * native add-on, and does not instrument the code.
  *
  *     a batch of inputs ──▶ run ──▶ take: were there blocks that never ran before?
  *                                     └─ yes: halve the batch until the inputs are found
  *
- * Reading the counters takes milliseconds, so it is done once for each batch.
+ * Reading the counters takes milliseconds, so they are read only once for each batch.
  * @see https://chromedevtools.github.io/devtools-protocol/v8/Profiler/
  * @module
  */
@@ -25,12 +25,14 @@ export class Coverage {
     this.#post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
   }
 
-  /** Blocks that have run so far. */
+  /** The number of blocks that are known to have run. */
   get size(): number {
     return this.#known.size;
   }
 
-  /** The blocks that have run since the last call, without those that were `learn`ed. */
+  /**
+   * Returns the blocks that have run since the last call, except those that were passed to `learn`.
+   */
   take(): string[] {
     const { result } = this.#post(
       "Profiler.takePreciseCoverage",
@@ -57,7 +59,7 @@ export class Coverage {
     this.#session.disconnect();
   }
 
-  /** The engine answers before `post` returns. */
+  /** The inspector calls the callback synchronously, before `post` returns. */
   #post(method: string, parameters: object = {}): object {
     let answer: object = {};
     this.#session.post(method, parameters, (error, result) => {

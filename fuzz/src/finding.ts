@@ -1,5 +1,6 @@
 /**
- * Writes a file for an input that caused an error, with the error and the command that repeats it.
+ * Saves an input that caused an error to a file, together with the error and the command that
+ * replays the input.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -9,7 +10,7 @@ import { join } from "node:path";
 export interface Finding {
   readonly target: string;
   readonly input: Uint8Array;
-  /** The error with its place, or the limit that was exceeded. */
+  /** The error with its stack trace, or the limit that was exceeded. */
   readonly what: string;
 }
 
@@ -20,7 +21,7 @@ interface Written {
   readonly hex: string;
 }
 
-/** @returns the path of its file */
+/** @returns the path of the finding's file */
 export function writeFinding(folder: string, { target, input, what }: Finding): string {
   mkdirSync(folder, { recursive: true });
   const path = join(folder, `${target}-${digestOf(input)}.json`);

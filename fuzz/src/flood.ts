@@ -1,6 +1,6 @@
 /**
- * Sends a running node as many hostile packets per second as this machine can, with an honest
- * member beside it.
+ * Floods a running node with as many hostile packets per second as this machine can send, while an
+ * honest member keeps communicating with the node.
  *
  *     npm run flood                    30 s, as fast as possible
  *     npm run flood -- --seconds 5 --rate 20000
@@ -10,9 +10,10 @@
  *                                      ▲
  *     slow ──── streams that never end ┘
  *
- * Each is a process of its own. They share the cores, so the report has the rate that arrived.
- * Exits with 1 if a member was declared dead, the victim's memory grew by more than 20 MB, or less
- * than half of the pings were answered.
+ * The flooder, the victim and the honest member are separate processes. They share the cores, so
+ * the report shows the rate at which packets actually arrived. Exits with 1 if a member was
+ * declared dead, the victim's memory grew by more than 20 MB, or less than half of the pings were
+ * answered.
  * @module
  */
 import { fork } from "node:child_process";
@@ -28,9 +29,9 @@ import type { HearsayNode } from "hearsay";
 import { Mutator } from "./mutator.ts";
 import { packetSeeds } from "./targets/codec-targets.ts";
 
-/** Number of different packets that the flooder has. */
+/** The number of packets in the flooder's pool. */
 const POOL = 4096;
-/** Packets that it sends before it looks at the clock. */
+/** The number of packets that the flooder sends between two readings of the clock. */
 const BURST = 64;
 const MAX_GROWTH = 20 << 20;
 const SLOW_PEERS = 200;
@@ -41,7 +42,7 @@ interface Told {
   readonly received: number;
   readonly dropped: number;
   readonly rssBytes: number;
-  /** Memory by V8's count: the heap in use and in total, and the bytes of buffers. */
+  /** The memory as V8 counts it: the used heap, the total heap, and the bytes of buffers. */
   readonly heapUsed: number;
   readonly heapTotal: number;
   readonly buffers: number;
@@ -58,8 +59,8 @@ const { values } = parseArgs({
     port: { type: "string", default: "0" },
     seconds: { type: "string", default: "30" },
     rate: { type: "string", default: "1000000" },
-    // The options of `hearsay agent`. Without them V8 lets the young generation grow as fast as
-    // packets come.
+    // The V8 flags that `hearsay agent` uses. Without them, V8 lets the young generation grow as
+    // fast as packets arrive.
     engine: { type: "string", default: "--optimize-for-size" },
   },
 });
@@ -117,12 +118,12 @@ interface Figures {
   readonly before: Told;
   readonly meanwhile: readonly Told[];
   readonly after: Told;
-  /** Ms to the answer; `undefined` if there was none. */
+  /** The round-trip time of each ping in ms, or `undefined` if the ping was not answered. */
   readonly pings: readonly (number | undefined)[];
   readonly accused: readonly string[];
   readonly sent: number;
   readonly ms: number;
-  /** When the last slow peer lost its connection. */
+  /** The time in ms after which the last slow peer lost its connection. */
   readonly slowMs: number;
 }
 
@@ -173,8 +174,8 @@ function child(
 }
 
 /**
- * Accepts only the other member's address, because without a key any process could announce
- * members.
+ * Starts a node that admits only the two expected member names, because without a key any process
+ * could announce members.
  */
 async function startNode(name: string): Promise<HearsayNode> {
   const admit = (candidate: { readonly name: string }): boolean => MEMBERS.has(candidate.name);
@@ -183,7 +184,10 @@ async function startNode(name: string): Promise<HearsayNode> {
   return node;
 }
 
-/** The members that it has suspected or declared dead. The array keeps growing. */
+/**
+ * Returns an array to which an entry is added whenever the node suspects a member or declares a
+ * member dead.
+ */
 function accusationsOf(node: HearsayNode): string[] {
   const said: string[] = [];
   for (const type of ["suspect", "fail"] as const) {
@@ -197,7 +201,7 @@ async function beVictim(): Promise<void> {
   const accusations = accusationsOf(node);
   const troubles: string[] = [];
   node.on("trouble", ({ error }) => {
-    // Random bytes can look like packets with a label or a key.
+    // Ignore `ERR_STRANGER`, because random bytes can look like packets that use a label or a key.
     if (!(error instanceof HearsayError && error.code === "ERR_STRANGER")) {
       troubles.push(error.message);
     }
@@ -246,7 +250,7 @@ async function flood(port: number, seconds: number, rate: number): Promise<void>
         if (error === null) sent++;
       });
     }
-    // The event loop must run, or nothing is sent.
+    // Yield to the event loop, or nothing is sent.
     await new Promise((resolve) => setImmediate(resolve));
   }
   process.send?.({ sent, ms: performance.now() - start });
@@ -254,7 +258,7 @@ async function flood(port: number, seconds: number, rate: number): Promise<void>
   process.disconnect?.();
 }
 
-/** Made by the mutations of the fuzzer. */
+/** Generates the pool of packets with the fuzzer's mutations. */
 function hostilePackets(): Uint8Array[] {
   const mutator = new Mutator(1, "packet", packetSeeds());
   const pool: Uint8Array[] = [];
@@ -265,7 +269,10 @@ function hostilePackets(): Uint8Array[] {
   return pool;
 }
 
-/** Opens a stream and sends one byte of a state every two seconds, or nothing. */
+/**
+ * Opens a stream that sends either one byte of a state exchange every two seconds, or nothing at
+ * all.
+ */
 function slowPeer(port: number, number: number): { socket: Socket; cutAfterMs(): number } {
   const start = Date.now();
   let cutAt: number | undefined;

@@ -1,9 +1,10 @@
 /**
- * A node with every tenant, in virtual time. Hostile input is tried on it, and real input is
- * recorded from it.
+ * A `House` is a node with every tenant, in virtual time. The fuzzer records real input from
+ * houses, and tries hostile input on them.
  *
- *     three of them ── talk for some seconds ──▶ packets, streams and frames of every protocol: seeds
- *     one of them, as it is then ──────────────▶ each hostile input meets a copy of it
+ *     three houses ── communicate for some seconds ──▶ seeds: the packets, streams and frames
+ *                                                      of every protocol
+ *     one house, in its final state ─────────────────▶ each hostile input is tried on a copy
  *
  * @module
  */
@@ -47,14 +48,14 @@ import { mapMaker } from "hearsay/replication";
 import { Requests } from "hearsay/requests";
 import { STATE_CHANNEL, ThreeWayExchange } from "hearsay/state";
 
-/** Seconds since 1970 at the start of each node. */
+/** The start time of each node, in seconds since 1970. */
 const EPOCH = 1_700_000_000;
-/** The same in ms. */
+/** The start time of each node, in ms since 1970. */
 export const WALL_MS: number = 1000 * EPOCH;
 
-/** A store of anti-entropy besides maps. */
+/** The kind name of a `KeyedStore`, which anti-entropy reconciles in addition to maps. */
 export const KEYED_KIND = "keyed";
-/** Small limits, so that inputs exceed them. */
+/** The limits are small, so that inputs exceed them. */
 export const STORE_LIMITS = { maxEntries: 64, maxOrigins: 16, maxDepth: 8 };
 export const MAP_OPTIONS = {
   replica: "ann.1",
@@ -63,7 +64,10 @@ export const MAP_OPTIONS = {
   forgetAfterMs: 86_400_000,
 };
 
-/** Protocols with rounds run some in each conversation. */
+/**
+ * The interval is short enough for round-based protocols to run several rounds in each
+ * conversation.
+ */
 const ROUND_MS = 500;
 
 export interface SavedHouse {
@@ -76,7 +80,7 @@ export class House {
   readonly address: Address;
   readonly membership: Membership;
   readonly machine: NodeMachine;
-  /** Everything that its tenants can read and write in packets and on links. */
+  /** All message types that the node's tenants can read and write in packets and on links. */
   readonly messages: readonly MessageType[];
   readonly #peers = new PeerTable();
   readonly #rng: Sfc32;
@@ -127,7 +131,7 @@ export class House {
         sampler: speakers(STATE_CHANNEL),
         config: { intervalMs: ROUND_MS },
       }),
-      // It sends suspicions as soon as a member is silent.
+      // With this `failMs`, the detector sends suspicions as soon as a member is silent.
       new HeartbeatDetection({
         ...origin,
         peers,
@@ -144,7 +148,7 @@ export class House {
     this.#rng = new Sfc32(name.length);
   }
 
-  /** The effects of an input. */
+  /** Handles an input, and returns its effects. */
   handle(input: NodeInput): NodeEffect[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
     return this.#effects.take();

@@ -1,13 +1,14 @@
 /**
- * `npm run fuzz`: hostile input for hours, guided by coverage.
+ * `npm run fuzz` runs the coverage-guided fuzzer, which can try hostile input for hours.
  *
  *     npm run fuzz                               every target in turn, until stopped
- *     npm run fuzz -- packet node-streams        these alone
- *     npm run fuzz -- --minutes 60 --seed 7      for so long, every target its share
- *     npm run fuzz -- list                       what there is
- *     npm run fuzz -- replay FILE                a finding, again
+ *     npm run fuzz -- packet node-streams        only these targets
+ *     npm run fuzz -- --minutes 60 --seed 7      for this long, divided among the targets
+ *     npm run fuzz -- list                       lists the targets
+ *     npm run fuzz -- replay FILE                replays a finding
  *
- * What has reached new code is kept in fuzz/corpus/, findings are written to fuzz/findings/. Exits with 1 if there are any.
+ * Inputs that have reached new code are kept in fuzz/corpus/, and findings are written to
+ * fuzz/findings/. Exits with 1 if there are any findings.
  * @module
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -24,7 +25,7 @@ const here = fileURLToPath(new URL("..", import.meta.url));
 const CORPUS = join(here, "corpus");
 const FINDINGS = relative(process.cwd(), join(here, "findings"));
 
-/** The turn of one target, if the run has no end. */
+/** How long each target runs at a time, if the run has no time limit. */
 const TURN_MS = 60_000;
 
 const { values, positionals } = parseArgs({
@@ -37,7 +38,7 @@ if (first === "list")
   for (const { name, reads } of TARGETS) console.log(`${name.padEnd(16)} ${reads}`);
 else if (first === "replay") await replay(rest[0] ?? "");
 else await fuzz(positionals.length === 0 ? TARGETS : positionals.map(targetOf));
-// Nodes from some targets still have timers.
+// Exit explicitly, because the nodes of some targets still have timers.
 process.exit();
 
 function targetOf(name: string): Target {

@@ -1,9 +1,11 @@
 /**
- * One message of each type that healthy nodes hardly ever send, so that every decoder has a seed.
+ * One example of each message type that healthy nodes rarely send, so that every decoder has a
+ * seed.
  *
- *     messages of three nodes in six calm seconds   ┐
- *     these: deaths, refusals, repair, …            ┴─▶ all types that there are (`fuzz.test.ts` checks this)
+ *     messages of three nodes in six quiet seconds  ┐
+ *     these examples: deaths, refusals, repair, …   ┴─▶ all message types
  *
+ * `fuzz.test.ts` checks that no message type is missing.
  * @module
  */
 import { encode } from "hearsay/kernel";
@@ -28,7 +30,10 @@ const edge = { isTree: true, reach: 1 << 30 };
 const process = "token/socket/kernel/platform";
 const accusation = { incarnation: 1_700_000_000, node: "eve", from: "bob" };
 
-/** By type, or by letter and type if two channels have types of one name. */
+/**
+ * The fields of each example, keyed by message type. If two channels have a type of the same name,
+ * the key is the channel's letter and the type.
+ */
 const FIELDS: Readonly<Record<string, object>> = {
   indirectPing: { seq: 7, ...target, nack: true, ...source },
   nack: { seq: 7 },
@@ -139,7 +144,10 @@ const FIELDS: Readonly<Record<string, object>> = {
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };
 
-/** All types except those that nodes send by themselves. */
+/**
+ * Returns the encoded examples. They cover all message types except those that nodes send in the
+ * recorded conversation.
+ */
 export const messageExamples: () => readonly Uint8Array[] = once(() => {
   const { messages } = new House(HOUSE.name, HOUSE.address, 0 as Instant);
   const isBare = (type: MessageType): boolean => BARE.has(type.type);
@@ -149,13 +157,13 @@ export const messageExamples: () => readonly Uint8Array[] = once(() => {
     try {
       return [encode(type, { type: type.type, ...fields } as Message)];
     } catch {
-      // A type of another channel with the same name.
+      // The fields belong to a type of the same name in another channel.
       return [];
     }
   });
 });
 
-/** Types without fields. */
+/** The message types that have no fields. */
 const BARE: ReadonlySet<string> = new Set([
   "accepted",
   "refused",

@@ -1,15 +1,16 @@
 /**
- * Mutations that know msgpack. They change whole values, or the lengths in headers.
+ * Mutations that understand msgpack. They change whole values, or the lengths in headers.
  *
  *     85 a5 "SeqNo" ce 00 00 00 01 …
- *        └────────┘ └────────────┘      values: replaced, doubled, removed, swapped, or with a false length
+ *        └────────┘ └────────────┘      values are replaced, duplicated, removed, swapped,
+ *                                       or given a false length
  *
- * A decoder stops at the first random byte, but reads on after such a change.
+ * A decoder stops at the first random byte, but it continues past a change of this kind.
  * @module
  */
 import type { Rng } from "hearsay/kernel";
 
-/** A value in `bytes[start, end)`. */
+/** A msgpack value that occupies `bytes[start, end)`. */
 export interface Item {
   readonly start: number;
   readonly end: number;
@@ -18,7 +19,10 @@ export interface Item {
 const MAX_ITEMS = 512;
 const MAX_DEPTH = 24;
 
-/** Every value that begins at `from` or later, with nested ones, until one cannot be read. */
+/**
+ * Returns every value that begins at `from` or later, including nested values. Stops at the first
+ * value that cannot be read.
+ */
 export function itemsOf(bytes: Uint8Array, from: number): Item[] {
   const items: Item[] = [];
   for (let at = from; at < bytes.length && items.length < MAX_ITEMS;) {
@@ -29,7 +33,10 @@ export function itemsOf(bytes: Uint8Array, from: number): Item[] {
   return items;
 }
 
-/** The end of the value at `at`. Adds it and its nested values to the list. */
+/**
+ * Adds the value at `at` and its nested values to `items`, and returns the offset at which the
+ * value ends.
+ */
 function walk(bytes: Uint8Array, at: number, items: Item[], depth: number): number | undefined {
   if (depth > MAX_DEPTH || items.length >= MAX_ITEMS) return undefined;
   const { body, held } = shapeAt(bytes, at) ?? {};
@@ -45,7 +52,10 @@ function walk(bytes: Uint8Array, at: number, items: Item[], depth: number): numb
   return end;
 }
 
-/** The end of its own bytes, and the number of values that follow inside it. */
+/**
+ * Returns the offset at which a value's own bytes end (`body`), and the number of nested values
+ * that follow (`held`).
+ */
 function shapeAt(bytes: Uint8Array, at: number): { body: number; held: number } | undefined {
   const head = bytes[at];
   if (head === undefined) return undefined;
@@ -66,7 +76,7 @@ function shapeAt(bytes: Uint8Array, at: number): { body: number; held: number } 
   return fixed === undefined ? undefined : plain(fixed);
 }
 
-/** The length of nil, booleans, floats and integers, with their header. */
+/** The encoded sizes of nil, booleans, floats and integers, including the header byte. */
 const FIXED_SIZES: Readonly<Record<number, number>> = {
   0xc0: 1,
   0xc2: 1,
@@ -89,7 +99,7 @@ function number(bytes: Uint8Array, at: number, size: number): number {
   return value;
 }
 
-/** Short texts and bytes of known inputs, mostly names of fields. */
+/** Collects the short strings and byte strings of known inputs, which are mostly field names. */
 export function vocabularyOf(inputs: readonly Uint8Array[]): Uint8Array[] {
   const words = new Map<string, Uint8Array>();
   for (const input of inputs) {
@@ -104,7 +114,10 @@ export function vocabularyOf(inputs: readonly Uint8Array[]): Uint8Array[] {
   return [...words.values()];
 }
 
-/** Changes one value or one length in the message; `from` is where its values begin. */
+/**
+ * Changes one value or one length in the message. `from` is the offset at which the message's
+ * values begin.
+ */
 export function mutateItems(
   bytes: Uint8Array,
   from: number,
@@ -127,7 +140,7 @@ export function mutateItems(
     case 3:
       return replaced(concat(claimOf(rng), bytes.subarray(Math.min(start + 1, end), end)));
     case 4: {
-      // A count or length that is slightly wrong.
+      // Make a count or a length wrong by one.
       const changed = bytes.slice();
       changed[start] = ((changed[start] as number) + (rng.below(2) === 0 ? 1 : 255)) & 0xff;
       return changed;
@@ -137,7 +150,7 @@ export function mutateItems(
   }
 }
 
-/** A new value, at the limits of its type or invalid. */
+/** Returns a new value, which is usually invalid or at the limits of its type. */
 function valueOf(words: readonly Uint8Array[], rng: Rng): Uint8Array {
   const word = words[rng.below(Math.max(1, words.length))];
   if (word !== undefined && rng.below(3) === 0) return word;
@@ -146,7 +159,7 @@ function valueOf(words: readonly Uint8Array[], rng: Rng): Uint8Array {
   return Uint8Array.from(VALUES[rng.below(VALUES.length)] as readonly number[]);
 }
 
-/** Text or bytes in one of the existing forms, with a correct or slightly wrong length. */
+/** Returns a string or a byte string with one of the `SIZES`, in the short or the 16-bit form. */
 function rawOf(rng: Rng): Uint8Array {
   const size = SIZES[rng.below(SIZES.length)] as number;
   const body = new Uint8Array(size).fill(rng.below(2) === 0 ? 0x61 : rng.below(256));
@@ -154,14 +167,14 @@ function rawOf(rng: Rng): Uint8Array {
   return concat(Uint8Array.of(0xda, size >> 8, size & 0xff), body);
 }
 
-/** A header that claims more than follows. */
+/** Returns a header that declares more data than follows it. */
 function claimOf(rng: Rng): Uint8Array {
   return Uint8Array.from(CLAIMS[rng.below(CLAIMS.length)] as readonly number[]);
 }
 
 const NOTHING = new Uint8Array(0);
 
-/** Near the limits of names, metadata, payloads and short forms. */
+/** These sizes are near the limits of names, metadata, payloads and msgpack's short forms. */
 const SIZES = [0, 1, 3, 4, 5, 6, 7, 15, 16, 17, 31, 32, 127, 128, 129, 255, 256, 512, 2048, 2049];
 
 const F = 0xff;
@@ -228,7 +241,7 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** `bytes` with `by` in place of `[start, end)`. */
+/** Returns a copy of `bytes` in which `by` replaces the range `[start, end)`. */
 export function splice(bytes: Uint8Array, start: number, end: number, by: Uint8Array): Uint8Array {
   return concat(bytes.subarray(0, start), by, bytes.subarray(end));
 }

@@ -1,5 +1,5 @@
 /**
- * Makes new inputs from known ones. The same seed makes the same inputs.
+ * Generates new inputs from known inputs. The same random seed produces the same inputs.
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
@@ -8,10 +8,10 @@ import { vocabularyOf } from "./msgpack-mutations.ts";
 import { mutatePacket } from "./packet-mutations.ts";
 import { mutateText } from "./text-mutations.ts";
 
-/** The input that is changed. */
+/** The format of a target's inputs, which selects the mutations that are used. */
 export type Shape = "packet" | "text" | "bytes";
 
-/** The most changes in one input. */
+/** The maximum number of mutations that are applied to one input. */
 const MAX_CHANGES = 4;
 
 export class Mutator {
@@ -27,12 +27,12 @@ export class Mutator {
     this.#words = vocabularyOf(seeds);
   }
 
-  /** Inputs that are changed to make others. */
+  /** The number of known inputs from which new inputs are generated. */
   get size(): number {
     return this.#inputs.length;
   }
 
-  /** Adds an input that can be changed from now on. */
+  /** Adds an input to those that are mutated. */
   learn(input: Uint8Array): void {
     this.#inputs.push(input);
   }
@@ -49,7 +49,7 @@ export class Mutator {
     return input.length > MAX_INPUT_BYTES ? input.slice(0, MAX_INPUT_BYTES) : input;
   }
 
-  /** The latest inputs have reached new code, so they are chosen more often. */
+  /** The latest inputs have recently reached new code, so they are chosen more often. */
   #choose(): Uint8Array {
     const { length } = this.#inputs;
     const latest = Math.min(length, 32);

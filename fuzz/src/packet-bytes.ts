@@ -3,7 +3,7 @@
  */
 import type { Packet } from "hearsay/composition";
 
-/** A packet without checksum, compression and encryption. */
+/** Encodes a packet without checksum, compression or encryption. */
 export function bytesOf(packet: Packet): Uint8Array {
   const bytes = new Uint8Array(packet.size);
   packet.encodeInto(bytes, 0);

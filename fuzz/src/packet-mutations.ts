@@ -1,8 +1,8 @@
 /**
- * Mutations that know memberlist's layers. They change an inner part and wrap it again, so that the
- * change reaches its decoder.
+ * Mutations that understand memberlist's packet layers. They unwrap a packet, change it at one of
+ * its layers and wrap it again, so that the change reaches that layer's decoder.
  *
- *     0C crc ▸ 09 compressed ▸ 07 compound ▸ message        unwrapped, changed at one of them, wrapped
+ *     0C crc ▸ 09 compressed ▸ 07 compound ▸ message
  *
  * @module
  */
@@ -11,17 +11,20 @@ import type { Rng } from "hearsay/kernel";
 import { mutateBytes } from "./byte-mutations.ts";
 import { concat, mutateItems } from "./msgpack-mutations.ts";
 
-/** Material for mutations. */
+/** The data from which mutations take their new content. */
 export interface Material {
-  /** Known inputs. */
+  /** The known inputs. */
   readonly inputs: readonly Uint8Array[];
-  /** Short msgpack texts in them. */
+  /** The short msgpack strings that occur in the known inputs. */
   readonly words: readonly Uint8Array[];
 }
 
 const CRC_BYTES = 5;
 const MAX_DEPTH = 4;
-/** One change in this many is made around the innermost message instead of in it. */
+/**
+ * About one in this many mutations changes the layers around the innermost message instead of the
+ * message itself.
+ */
 const AROUND = 5;
 
 export function mutatePacket(
@@ -60,8 +63,8 @@ export function mutatePacket(
 }
 
 /**
- * Changes, removes, doubles or replaces a part of a compound, or makes its counts and lengths
- * wrong.
+ * Mutates, removes, duplicates or replaces a part of a compound message, or corrupts the compound's
+ * count or lengths.
  */
 function mutateParts(
   parts: readonly Uint8Array[],
@@ -101,7 +104,7 @@ function mutateParts(
   }
 }
 
-/** Adds a layer. */
+/** Wraps the packet in one more layer. */
 function wrapped(bytes: Uint8Array, { inputs }: Material, rng: Rng): Uint8Array {
   const other = inputs[rng.below(inputs.length)] ?? NOTHING;
   switch (rng.below(5)) {
@@ -118,7 +121,10 @@ function wrapped(bytes: Uint8Array, { inputs }: Material, rng: Rng): Uint8Array 
   }
 }
 
-/** The parts of a compound, after its type byte; `undefined` if it is none. */
+/**
+ * Returns the parts of a compound message, ignoring its type byte. Returns `undefined` if the parts
+ * do not fit in the bytes.
+ */
 function partsOf(bytes: Uint8Array): Uint8Array[] | undefined {
   const count = bytes[1] ?? 0;
   let at = 2 + 2 * count;
@@ -132,7 +138,7 @@ function partsOf(bytes: Uint8Array): Uint8Array[] | undefined {
   return parts;
 }
 
-/** The messages in a packet, without its layers. */
+/** Returns the messages in a packet, without the layers around them. */
 function messagesIn(packet: Uint8Array): Uint8Array[] {
   const messages: Uint8Array[] = [];
   readLayers(packet, DEFAULT_LAYER_LIMITS, {
@@ -142,14 +148,16 @@ function messagesIn(packet: Uint8Array): Uint8Array[] {
   return messages.slice(0, 0xff);
 }
 
-/** Unlike the codec, it also writes empty parts, which no peer may send. */
+/**
+ * Builds a compound message. Unlike the codec, it also writes empty parts, which no peer may send.
+ */
 export function compoundOf(parts: readonly Uint8Array[]): Uint8Array {
   const some = parts.slice(0, 0xff);
   const lengths = some.flatMap(({ length }) => [(length >> 8) & 0xff, length & 0xff]);
   return concat(Uint8Array.of(TYPE_BYTE.compound, some.length, ...lengths), ...some);
 }
 
-/** `packet` with a checksum. */
+/** Wraps `packet` in a checksum layer. */
 export function checked(packet: Uint8Array): Uint8Array {
   const crc = crc32(packet);
   const head = [TYPE_BYTE.crc, crc >>> 24, (crc >>> 16) & 0xff, (crc >>> 8) & 0xff, crc & 0xff];

@@ -1,9 +1,12 @@
 /**
- * Three machines of agreement, wired to each other, live through all that makes them send a message. One message may be replaced.
+ * A story is a scripted scenario in which three connected `AgreementProtocol` machines go through
+ * every situation that makes them send a message. The fuzzer can replace one of the messages.
  *
- *     ann founds the ring, bob and eve join ─▶ claims, a record, a weight ─▶ ann hands over ─▶ a crash ─▶ forceLeave ─▶ all close
+ *     ann bootstraps the ring, bob and eve join ─▶ claims, a record, a weight
+ *         ─▶ ann hands over ─▶ a crash ─▶ forceLeave ─▶ all close
  *
- * In a crowd, many more members look on. They never open the ring, and learn of its coordinator from notices.
+ * With `isCrowd`, the cluster has many more members. They never open the ring, and learn about its
+ * leader from notices.
  * @module
  */
 import { PeerTable } from "hearsay/composition";
@@ -13,16 +16,16 @@ import type { Address, Instant, Message, MessageType, PeerId } from "hearsay/ker
 import { WALL_MS } from "./house.ts";
 import { promise, reasonOf } from "./target.ts";
 
-/** Each has the policy that is its name. */
+/** The names of the rings. Each ring's name is also its policy. */
 export const RINGS = ["all", "majority", "arbiter"] as const;
 
 type Input = Parameters<AgreementProtocol["handle"]>[0];
 type Effects = Parameters<AgreementProtocol["handle"]>[3];
 
 const NAMES = ["ann", "bob", "eve"];
-/** More than a coordinator tells directly. */
+/** There are more onlookers than a leader notifies directly. */
 const ONLOOKERS = Array.from({ length: 13 }, (_, at) => `onlooker-${at}`);
-/** The story has about 600. */
+/** An unmodified story has about 600 inputs. */
 const MAX_INPUTS = 20_000;
 
 /** An input for one machine. */
@@ -129,7 +132,7 @@ export class RingStory {
     this.#machines.get(at)?.handle(input as Input, this.#now as Instant, this.#rng, effects);
   }
 
-  /** Also ends a machine that sends without end. */
+  /** Counts inputs and sent messages, which also stops a machine that sends endlessly. */
   #count(): void {
     promise(++this.#inputs <= MAX_INPUTS, "the machines come to rest");
   }
@@ -142,7 +145,10 @@ export class RingStory {
     this.#waiting.push([this.#ids.indexOf(to), input]);
   }
 
-  /** Does what the runtime does: disk, arbiter, and work that ends at once. */
+  /**
+   * Handles an event as the runtime would. It simulates the disk, the arbiter, and work that ends
+   * immediately.
+   */
   #hear(at: number, event: Message): void {
     const { type, id, count, version, value } = event as Message & Record<string, string>;
     if (type === "ringSave") this.#command(at, { type: "saved", count });
@@ -165,7 +171,7 @@ export function writeAgreement(message: Message): Uint8Array {
   return encode(AGREEMENT_TYPES.find(({ type }) => type === message.type) as MessageType, message);
 }
 
-/** `undefined` if it is refused. */
+/** Decodes an agreement message. Returns `undefined` if the decoder rejects the bytes. */
 export function readAgreement(bytes: Uint8Array): Message | undefined {
   const type = AGREEMENT_TYPES.find(({ prefix }) => prefix.every((byte, i) => bytes[i] === byte));
   let message: Message | undefined;

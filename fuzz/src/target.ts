@@ -1,30 +1,30 @@
 /**
- * A target is one entry for bytes from outside.
+ * A fuzz target is one entry point for untrusted bytes.
  * @module
  */
 import { DecodeError } from "hearsay/kernel";
 import type { Shape } from "./mutator.ts";
 
 export interface Target {
-  /** For files and commands. */
+  /** The name that is used in file names and on the command line. */
   readonly name: string;
-  /** What it reads, in a few words. */
+  /** A short description of the input that the target reads. */
   readonly reads: string;
   readonly shape: Shape;
-  /** Real inputs, and inputs that once caused an error. */
+  /** Returns real inputs, and inputs that once caused an error. */
   seeds(): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
   /**
-   * Reads the input. It may refuse it. What it throws is a finding: an error that is not the
-   * decoder's own, or a broken promise.
+   * Processes the input, and may reject it. Anything that it throws is a finding: either an error
+   * other than the decoder's own, or a violated invariant (`BrokenPromise`).
    */
   run(input: Uint8Array): void | Promise<void>;
-  /** The longest time for one input, in ms. @default 250 */
+  /** The maximum time for one input, in ms. @default 250 */
   readonly maxMs?: number;
-  /** The most bytes by which one input may grow the memory. @default 16 MiB */
+  /** The maximum number of bytes by which one input may grow the memory. @default 16 MiB */
   readonly maxBytes?: number;
 }
 
-/** An input has broken a promise of the code. */
+/** The error thrown when an input makes the code violate one of its guarantees. */
 export class BrokenPromise extends Error {
   override readonly name = "BrokenPromise";
 }
@@ -34,8 +34,8 @@ export function promise(isKept: boolean, what: string): asserts isKept {
 }
 
 /**
- * Why the decoder refuses the input; `undefined` if it accepts it. Any other error is a finding,
- * and is thrown.
+ * Returns the reason why the decoder rejects the input, or `undefined` if the decoder accepts it.
+ * Any other error is a finding, and is rethrown.
  */
 export function reasonOf(read: () => void): string | undefined {
   try {

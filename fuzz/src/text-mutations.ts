@@ -1,5 +1,5 @@
 /**
- * Mutations that know text: words, numbers, brackets, lines.
+ * Mutations that understand the structure of text: words, numbers, brackets and lines.
  * @module
  */
 import type { Rng } from "hearsay/kernel";
@@ -33,7 +33,7 @@ const WORDS = [
   "255.255.255.255:65535",
 ];
 
-/** A token: a word, a number, spaces, or one other character. */
+/** Matches one token: a word, a number, whitespace, or any other single character. */
 const TOKEN = /[\p{L}_]+|\d+|\s+|./gsu;
 
 const DEEPEST = 4096;

@@ -1,5 +1,5 @@
 /**
- * Recorded traffic of real memberlist and Serf nodes, as seeds.
+ * Loads the recorded traffic of real memberlist and Serf nodes, for use as seeds.
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -24,7 +24,7 @@ export function vectors(transport: Vector["transport"]): Uint8Array[] {
   return [...inputs.values()];
 }
 
-/** Hexadecimal digits, with or without spaces. */
+/** Decodes hexadecimal digits, which may be separated by spaces. */
 export function bytes(hex: string): Uint8Array {
   return new Uint8Array(Buffer.from(hex.replaceAll(" ", ""), "hex"));
 }

@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * Judges the history of a test by the rules of Maelstrom's checkers.
+ * Checks the history of a test by the rules of Maelstrom's checkers.
  * @module
  */
 import { ERROR_CODES, isDefinite } from "./protocol.mjs";
@@ -8,11 +8,12 @@ import { ERROR_CODES, isDefinite } from "./protocol.mjs";
 /**
  * @typedef {object} Operation
  * @property {"add" | "read" | "write" | "cas"} type
- * @property {any} value What was added, written or read.
+ * @property {any} value The value that was added, written or read.
  * @property {unknown} [key]
- * @property {unknown} [from] What a `cas` expects.
- * @property {boolean} isOk Whether the node gave a result. A missing key and a failed comparison are results.
- * @property {number} [code] Of an error.
+ * @property {unknown} [from] The value that a `cas` expects.
+ * @property {boolean} isOk Whether the node returned a result. A missing key and a failed
+ * comparison count as results.
+ * @property {number} [code] The error code, if the reply was an error.
  * @property {boolean} isFinal
  * @property {number} sentAt
  * @property {number} answeredAt
@@ -21,12 +22,14 @@ import { ERROR_CODES, isDefinite } from "./protocol.mjs";
 /**
  * @typedef {object} Verdict
  * @property {string[]} problems
- * @property {number[]} latenciesMs For each element, the time from its confirmation to the last read that lacked it.
+ * @property {number[]} latenciesMs For each element, the time from the acknowledgement of its
+ * addition to the last read that lacked the element.
  */
 
 /**
- * Each final read has every confirmed element, and no read has one that was never added. The latencies are the "stable latencies" of
- * Jepsen's checker `set-full`.
+ * Checks that each final read contains every acknowledged element, and that no read contains an
+ * element that was never added. The latencies are the "stable latencies" of Jepsen's `set-full`
+ * checker.
  * @type {(history: readonly Operation[]) => Verdict}
  */
 export function checkSet(history) {
@@ -48,7 +51,8 @@ export function checkSet(history) {
 }
 
 /**
- * Each final read is the sum of all confirmed additions, and of any of the others.
+ * Checks that each final read is the sum of all acknowledged additions and of any subset of the
+ * unacknowledged additions.
  * @type {(history: readonly Operation[]) => Verdict}
  */
 export function checkCounter(history) {
@@ -64,7 +68,8 @@ export function checkCounter(history) {
 }
 
 /**
- * Each key is a linearizable register. Unlike Maelstrom, this also judges a `cas` that failed: its comparison is a read.
+ * Checks that each key is a linearizable register. Unlike Maelstrom, this also checks a `cas` that
+ * failed, by treating its comparison as a read.
  * @type {(history: readonly Operation[]) => Verdict}
  */
 export function checkRegisters(history) {
@@ -78,8 +83,8 @@ export function checkRegisters(history) {
 }
 
 /**
- * The search of Wing and Gong, with a memory of the states that have failed. An operation without a result may take effect at any
- * later time, or never.
+ * Searches for a linearization with the algorithm of Wing and Gong, and memoizes the states that
+ * have failed. An operation without a result may take effect at any later time, or never.
  * @type {(operations: readonly Operation[]) => boolean}
  */
 function hasLegalOrder(operations) {
@@ -100,7 +105,8 @@ function hasLegalOrder(operations) {
     // An operation that changes nothing can always go first.
     const read = candidates.find((one) => !writes(one));
     if (read !== undefined) return take(read);
-    // One without a result is only of use if another operation then sees its value.
+    // An operation without a result is only worth trying if another operation then sees the value
+    // that it writes.
     return candidates.some((next) => {
       const isSeen = () =>
         open.some((one) => !isPossible(one, register) && isPossible(one, next.value));

@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * What the clients of each workload ask, and how their history is judged.
+ * Defines the requests that the clients of each workload send, and the checker for their history.
  * @module
  */
 import { checkCounter, checkRegisters, checkSet } from "./checkers.mjs";
@@ -12,14 +12,14 @@ import { ERROR_CODES } from "./protocol.mjs";
 
 /**
  * @typedef {object} Client
- * @property {(n: number, rng: Sfc32) => Body} request The nth request of a test.
+ * @property {(n: number, rng: Sfc32) => Body} request Returns the nth request of a test.
  * @property {typeof checkSet} check
- * @property {boolean} isAvailable Whether every request must succeed, also during a partition.
+ * @property {boolean} isAvailable Whether every request must succeed, even during a partition.
  */
 
-/** Short histories keep the search for an order fast. */
+/** Each key has a short history, which keeps the search for a linearization fast. */
 const REQUESTS_PER_KEY = 30;
-/** As in Jepsen's test of a register. With so few values, many comparisons succeed. */
+/** This is the number in Jepsen's register test. With so few values, many comparisons succeed. */
 const REGISTER_VALUES = 5;
 
 /** @satisfies {Record<string, Client>} */
@@ -33,7 +33,8 @@ export const CLIENTS = {
 
 /**
  * Sends a request, and records its outcome.
- * @type {(network: import("./network.mjs").Network, id: string, body: Body, timeoutMs: number) => Promise<Operation>}
+ * @type {(network: import("./network.mjs").Network, id: string, body: Body, timeoutMs: number) =>
+ * Promise<Operation>}
  */
 export async function operate(network, id, body, timeoutMs) {
   const sentAt = performance.now();
@@ -58,7 +59,7 @@ export async function operate(network, id, body, timeoutMs) {
 }
 
 /**
- * As many additions as reads.
+ * Creates a client that sends additions and reads with equal probability.
  * @type {(check: Client["check"], add: Client["request"]) => Client}
  */
 function adding(check, add) {

@@ -1,9 +1,9 @@
 // @ts-check
 /**
- * One test as Maelstrom runs it, for machines that lack Maelstrom.
+ * Runs one test in the way that Maelstrom does, for machines on which Maelstrom is not installed.
  *
- *     init, topology ─▶ operations at random nodes ─▶ repair ─▶ recovery ─▶ final reads at each node
- *                       └ partitions come and go ┘
+ *     init, topology ─▶ operations at random nodes ─▶ the network heals ─▶ recovery ─▶ final reads
+ *                       └ partitions come and go ┘                                     at each node
  *
  * @see docs/results/maelstrom.md
  * @module
@@ -21,19 +21,23 @@ import { Network } from "./network.mjs";
  * @property {keyof typeof CLIENTS} workload
  * @property {number} nodes
  * @property {number} seconds
- * @property {number} rate Operations a second.
+ * @property {number} rate The number of operations per second.
  * @property {number} [latencyMs]
- * @property {boolean} [isUniform] Each latency is random up to twice `latencyMs`, so that messages overtake each other.
- * @property {number} [partitionMs] The network is whole for so long, then cut in halves for as long, and so on.
+ * @property {boolean} [isUniform] Whether each latency is random, up to twice `latencyMs`, so that
+ * messages can be reordered.
+ * @property {number} [partitionMs] The network alternates between being connected and being
+ * partitioned into halves, for this long each time.
  * @property {number} [batchMs]
- * @property {number} [timeoutMs] For a reply. Maelstrom's is 5 s.
- * @property {number} [recoveryMs] Final reads are repeated for so long while they are wrong. Maelstrom reads once, after 10 s.
- * @property {boolean} [countsRecovery] Messages are counted for all of `recoveryMs`, as Maelstrom does.
+ * @property {number} [timeoutMs] How long to wait for a reply. Maelstrom waits 5 s.
+ * @property {number} [recoveryMs] For how long the final reads are repeated while they are wrong.
+ * Maelstrom reads once, after 10 s.
+ * @property {boolean} [countsRecovery] Whether messages are counted for all of `recoveryMs`, as in
+ * Maelstrom.
  * @property {number} [seed]
- * @property {string} [preload] The URL of a module that plants a fault in each node.
+ * @property {string} [preload] The URL of a module that injects a fault into each node.
  */
 
-/** Between two attempts at the final reads. */
+/** The interval between two attempts at the final reads. */
 const POLL_MS = 250;
 
 /** @param {TestOptions} options */
@@ -82,7 +86,7 @@ class Test {
       const isPending = isAvailable ? problems.length > 0 : final.some(({ isOk }) => !isOk);
       const recoveredMs = performance.now() - repairedAt;
       if (isPending && recoveredMs < recoveryMs) {
-        // Reads that were wrong count for the latencies.
+        // Keep the wrong reads in the history, because they count towards the latencies.
         history.push(...final.map((read) => ({ ...read, isFinal: false })));
         continue;
       }
@@ -121,7 +125,7 @@ class Test {
     }
   }
 
-  /** Operations come at random times, as by Jepsen's `stagger`. */
+  /** Sends the operations at random intervals, as Jepsen's `stagger` does. */
   async #load() {
     const { workload, seconds, rate, partitionMs = Infinity } = this.#options;
     const { ids } = this.#network;
@@ -149,7 +153,7 @@ class Test {
   }
 
   /**
-   * Reads everything at each node.
+   * Reads every key at each node.
    * @param {readonly Operation[]} history
    */
   async #readAll(history) {

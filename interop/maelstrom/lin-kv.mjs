@@ -1,6 +1,7 @@
 // @ts-check
 /**
- * Maelstrom's workload `lin-kv`: a linearizable key-value store on `update` and `latest`.
+ * Maelstrom's `lin-kv` workload: a linearizable key-value store built on a map's `update` and
+ * `latest`.
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-lin-kv
  * @module
  */
@@ -10,7 +11,10 @@ import { ERROR_CODES, failure } from "./protocol.mjs";
 
 /** @typedef {import("./protocol.mjs").Body} Body */
 
-/** Maelstrom's clients wait at least 1 s. A definite failure is only of use if it arrives before then. */
+/**
+ * Maelstrom's clients wait at least 1 s. A definite failure is only useful if it arrives before
+ * they give up.
+ */
 const OPTIONS = { timeoutMs: 900 };
 
 const NO_KEY = failure(ERROR_CODES.keyDoesNotExist, "the key does not exist");
@@ -20,8 +24,9 @@ export function linearizableStore(node, size) {
   const map = node.map("lin-kv", { policy: { quorum: (size >> 1) + 1 } });
 
   /**
-   * Writes a value, unless `check` finds an error in the value that it would replace.
-   * @type {(key: unknown, next: unknown, check: (value: unknown) => Body | undefined) => Promise<Body | undefined>}
+   * Writes `next`, unless `check` returns an error for the value that `next` would replace.
+   * @type {(key: unknown, next: unknown, check: (value: unknown) => Body | undefined) =>
+   * Promise<Body | undefined>}
    */
   async function swap(key, next, check) {
     let refusal;
@@ -30,7 +35,8 @@ export function linearizableStore(node, size) {
     const change = (value) => {
       isProposed = true;
       refusal = check(value);
-      // The value may be stale. Writing it back makes the leader confirm it.
+      // The value that failed the check may be stale. Writing it back makes the leader confirm that
+      // it is current.
       return refusal === undefined ? next : value;
     };
     try {

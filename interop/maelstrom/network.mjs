@@ -1,7 +1,7 @@
 // @ts-check
 /**
- * Processes of `node.mjs` on a network like Maelstrom's: messages between nodes are delayed, or lost in a partition. Those of clients
- * arrive at once.
+ * Runs processes of `node.mjs` on a network like Maelstrom's. Messages between nodes are delayed,
+ * and are lost in a partition. Messages from and to clients arrive immediately.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -17,7 +17,7 @@ const NODE = fileURLToPath(new URL("node.mjs", import.meta.url));
 const CLIENT = "c1";
 
 export class Network {
-  /** Messages that nodes have sent to nodes. */
+  /** The number of messages that nodes have sent to other nodes. */
   messages = 0;
   /** What the nodes wrote to standard error. */
   log = "";
@@ -33,8 +33,8 @@ export class Network {
 
   /**
    * @param {number} size
-   * @param {readonly string[]} args Of each node.
-   * @param {() => number} latencyMs Of one message.
+   * @param {readonly string[]} args The command-line arguments of each node.
+   * @param {() => number} latencyMs Returns the latency of one message.
    * @param {string} [preload] The URL of a module that each node imports first.
    */
   constructor(size, args, latencyMs, preload) {
@@ -45,7 +45,8 @@ export class Network {
   }
 
   /**
-   * Resolves with the reply, or with the error 0 if none comes in time.
+   * Sends a request, and resolves with the reply, or with error code 0 (timeout) if no reply
+   * arrives in time.
    * @type {(dest: string, body: Body, timeoutMs: number) => Promise<Body>}
    */
   request(dest, body, timeoutMs) {
@@ -62,7 +63,7 @@ export class Network {
   }
 
   /**
-   * Cuts these nodes off from the others. An empty list repairs the network.
+   * Partitions these nodes from the other nodes. An empty list heals the partition.
    * @param {readonly string[]} side
    */
   partition(side) {
@@ -79,7 +80,7 @@ export class Network {
     const child = spawn(process.execPath, args);
     createInterface({ input: child.stdout }).on("line", (line) => this.#route(JSON.parse(line)));
     child.stderr.on("data", (text) => (this.log += text));
-    // A node that has ended gives no replies, which fails the test.
+    // Ignore write errors. A node that has exited sends no replies, which already fails the test.
     child.stdin.on("error", () => {});
     return child;
   }

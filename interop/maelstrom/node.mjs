@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 // @ts-check
 /**
- * A node for Jepsen's Maelstrom: the production node, with standard input and output in place of its sockets.
+ * A node for Jepsen's Maelstrom: the production node, with standard input and output in place of
+ * its sockets.
  *
  *     node.mjs WORKLOAD [BATCH_MS]
  *
@@ -18,7 +19,10 @@ import { WORKLOADS } from "./workloads.mjs";
 /** @typedef {import("./protocol.mjs").Body} Body */
 /** @typedef {import("./protocol.mjs").Message} Message */
 
-/** Maelstrom reads for the last time 10 s after a partition. By default, a node may wait longer before it tries dead members or its seed again. */
+/**
+ * Maelstrom makes its final reads 10 s after a partition. With the default intervals, a node may
+ * wait longer than that before it retries dead members or its seed.
+ */
 const RECONNECT_MS = 1000;
 const SEED_RETRY_MS = 100;
 
@@ -29,7 +33,8 @@ const batchMs = /^\d{1,5}$/u.test(batch) ? Number(batch) : refuse();
 /** @type {ReturnType<typeof start> | undefined} */
 let running;
 /**
- * Messages to other nodes wait here until a message after `init` has come. Maelstrom refuses one for a node that it has not started yet.
+ * Messages to other nodes are held here until the first message after `init` arrives, because
+ * Maelstrom rejects a message to a node that it has not started yet.
  * @type {Message[] | undefined}
  */
 let held = [];

@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * The messages of Jepsen's Maelstrom: one JSON object in each line.
+ * The message format of Jepsen's Maelstrom, which has one JSON object per line.
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/protocol.md
  * @module
  */
@@ -8,7 +8,7 @@
 /** @typedef {{ type: string, msg_id?: number, in_reply_to?: number, [field: string]: any }} Body */
 /** @typedef {{ src: string, dest: string, body: Body }} Message */
 
-/** Codes of the body `error`. */
+/** The codes in a message body of the type `error`. */
 export const ERROR_CODES = {
   timeout: 0,
   notSupported: 10,

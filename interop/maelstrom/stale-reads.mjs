@@ -1,6 +1,7 @@
 // @ts-check
 /**
- * A planted fault, which the checker of `lin-kv` must find: `latest` reads the local replica.
+ * Injects a fault that the `lin-kv` checker must detect: `latest` reads the local replica, which
+ * may be stale.
  * @module
  */
 import { HearsayNode } from "hearsay/runtime";

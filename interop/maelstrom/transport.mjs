@@ -1,12 +1,13 @@
 // @ts-check
 /**
- * Datagrams and streams on Maelstrom's messages, which can be lost and can overtake each other.
+ * Implements datagrams and streams on top of Maelstrom's messages, which can be lost or reordered.
  *
  *     datagram ──────────────────────────────┐
  *     open · opened · data · finish · reset ─┴─▶ { type: "packets", packets: [ … ] } ─▶ one peer
  *
- * The packets of a stream have numbers. A gap resets the stream, and nothing is sent again here: hearsay opens another stream, and
- * repeats what was not acknowledged.
+ * The packets of a stream have sequence numbers, and a gap in the numbers resets the stream. This
+ * transport never retransmits, because hearsay opens another stream and resends whatever was not
+ * acknowledged.
  * @module
  */
 
@@ -19,9 +20,9 @@
 /**
  * @typedef {object} Packet
  * @property {"datagram" | "open" | "opened" | "data" | "finish" | "reset"} kind
- * @property {string} [stream] The dialer's id and a number.
- * @property {number} [number] Counts the packets of one direction of the stream.
- * @property {string} [bytes] In base64.
+ * @property {string} [stream] The stream's id, which consists of the dialer's id and a number.
+ * @property {number} [number] The packet's sequence number in its direction of the stream.
+ * @property {string} [bytes] The payload, in base64.
  */
 
 /**
@@ -39,8 +40,10 @@
 /**
  * @typedef {object} MaelstromTransportOptions
  * @property {string} id
- * @property {readonly string[]} ids Of all nodes. The place of a node in this list gives its address.
- * @property {number} batchMs A peer gets the packets of streams at most once in this time. Datagrams never wait.
+ * @property {readonly string[]} ids The ids of all nodes. A node's position in this list determines
+ * its address.
+ * @property {number} batchMs The minimum interval between two batches of stream packets to the same
+ * peer. Datagrams are never delayed.
  * @property {(peer: string, packets: Packet[]) => void} send
  */
 
@@ -55,7 +58,7 @@ export class MaelstromTransport {
   /** @type {Map<string, End>} */
   #ends = new Map();
   /**
-   * The packets that wait for each peer that has lately got some.
+   * The queued packets for each peer to which a batch was sent recently, or is about to be sent.
    * @type {Map<string, Packet[]>}
    */
   #batches = new Map();
@@ -98,7 +101,7 @@ export class MaelstromTransport {
   }
 
   /**
-   * Takes the packets of a message.
+   * Handles the packets of a received message.
    * @param {string} peer
    * @param {readonly Packet[]} packets
    */

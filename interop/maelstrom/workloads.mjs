@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * Maelstrom's workloads, as programs that use a node.
+ * Maelstrom's workloads, implemented as programs that use a hearsay node.
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
  * @module
  */
@@ -10,13 +10,17 @@ import { linearizableStore } from "./lin-kv.mjs";
 /** @typedef {import("./protocol.mjs").Body} Body */
 
 /**
- * A function for each type of request, which returns the fields of the reply, or an error body.
- * @typedef {Readonly<Record<string, (request: Body) => object | void | Promise<object | void>>>} Handlers
+ * One function for each type of request. Each returns the fields of the reply, or an error body.
+ * @typedef {Readonly<Record<string, (request: Body) => object | void | Promise<object | void>>>}
+ * Handlers
  */
 
 /** @typedef {(node: import("hearsay").HearsayNode, size: number) => Handlers} Workload */
 
-/** Maelstrom's clients wait 5 s for a reply. The rest is our margin, so a slow cluster answers `topology` before it is ready. */
+/**
+ * The maximum time that the `topology` handler waits for the cluster to form. After that, it
+ * replies although the cluster is not ready, because Maelstrom's clients wait only 5 s for a reply.
+ */
 const MAX_FORMING_MS = 4500;
 
 /** @type {Workload} */
@@ -25,7 +29,8 @@ function broadcast(node, size) {
   const topic = node.topic("broadcast");
   topic.subscribe(({ value }) => void messages.add(JSON.stringify(value)));
   return {
-    // hearsay chooses its own tree. The request only tells that the test is about to begin.
+    // Ignore the topology, because hearsay builds its own tree. The request only signals that the
+    // test is about to begin.
     async topology() {
       const end = performance.now() + MAX_FORMING_MS;
       while (node.members().length < size && performance.now() < end) await sleep(20);

@@ -1,5 +1,6 @@
 /**
- * bentocache with both layers and a bus, compared with the same with Redis, with the exchanges of Keyv.
+ * The trial of bentocache with both cache layers and a bus, on hearsay and on Redis. It uses the
+ * exchanges of the Keyv trial.
  * @module
  */
 export { exchange, verify } from "./keyv.mjs";

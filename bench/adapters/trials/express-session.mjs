@@ -1,5 +1,6 @@
 /**
- * Sessions, compared with connect-redis. An exchange is a login at one instance and a request at another; each second one also logs out.
+ * The trial of the express-session store, compared with connect-redis. An exchange logs in at one
+ * instance and sends a request to another instance. Every second exchange also logs out.
  * @module
  */
 import { once } from "node:events";
@@ -45,7 +46,10 @@ export async function open(place) {
   return openSessions(place, createExpressSessionStore, "touch");
 }
 
-/** `renew` is the method that the framework calls at the end of each request. */
+/**
+ * Opens the session store. `renew` names the store method that the framework calls at the end of
+ * each request.
+ */
 export async function openSessions({ node, redisPort }, create, renew) {
   const store = await storeOf(node, redisPort, create);
   const call = (method, ...args) => promisify(store[method]).call(store, ...args);

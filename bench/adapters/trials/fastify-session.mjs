@@ -1,5 +1,6 @@
 /**
- * The store of `@fastify/session`, compared with connect-redis, with the exchanges of express-session. Fastify saves at each request.
+ * The trial of the `@fastify/session` store, compared with connect-redis. It uses the exchanges of
+ * the express-session trial. Fastify saves the session at each request.
  * @module
  */
 import { openSessions } from "./express-session.mjs";

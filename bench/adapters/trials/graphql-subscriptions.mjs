@@ -1,5 +1,6 @@
 /**
- * graphql-subscriptions: one instance publishes an event, for which only another one has a subscriber.
+ * The trial of graphql-subscriptions. One instance publishes an event whose only subscriber is at
+ * another instance.
  * @module
  */
 
@@ -26,7 +27,10 @@ export async function exchange(from, to, number) {
   return to("receive", number);
 }
 
-/** The numbers that have reached an instance, and the calls that wait for one. Other trials use it, too. */
+/**
+ * Tracks the numbers that have arrived at an instance, and the calls that are waiting for a number.
+ * Other trials also use this class.
+ */
 export class Arrivals {
   #early = new Set();
   #waiting = new Map();
@@ -37,7 +41,7 @@ export class Arrivals {
     else arrive();
   }
 
-  /** Resolves with `"ok"`, or with `"missing"` after a time. */
+  /** Resolves with `"ok"` when `number` arrives, or with `"missing"` after `ms` milliseconds. */
   async wait(number, ms = 10_000) {
     if (this.#early.delete(number)) return "ok";
     return new Promise((resolve) => {

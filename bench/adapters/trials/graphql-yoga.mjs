@@ -1,5 +1,6 @@
 /**
- * GraphQL Yoga: one instance publishes an event, for which only another one has a subscriber.
+ * The trial of GraphQL Yoga. One instance publishes an event whose only subscriber is at another
+ * instance.
  * @module
  */
 import { Arrivals } from "./graphql-subscriptions.mjs";
@@ -19,7 +20,8 @@ export async function open({ node, redisPort, name }) {
   void (async () => {
     for await (const { number } of pubSub.subscribe("inbox", name)) arrivals.add(number);
   })();
-  // Yoga does not say when a subscription holds, so the instance waits for an event of its own.
+  // Yoga does not report when a subscription is active, so the instance publishes to itself until
+  // an event arrives.
   do pubSub.publish("inbox", name, { number: -1 });
   while ((await arrivals.wait(-1, 100)) !== "ok");
   return {

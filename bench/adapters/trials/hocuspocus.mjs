@@ -1,6 +1,7 @@
 /**
- * Hocuspocus: one instance edits a document that all have open, and another one waits for the edit. A file is the storage, and an
- * edit is lost if the file lacks it at the end.
+ * The trial of Hocuspocus. One instance edits a document that all instances have open, and another
+ * instance waits for the edit. The document is stored in a file, and an edit counts as lost if it
+ * is missing from the file at the end.
  * @module
  */
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -19,14 +20,15 @@ async function connect({ node, redisPort }) {
 }
 
 export async function open({ node, redisPort, name }) {
-  // The folder is removed after the run. The first instance of a round begins with an empty file.
+  // The folder is removed after the run. The first instance of each round resets the file to an
+  // empty document.
   const file = join(import.meta.dirname, "hocuspocus.storage");
   if (name === "instance-1") writeFileSync(file, Y.encodeStateAsUpdate(new Y.Doc()));
   const load = (document) => {
     Y.applyUpdate(document, readFileSync(file));
     return document;
   };
-  // Hocuspocus logs each store that the Redis extension skips.
+  // Hocuspocus logs an error each time that the Redis extension skips storing a document.
   console.error = () => {};
   const server = new Hocuspocus({
     debounce: DEBOUNCE_MS,
@@ -46,7 +48,8 @@ export async function open({ node, redisPort, name }) {
     for (const key of keysChanged) arrivals.add(Number(key));
   });
   return {
-    // The origin stands for a client's connection. A direct connection would store after each edit.
+    // The transaction's origin imitates a client's connection. An edit through a direct connection
+    // would store the document every time.
     edit: (number) => void document.transact(() => edits.set(`${number}`, name), {}),
     receive: (number) => (edits.has(`${number}`) ? "ok" : arrivals.wait(number)),
     stored: () => [...load(new Y.Doc()).getMap().keys()].map(Number),

@@ -1,5 +1,6 @@
 /**
- * Keyv, compared with `@keyv/redis`. An exchange sets a key and reads it at another instance, and does the same with a deletion.
+ * The trial of Keyv, compared with `@keyv/redis`. An exchange sets a key and reads it at another
+ * instance. It then deletes a key and checks the deletion in the same way.
  * @module
  */
 

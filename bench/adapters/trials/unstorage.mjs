@@ -1,5 +1,5 @@
 /**
- * unstorage, compared with its driver for Redis, with the exchanges of Keyv.
+ * The trial of unstorage, compared with its Redis driver. It uses the exchanges of the Keyv trial.
  * @module
  */
 export { exchange, verify } from "./keyv.mjs";

@@ -1,5 +1,5 @@
 /**
- * Input of an agent: requests, flags and variables, key files.
+ * Fuzz targets for the agent's input: HTTP requests, flags, environment variables, and key files.
  * @module
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -32,7 +32,7 @@ const FILES: { readonly [Name in keyof Modules]: string } = {
   hexLine: "decode/hex-line.js",
 };
 
-/** The agent exports nothing, so this imports what its command runs. */
+/** The agent's package exports nothing, so this imports the built modules that its command runs. */
 function agent<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
   const url = new URL(`../../../packages/agent/build/${FILES[name]}`, import.meta.url);
   return import(url.href) as Promise<Modules[Name]>;
@@ -41,7 +41,7 @@ function agent<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
 const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** One node for all requests, which must survive each of them. */
+/** All requests go to the same node, which must survive each of them. */
 const api = once(async () => {
   const network = new MemoryNetwork({ defer: queueMicrotask });
   const node = createNode({ name: "ann", transport: network.transport("10.0.0.1:7946") });
@@ -85,7 +85,7 @@ const ROUTES = [
   ["GET", "/metrics"],
 ];
 
-/** Without requests that end the node, and answers that never end. */
+/** These paths are skipped, because they shut the node down or have responses that never end. */
 const NOT_ASKED = /leave$|\/events|\/messages|\/changes|\/results/u;
 
 const http: Target = {
@@ -109,7 +109,7 @@ const http: Target = {
       if (NOT_ASKED.test(url.pathname)) return;
       request = new Request(url, { method, headers, ...(hasBody && { body: body.join("\n") }) });
     } catch {
-      // No client can send this.
+      // No client can send such a request.
       return;
     }
     const response = await tried.fetch(request);
@@ -117,7 +117,8 @@ const http: Target = {
     promise(troubles.length === 0, `a request failed: ${troubles.pop() ?? ""}`);
     const isJson = response.headers.get("content-type")?.startsWith("application/json");
     if (isJson === true && text !== "") JSON.parse(text);
-    // 502: no member answered a join; 503: the node has left.
+    // Other 5xx statuses are legitimate: 502 if no member answered a join, and 503 if the node has
+    // left.
     promise(response.status !== 500, `a request failed: ${text}`);
   },
 };

@@ -1,6 +1,8 @@
 /**
- * Messages of agreement. The input takes the place of the first message of its kind in a story, so it meets the term, the version and
- * the election that it names. Members are trusted, so it may halt the ring; but no machine may throw or spin.
+ * The fuzz target for agreement messages. The input replaces the first message of its kind in a
+ * `RingStory`, so it arrives while the term, the version and the election that it names are
+ * current. Members are trusted, so the input may make the ring unavailable, but no machine may
+ * throw or loop forever.
  * @module
  */
 import type { Message } from "hearsay/kernel";
@@ -9,21 +11,24 @@ import { AGREEMENT_TYPES, readAgreement, RINGS, RingStory, writeAgreement } from
 import { promise } from "../target.ts";
 import type { Target } from "../target.ts";
 
-/** The second is the greatest that is read. */
+/** The second value is the greatest integer that the decoder accepts. */
 const ODD_INTEGERS = [0, Number.MAX_SAFE_INTEGER - 0x100_0000_0000, Number.MAX_SAFE_INTEGER];
 const ODD_FLOATS = [-1, Number.NaN, Infinity];
-/** Only a crowd has these, and its story is longer. */
+/** These message types occur only in the story with a crowd, which takes longer. */
 const OF_CROWDS: ReadonlySet<string> = new Set(["notice", "noticed"]);
 const FLOATS: ReadonlySet<string> = new Set(["weight", "settledWeight", "stamp"]);
 
-/** Messages of one type can take different ways through a machine. */
+/**
+ * The kind is more specific than the type, because messages of one type can take different code
+ * paths.
+ */
 function kindOf(message: Message): string {
   const { type, isVote, stamp, change } = message as Message & Record<string, unknown>;
   const { grants = [] } = (change ?? {}) as { grants?: unknown[] };
   return [type, isVote, stamp === undefined, grants.length > 0].join();
 }
 
-/** Copies of a value, each with one odd number. */
+/** Returns copies of a value, in each of which one number is replaced with an extreme value. */
 function oddCopies(value: unknown, field = ""): unknown[] {
   if (typeof value === "number") return FLOATS.has(field) ? ODD_FLOATS : ODD_INTEGERS;
   if (Array.isArray(value))
@@ -34,7 +39,7 @@ function oddCopies(value: unknown, field = ""): unknown[] {
   });
 }
 
-/** The first message of each kind in a story. */
+/** Returns the first message of each kind in a story. */
 function firstsOf(ring: string, isCrowd: boolean): Message[] {
   const firsts = new Map<string, Message>();
   const keep = (message: Message): Message => {

@@ -1,5 +1,5 @@
 /**
- * Messages of a comparison of stores, and deltas of changes.
+ * The fuzz target for the comparison messages of stores, and for the deltas of their changes.
  * @module
  */
 import { text } from "hearsay/codec";
@@ -12,7 +12,7 @@ const KEYS = 40;
 const MAX_BYTES = 4096;
 const WALL_MS = 1_700_000_000_000;
 
-/** A store that shares some keys with others. */
+/** Creates a store that shares some of its keys with the other stores. */
 function storeOf(origin: string): KeyedStore<string> {
   const limits = { maxEntries: 2 * KEYS, maxOrigins: 16, maxDepth: 8 };
   const store = new KeyedStore<string>({ origin, value: text(1000), limits });
@@ -34,7 +34,8 @@ function seeds(): Uint8Array[] {
       onWords: (words) => said.push(words),
     });
   }
-  // Messages of other shapes are enough; conversations repeat themselves.
+  // Keep only a sample, because the comparisons repeat themselves, and only messages of different
+  // shapes matter.
   return said.filter((_, i) => i % Math.ceil(said.length / 64) === 0);
 }
 

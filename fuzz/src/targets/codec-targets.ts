@@ -1,6 +1,7 @@
 /**
- * Decoders alone. What is read must be written as the same bytes, and pieces must give the same as
- * the whole.
+ * Fuzz targets for the decoders in isolation. A decoded value must be the same after it is encoded
+ * and decoded again, and decoding an input in pieces must give the same result as decoding it
+ * whole.
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
@@ -61,7 +62,7 @@ const packet: Target = {
   },
 };
 
-/** Key: the prefix, as text. */
+/** All message types, keyed by their prefix bytes joined into a string. */
 const messageTypes = once(() => {
   const { messages } = new House(HOUSE.name, HOUSE.address, 0 as Instant);
   return new Map<string, MessageType>(messages.map((type) => [type.prefix.join(), type]));
@@ -95,10 +96,10 @@ const description: Target = {
   },
 };
 
-/** Sizes of the pieces, in turn. */
+/** The sizes of the pieces, which are used in rotation. */
 const PIECES = [1, 2, 3, 5, 64, 1000];
 
-/** Cuts `bytes` up; its first byte selects the start in the list of sizes. */
+/** Splits `bytes` into pieces. The first byte selects where in `PIECES` the rotation starts. */
 export function* pieces(bytes: Uint8Array): Generator<Uint8Array> {
   let turn = bytes[0] ?? 0;
   for (let at = 0; at < bytes.length;) {
@@ -150,7 +151,10 @@ function kept(replica: string): ORMap<string> {
   return new ORMap({ replica, limits: LIMITS, clock: new HybridClock(), value: text });
 }
 
-/** Values that two replicas have set at the same time, and that a third has partly deleted. */
+/**
+ * Returns a delta with values that two replicas have set concurrently, and that a third replica has
+ * partly deleted.
+ */
 function siblings(): Delta<Sibling<string>> {
   const [ann, bob, cee] = ["ann", "bob", "cee"].map(kept) as [
     ORMap<string>,
@@ -165,7 +169,10 @@ function siblings(): Delta<Sibling<string>> {
   return cee.save();
 }
 
-/** Merging the same input twice changes nothing, and values that are set afterwards are there. */
+/**
+ * Checks that merging the same input a second time changes nothing, and that a value that is set
+ * afterwards can be read back.
+ */
 const merging: Target = {
   name: "observed-remove",
   reads: "deltas of maps that keep what is set at once, merged",
@@ -180,7 +187,7 @@ const merging: Target = {
     const { refused } = ann.merge(delta, WALL_MS);
     bob.merge(delta, WALL_MS);
     bob.merge(delta, WALL_MS);
-    // A refused row can be accepted the second time, if the input used its dot twice.
+    // A rejected row can be accepted in the second merge, if the input used the row's dot twice.
     promise(refused > 0 || isDeepStrictEqual(bob.save(), ann.save()), "twice is once");
     const again = kept("cee");
     again.merge(ann.save(), WALL_MS);
@@ -206,7 +213,7 @@ const replicated: Target = {
     counter.increment(3);
     counter.decrement(1);
     const [context, flags, counts] = FIELDS as [Field<unknown>, Field<unknown>, Field<unknown>];
-    // After a byte, like that of a message's type.
+    // Each seed starts with one extra byte, which takes the place of a message's type byte.
     return [
       written(context, set.context()),
       written(flags, set.save()),

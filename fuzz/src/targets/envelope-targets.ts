@@ -1,8 +1,9 @@
 /**
- * The layers around packets and streams: labels, encryption, checksums, compression.
+ * Fuzz targets for the layers around packets and streams: labels, encryption, checksums and
+ * compression.
  *
- * Changed bytes hardly ever decrypt. So each input is also encrypted here: unchanged, it must come
- * out as it went in; damaged afterwards, it must be refused.
+ * Mutated bytes almost never decrypt, so these targets also encrypt each input themselves. The
+ * ciphertext must decrypt to the original input, and must be rejected if it is corrupted.
  * @module
  */
 import {
@@ -105,7 +106,7 @@ const stream: Target = {
       if (input.length === 0) continue;
       const dialer = each.begin("dialer");
       const acceptor = each.begin("acceptor");
-      // An invalid message may be refused by the sender or by the receiver.
+      // An invalid message may be rejected by the sender or by the receiver.
       reasonOf(() => {
         const said = Buffer.concat([dialer.seal(input.slice()) ?? NO_BYTES, dialer.finish()]);
         const heard = Buffer.concat(

@@ -1,8 +1,9 @@
 /**
- * The handshake of a stream, in both roles.
+ * Fuzz targets for the handshake of a stream, as the dialer and as the acceptor.
  *
- * Changed bytes hardly ever decrypt. So each input is also encrypted with the cluster key, as an
- * offer and as the answer of an old node, and is used as the public key of an authentic message.
+ * Mutated bytes almost never decrypt, so each input is also encrypted with the cluster key, both as
+ * an offer and as the response of an old node. The input is also used as the public key in an
+ * authentic message.
  * @module
  */
 import { Keyring, labelBytes, NO_BYTES, StreamEnvelope, TYPE_BYTE } from "hearsay/codec";
@@ -31,14 +32,17 @@ function envelopeWith(noise: Noise | undefined): StreamEnvelope {
 const NEW = envelopeWith(NOISE);
 const OLD = envelopeWith(undefined);
 
-/** A member whose ephemeral public key is the start of the input. */
+/** Creates the envelope of a member whose ephemeral public key is the first bytes of the input. */
 function withPublicKey(input: Uint8Array): StreamEnvelope {
   const publicKey = new Uint8Array(KEY_BYTES);
   publicKey.set(input.subarray(0, KEY_BYTES));
   return envelopeWith({ ...NOISE, keyPair: () => ({ ...NOISE.keyPair(), publicKey }) });
 }
 
-/** What a stream hands to its machine, until it refuses the bytes. */
+/**
+ * Feeds `bytes` to a stream, and returns the plaintext that the stream delivers before it rejects
+ * anything.
+ */
 function heard(stream: WrappedStream, bytes: Uint8Array): Buffer {
   const parts: Uint8Array[] = [];
   reasonOf(() => {
@@ -47,7 +51,7 @@ function heard(stream: WrappedStream, bytes: Uint8Array): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Runs `use` with a new dialer and acceptor, after the offer was made. */
+/** Calls `use` with a new dialer, a new acceptor and the dialer's offer. */
 function withPair(
   use: (dialer: WrappedStream, acceptor: WrappedStream, offer: Uint8Array) => void,
   from = NEW,
@@ -59,7 +63,10 @@ function withPair(
   acceptor.close();
 }
 
-/** The input in an authentic frame of memberlist; empty if it is no whole message. */
+/**
+ * Wraps the input in an authentic memberlist frame. The result is empty if the input is not a
+ * complete message.
+ */
 function framed(stream: WrappedStream, input: Uint8Array): Uint8Array {
   let bytes: Uint8Array = NO_BYTES;
   reasonOf(
@@ -68,7 +75,7 @@ function framed(stream: WrappedStream, input: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** One bit is changed, at a place that the input chooses. */
+/** Returns a copy of `bytes` with one bit flipped, at a position that depends on the input. */
 function damaged(bytes: Uint8Array, input: Uint8Array): Uint8Array {
   const at = input.reduce((sum, byte) => sum + byte, 0) % bytes.length;
   return Uint8Array.from(bytes).fill((bytes[at] as number) ^ (1 << (input.length % 8)), at, at + 1);

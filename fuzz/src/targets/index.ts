@@ -1,5 +1,5 @@
 /**
- * All targets. Add one here for each new decoder.
+ * The list of all fuzz targets. Add a target here for each new decoder.
  * @module
  */
 import type { Target } from "../target.ts";

@@ -1,6 +1,7 @@
 /**
- * A whole node with every tenant. A copy of a node that talks to two others gets the input, and
- * some seconds pass. It must still be the same member, send no flood, and work as before.
+ * Fuzz targets for a complete node with every tenant. The input goes to a copy of a node that has
+ * been communicating with two other nodes, and then a few seconds pass. The node must still be the
+ * same member, must not send a flood of packets, and must keep working.
  * @module
  */
 import type { NodeEffect, NodeInput } from "hearsay/composition";
@@ -16,15 +17,18 @@ import { packetSeeds, pieces } from "./codec-targets.ts";
 const MEMBER = "10.0.0.2:7946" as Address;
 const STRANGER = "192.0.2.7:4711" as Address;
 
-/** A stream that is not open yet. */
+/** The ID of a stream that is not open yet. */
 const STREAM = -1_000_000 as StreamId;
 
 /**
- * The most packets that one input of up to 64 KiB may cause at once, because of its number of
- * messages.
+ * The maximum number of packets that a node may send in immediate response to one input. It is this
+ * high because an input of up to 64 KiB can contain many messages.
  */
 const MAX_ANSWERS = 1100;
-/** Time for acks, gossip, probes and relays. */
+/**
+ * The number of timeouts that run after the input, which leaves time for acks, gossip, probes and
+ * relays.
+ */
 const STEPS = 12;
 
 function visited(from: Address, inputs: (from: Address) => Iterable<NodeInput>): void {
@@ -86,7 +90,7 @@ const streams: Target = {
   },
 };
 
-/** Room for the length before a frame. */
+/** The size of the length prefix of a frame. */
 const FRAME_HEADER_BYTES = 4;
 
 function* framed(link: StreamId, input: Uint8Array): Generator<NodeInput> {

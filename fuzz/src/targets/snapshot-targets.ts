@@ -1,8 +1,8 @@
 /**
- * Files that a node finds when it starts: snapshots of maps.
+ * Fuzz targets for the map snapshots that a node reads when it starts.
  *
- * Changed bytes hardly ever have correct checksums. So each input is tried unchanged, and with
- * correct checksums.
+ * Mutated bytes almost never have correct checksums, so each input is tried both unchanged and with
+ * corrected checksums.
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
@@ -28,7 +28,7 @@ const FORM = { value: mapValue, limits: LIMITS };
 const MAP = "flags";
 const HEAD = { of: MAP, writtenAtMs: WALL_MS };
 
-/** `{ a: "1" }` in the first format, which has no header. */
+/** A snapshot of `{ a: "1" }` in format 1, which has no header. */
 const FORMAT_1 =
   "68736d61700a01" +
   "000000142a0d35fa01939192a3616e6e920000009195a161000101a131" +
@@ -55,7 +55,10 @@ const MAGIC_BYTES = 7;
 const LENGTH_BYTES = 4;
 const RECORD_HEAD_BYTES = 8;
 
-/** Gives each record a correct checksum, as far as the lengths lead to the next. */
+/**
+ * Gives each record a correct checksum. Stops at the first record whose length extends beyond the
+ * input.
+ */
 function withChecksums(input: Uint8Array): Uint8Array {
   const bytes = input.slice();
   const view = new DataView(bytes.buffer);
@@ -89,7 +92,7 @@ const file: Target = {
   },
 };
 
-/** One file, in memory. */
+/** A snapshot store that holds a single file in memory. */
 class OneFile implements SnapshotStore {
   bytes: Uint8Array;
 
@@ -110,7 +113,10 @@ class OneFile implements SnapshotStore {
   }
 }
 
-/** A snapshot is valid although its writer's clock was ahead, and the node reports that clock. */
+/**
+ * Returns whether a snapshot has a timestamp in the future. Such a snapshot is valid, but the node
+ * reports that the writer's clock was ahead.
+ */
 function hasFutureWrite(snapshot: Uint8Array): boolean {
   const { rows } = readSnapshot(snapshot, FORM).saved;
   return rows.some(({ order }) => stampMs(order) > Date.now());

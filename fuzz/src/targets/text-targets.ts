@@ -1,5 +1,6 @@
 /**
- * Files and options: recordings, scenarios, graphs, addresses, metadata, options of a node.
+ * Fuzz targets for files and options: recordings, scenarios, graphs, addresses, metadata, and the
+ * options of a node.
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -20,7 +21,7 @@ import type { Target } from "../target.ts";
 const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** Whether it was refused with one of the library's errors. */
+/** Returns whether `read` throws a `HearsayError`. Any other error is rethrown. */
 function isRefused(read: () => void): boolean {
   try {
     read();
@@ -31,7 +32,7 @@ function isRefused(read: () => void): boolean {
   }
 }
 
-/** Steps of a recording that are run again. */
+/** The number of steps of a recording that are replayed. */
 const REPLAYED = 16;
 
 const recording: Target = {
@@ -165,7 +166,7 @@ const options: Target = {
     } catch {
       return;
     }
-    // Values that JSON cannot contain.
+    // Drop `transport`, because JSON cannot express a valid value for it.
     const { transport: _, ...rest } = (given ?? {}) as { transport?: unknown };
     isRefused(() => void createNode(rest as unknown as NodeOptions));
   },
