@@ -18,7 +18,7 @@ function setUp(changes: object = {}) {
       reviewDrain: vi.fn<() => void>(),
     },
     maps: { drain: vi.fn<() => void>() },
-    channels: { stats: { sent: 0 }, handOn: after(10) },
+    channels: { stats: { sent: 0 }, flushChannels: after(10) },
     readiness: { by: "join" },
     ...changes,
   };
@@ -137,15 +137,17 @@ test("a node with peers asks whether they need its votes", () => {
 test.for(["topics", "channels"] as const)(
   "a slow flush of %s is awaited, and not repeated",
   async (slow) => {
-    const topics = { publications: { count: 1 }, handOn: async () => {} };
+    const topics = { publications: { count: 1 }, flush: async () => {} };
     const { clock, drain, channels } = setUp({ topics });
-    const handOn = vi.fn<() => Promise<void>>(() => new Promise((end) => clock.after(1000, end)));
-    Object.assign({ topics, channels }[slow], { handOn });
+    const flush = vi.fn<() => Promise<void>>(() => new Promise((end) => clock.after(1000, end)));
+    Object.assign({ topics, channels }[slow], {
+      [slow === "topics" ? "flush" : "flushChannels"]: flush,
+    });
     drain.start();
     await clock.advance(999);
     expect(drain.unfinished).toBe("sending its messages");
     await clock.advance(1000);
-    expect([drain.unfinished, handOn.mock.calls.length]).toEqual([undefined, 1]);
+    expect([drain.unfinished, flush.mock.calls.length]).toEqual([undefined, 1]);
   },
 );
 

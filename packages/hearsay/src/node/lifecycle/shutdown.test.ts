@@ -102,13 +102,13 @@ function stubSubsystems(calls: ReturnType<typeof stubCalls>, hasLease: boolean) 
     locks: { endAll: () => [work("lock")] },
     rings: { leave: giveUpKeys, rowTicks: { endAll: () => [work("tick")] } },
     aggregates: { leave: () => note("leave aggregates") },
-    topics: { handOn: () => call("topics"), unconfirmed: () => ["publications"] },
+    topics: { flush: () => call("topics"), unconfirmed: () => ["publications"] },
     maps: { hasDataInMemory: true, flushAll: calls.flushMaps, save: () => call("save") },
     channels: {
       names: ["c"],
       unflushed: () => ["b"],
       flush: () => call("sessions"),
-      handOn: () => call("channels"),
+      flushChannels: () => call("channels"),
       closeAll: () => call("close channels"),
     },
     requests: {

@@ -22,7 +22,7 @@ function setUp() {
       return [...maps.values()];
     },
   };
-  const ports = methodSpies("heardOf", "isFull", "isPinned", "drop", "open");
+  const ports = methodSpies("discovered", "isFull", "isPinned", "drop", "open");
   const options = { holdAll: true, config: { forgetAfterMs: 2000 } };
   const held = new HeldMaps({ ...ports, host, hosted, options } as never);
   ports.drop.mockImplementation((name) => maps.delete(name) && held.closed(name));
@@ -87,9 +87,9 @@ test.for(["a change", "a use elsewhere"])("%s restarts the wait for the removal"
 test.for(["here", "elsewhere"])(
   "a removed replica returns only when it is wanted %s",
   async (where) => {
-    const { clock, held, host, add, open, heardOf } = setUp();
+    const { clock, held, host, add, open, discovered } = setUp();
     host.otherReplicas.mockReturnValue("idle");
-    heardOf.mockImplementation((name) => held.hold(name, open));
+    discovered.mockImplementation((name) => held.hold(name, open));
     add();
     held.start();
     await clock.advance(5000);
@@ -119,12 +119,12 @@ test("a full node evicts the held replicas that were silent longest, and keeps t
 });
 
 test.for(["found no room", "was closed"])("a map that %s is tried again", async (why) => {
-  const { clock, held, open, isFull, heardOf } = setUp();
+  const { clock, held, open, isFull, discovered } = setUp();
   isFull.mockReturnValue(true);
   if (why === "was closed") held.closed("m");
   else held.hold("m", open);
   await clock.advance(1000);
-  expect([open.mock.calls, takeArguments(heardOf)]).toEqual([[], ["m"]]);
+  expect([open.mock.calls, takeArguments(discovered)]).toEqual([[], ["m"]]);
 });
 
 test.for(["never", "while it opens", "later"])(
@@ -143,7 +143,7 @@ test.for(["never", "while it opens", "later"])(
 test.for([false, true])(
   "a stopped node opens, evicts and removes nothing; a retry was pending: %s",
   async (isPending) => {
-    const { clock, held, add, drop, heardOf, isFull } = setUp();
+    const { clock, held, add, drop, discovered, isFull } = setUp();
     add();
     held.start();
     if (isPending) held.closed("n");
@@ -151,6 +151,6 @@ test.for([false, true])(
     held.closed("n");
     isFull.mockReturnValue(true);
     await clock.advance(10_000);
-    expect([held.freeCapacity(), drop.mock.calls, heardOf.mock.calls]).toEqual([false, [], []]);
+    expect([held.freeCapacity(), drop.mock.calls, discovered.mock.calls]).toEqual([false, [], []]);
   },
 );

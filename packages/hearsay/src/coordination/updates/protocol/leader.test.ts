@@ -29,7 +29,7 @@ describe.for(["majority", "all"])("under %s", (rule) => {
 
   test.for<Change>([
     ["is a follower", (node) => node.follow()],
-    ["is not eligible", (node) => (node.ring.told.isEligible = false)],
+    ["is not eligible", (node) => (node.ring.reported.isEligible = false)],
     ["is closing", (node) => (node.ring.wanted.isClosing = true)],
     ["may not act", (node) => (node.mayAct = false)],
     ["sees a member of an old version", (node) => node.oldMembers.push("old")],

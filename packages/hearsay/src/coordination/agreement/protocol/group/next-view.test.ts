@@ -88,7 +88,7 @@ test.for([
   "only the closing leader of a map evicts before a lease ends: %s, closing %s",
   ([kind, isClosing, evicts]) => {
     const step = new LedRing("majority", "abcd");
-    Object.assign(step.ring, { kind, told: { ...step.ring.reported, isClosing } });
+    Object.assign(step.ring, { kind, reported: { ...step.ring.reported, isClosing } });
     step.lead.inheritedEndAt = NEVER;
     step.silence("d");
     expect(nextView(step, step.lead, step.replicated)).toHaveLength(evicts ? 3 : 4);

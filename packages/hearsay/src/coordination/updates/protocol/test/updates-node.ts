@@ -33,7 +33,7 @@ interface Ring {
   rule: string;
   term: number;
   role: { type: string; leader: string; lead?: { electedAt: number; closed: Set<string> } };
-  told: { isEligible: boolean };
+  reported: { isEligible: boolean };
   wanted: { isClosing: boolean };
   disk: { isUsed: boolean };
   replicated: {
@@ -88,7 +88,7 @@ export class UpdatesNode {
       rule,
       term: 1,
       role: { type: "leader", leader: "a", lead: { electedAt: 0, closed: new Set() } },
-      told: { isEligible: true },
+      reported: { isEligible: true },
       wanted: { isClosing: false },
       disk: { isUsed: false },
       replicated: { epoch, position: { id: 7 }, records: new Map(), recordBytes: 0, members: [] },
