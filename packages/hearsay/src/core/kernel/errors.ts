@@ -152,7 +152,7 @@ export type ErrorCode =
   | "ERR_HALTED"
   /**
    * The node has refused the peers in `received`, because they are `createNode` nodes older than
-   * version 0.5, or gossip nodes of version 0.5. Upgrade the cluster to 0.5 and then to 0.6; see
+   * version 0.5, or gossip nodes of version 0.5. Upgrade the cluster to 0.5, 0.6 and 0.7; see
    * docs/upgrading.md.
    */
   | "ERR_OLD_VERSION"

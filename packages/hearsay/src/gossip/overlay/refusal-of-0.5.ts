@@ -49,8 +49,8 @@ interface ReadyCommand {
  */
 const QUIET_MS = MINUTE_MS;
 /**
- * Senders of probes that a gossip node remembers as running version 0.6 or later. Beyond the limit,
- * the oldest sender is forgotten.
+ * The maximum number of senders of probes that a gossip node remembers as running version 0.6 or
+ * later. Beyond the limit, the oldest sender is forgotten.
  */
 const MAX_PROBERS = 64;
 

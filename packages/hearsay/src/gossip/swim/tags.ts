@@ -162,7 +162,7 @@ function predatesDirectory(channels: ChannelSet): boolean {
 
 /** The upgrade instructions for a cluster with peers that run hearsay before 0.5. @internal */
 export const UPGRADE_PATH =
-  "Upgrade the whole cluster to 0.3 if it is older, then to 0.5, then to 0.6";
+  "Upgrade the whole cluster to 0.3 if it is older, then to 0.5, then to 0.6, then to 0.7";
 
 /**
  * Returns the condition that a member declares, or `undefined` if the member does not support

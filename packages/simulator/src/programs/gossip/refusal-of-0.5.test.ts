@@ -84,7 +84,7 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
     await cluster.sleep("100s");
     expect([a.gossip.state, b.gossip.state, b.got]).toEqual(["joining", "joining", []]);
     expect(a.gossip.stats()).toMatchObject({ peers: 0, maps: { loading: 1 } });
-    const message = expect.stringMatching(/0\.5.*not be ready.*to 0\.6 first/u);
+    const message = expect.stringMatching(/0\.5.*not be ready.*to 0\.6, then to 0\.7/u);
     const report = { code: "ERR_OLD_VERSION", received: [OLD], message };
     expect(a.errors).toMatchObject([report, report]);
     await old.exit();

@@ -45,7 +45,7 @@ type Failures = JoinResult["failed"];
 export function oldVersion(addresses: readonly string[], isHalted: boolean): HearsayError {
   const peer = addresses.length > 0 ? `the gossip node at ${addresses[0]}` : "a gossip node";
   const halt = isHalted ? ", and this node will not be ready until it restarts" : "";
-  const message = `${peer} ${OLD_NODE}, so it was refused${halt}. Upgrade every node to 0.6 first, and then to this version; see docs/upgrading.md`;
+  const message = `${peer} ${OLD_NODE}, so it was refused${halt}. Upgrade every node to 0.6, then to 0.7, and then to this version; see docs/upgrading.md`;
   return new HearsayError("ERR_OLD_VERSION", message, { received: addresses });
 }
 

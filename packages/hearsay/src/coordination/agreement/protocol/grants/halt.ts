@@ -65,7 +65,7 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
 /** Describes the halt that members before 0.5 cause, because they may act by their own rules. */
 export function oldMembersHalt(names: readonly string[]): Halt {
   const words = `${listed(names)} must be upgraded from a version before hearsay 0.5`;
-  const cure = "Stop them, or upgrade them through 0.5 and 0.6: see docs/upgrading.md";
+  const cure = "Stop them, or upgrade them through 0.5, 0.6 and 0.7: see docs/upgrading.md";
   return { why: "olderMember", words, cure, missing: [] };
 }
 
