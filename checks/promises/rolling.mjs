@@ -90,7 +90,7 @@ async function replaceAll(story, { old, today }) {
 async function flow(story) {
   await story.all(async ({ name, call }) => {
     // Send a request to every member first, because a member's very first request to a leaving
-    // member may be lost (docs/messaging.md#requests).
+    // member may be lost (docs/guarantees.md#requests).
     await story.all((other) => call("requestTo", other.name, "echo"));
     const { done: before } = await call("traffic");
     const stalled = async () => {

@@ -13,14 +13,14 @@ import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 
 /**
- * Milliseconds of an event-loop iteration after which no further step for a client begins. A longer
- * time would serve more requests, but would delay probes.
+ * The maximum time, in milliseconds, of an event-loop iteration after which no further step for a
+ * client begins. A longer time would serve more requests, but would delay probes.
  */
 const MAX_SLICE_MS = 2;
 
 /**
- * Waiting steps that run in one event-loop iteration. Further steps wait for the next iteration.
- * The limit applies when steps are too short for the clock to measure.
+ * The maximum number of waiting steps that run in one event-loop iteration. Further steps wait for
+ * the next iteration. The limit applies when steps are too short for the clock to measure.
  */
 export const MAX_STEPS_PER_TURN = 128;
 

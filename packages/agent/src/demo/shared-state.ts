@@ -8,7 +8,10 @@ import type { StateChangeJson } from "../answers/state.ts";
 /** The state key under which each agent publishes its process id. */
 export const DEMO_KEY = "pid";
 
-/** Members that the demo lists by name on one line. Further members are only counted. */
+/**
+ * The maximum number of members that the demo lists by name on one line. Further members are only
+ * counted.
+ */
 const MAX_NAMED = 5;
 
 /**

@@ -41,12 +41,15 @@ const TTL_SECONDS = 120;
 /** The group and port of multicast DNS (RFC 6762, section 3). */
 const MULTICAST = { address: "224.0.0.251", port: 5353 } as const;
 
-/** Bytes in one label of a DNS name. The limit comes from RFC 1035, section 2.3.4. */
+/**
+ * The maximum size, in bytes, of one label of a DNS name. The limit comes from RFC 1035, section
+ * 2.3.4.
+ */
 const MAX_LABEL_BYTES = 63;
 
 /**
- * Discovered addresses that wait to be joined. Further addresses are dropped. A local network
- * usually has fewer agents.
+ * The maximum number of discovered addresses that wait to be joined. Further addresses are dropped.
+ * A local network usually has fewer agents.
  */
 const MAX_FOUND = 1024;
 

@@ -54,12 +54,15 @@ interface Run {
   readonly trigger: Trigger;
 }
 
-/** Queued scripts of event handlers. Further scripts are skipped, and the log says so. */
+/**
+ * The maximum number of queued scripts of event handlers. Further scripts are skipped, and the log
+ * says so.
+ */
 const MAX_WAITING = 1024;
 
 /**
- * Results of event handlers that the agent keeps. Beyond the limit, the oldest is removed. The
- * dashboard shows this many.
+ * The maximum number of results of event handlers that the agent keeps. Beyond the limit, the
+ * oldest is removed. The dashboard shows this many.
  */
 const MAX_RESULTS = 100;
 

@@ -14,7 +14,10 @@ export interface AskedQuery {
   isAnswered: boolean;
 }
 
-/** Pending queries that one client can answer. Beyond the limit, the oldest queries are dropped. */
+/**
+ * The maximum number of pending queries that one client can answer. Beyond the limit, the oldest
+ * queries are dropped.
+ */
 const MAX_ASKED = 1024;
 
 /**

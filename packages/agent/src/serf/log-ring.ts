@@ -7,7 +7,10 @@
  */
 import type { LogLine } from "./log-line.ts";
 
-/** Log lines that a new monitor gets first. The limit is the same as in Serf's agent. */
+/**
+ * The maximum number of log lines that a new monitor gets first. The limit is the same as in Serf's
+ * agent.
+ */
 const MAX_LINES = 512;
 
 /** Serf's names for log levels, each with the lowest pino level that it covers. */

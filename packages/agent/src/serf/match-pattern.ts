@@ -9,21 +9,22 @@ import { nextTurn } from "../turns.ts";
 import { classesOf, excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
 
 /**
- * Compiled regular expressions that are cached, because every member in a list is matched against
- * the same few expressions. Beyond the limit, the oldest expression is removed.
+ * The maximum number of compiled regular expressions that are cached, because every member in a
+ * list is matched against the same few expressions. Beyond the limit, the oldest expression is
+ * removed.
  */
 const MAX_COMPILED = 16;
 
 /**
- * Instructions in a compiled regular expression. A larger expression is refused. Most expressions
- * have fewer than fifty instructions.
+ * The maximum number of instructions in a compiled regular expression. A larger expression is
+ * refused. Most expressions have fewer than fifty instructions.
  */
 const MAX_INSTRUCTIONS = MAX_PATTERN_PARTS;
 
 /**
- * Instructions of a regular expression, times the characters of the string that it is matched
- * against. More are refused. This much work takes 1 ms, or 10 ms before the engine has optimized
- * the code.
+ * The maximum number of instructions of a regular expression, times the characters of the string
+ * that it is matched against. More are refused. This much work takes 1 ms, or 10 ms before the
+ * engine has optimized the code.
  */
 const MAX_MATCH_WORK = 30_000;
 

@@ -7,14 +7,14 @@
  */
 
 /**
- * Bytes of the regular expressions of one request. More are refused. The limits on regular
- * expressions allow handwritten filters, and keep their compilation short.
+ * The maximum size, in bytes, of the regular expressions of one request. More are refused. The
+ * limits on regular expressions allow handwritten filters, and keep their compilation short.
  */
 const MAX_PATTERN_TEXT_BYTES = 1024;
 
 /**
- * Characters and operators in the regular expressions of one request, with repetitions expanded.
- * More are refused.
+ * The maximum number of characters and operators in the regular expressions of one request, with
+ * repetitions expanded. More are refused.
  */
 export const MAX_PATTERN_PARTS = 1000;
 
@@ -22,8 +22,8 @@ export const MAX_PATTERN_PARTS = 1000;
 const MAX_UNICODE_CLASSES = 8;
 
 /**
- * Non-ASCII letters in the character ranges of case-insensitive regular expressions, in one
- * request. More are refused.
+ * The maximum number of non-ASCII letters in the character ranges of case-insensitive regular
+ * expressions, in one request. More are refused.
  */
 const MAX_FOLDED_LETTERS = 2048;
 

@@ -20,8 +20,8 @@ import { RPC_FIELDS, rpcStruct } from "./rpc-values.ts";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Event kinds and names in the filter of one RPC stream. More are refused, because each event is
- * compared with all of them.
+ * The maximum number of event kinds and names in the filter of one RPC stream. More are refused,
+ * because each event is compared with all of them.
  */
 const MAX_FILTER_PARTS = 256;
 

@@ -20,7 +20,8 @@ import { RpcOutbox } from "./rpc-outbox.ts";
 import { RPC_FIELDS, rpcStruct, valuesOf } from "./rpc-values.ts";
 
 /**
- * Streams and monitors of all RPC clients together, which is twice `MAX_CLIENTS`. More are refused.
+ * The maximum number of streams and monitors of all RPC clients together, which is twice
+ * `MAX_CLIENTS`. More are refused.
  */
 const MAX_RPC_STREAMS = 512;
 

@@ -13,14 +13,14 @@ import type { RpcBody } from "./rpc-call.ts";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Bytes of events that an RPC client has not read yet. Beyond the limit, its connection is closed.
- * A higher limit would tolerate longer stalls, but would take more memory.
+ * The maximum size, in bytes, of events that an RPC client has not read yet. Beyond the limit, its
+ * connection is closed. A higher limit would tolerate longer stalls, but would take more memory.
  */
 const MAX_UNREAD_BYTES = 8 << 20;
 
 /**
- * Bytes that all RPC clients together have not read yet, which is eight times `MAX_UNREAD_BYTES`.
- * Beyond the limit, the connection with the most unread bytes is closed.
+ * The maximum number of bytes that all RPC clients together have not read yet, which is eight times
+ * `MAX_UNREAD_BYTES`. Beyond the limit, the connection with the most unread bytes is closed.
  */
 const MAX_ALL_UNREAD_BYTES = 64 << 20;
 

@@ -17,8 +17,8 @@ import { RpcConnection } from "./rpc-connection.ts";
 import type { RpcHost } from "./rpc-call.ts";
 
 /**
- * Concurrent RPC clients, which is a quarter of the usual limit of 1,024 open files. A further
- * client replaces an idle client.
+ * The maximum number of concurrent RPC clients, which is a quarter of the usual limit of 1,024 open
+ * files. A further client replaces an idle client.
  */
 const MAX_CLIENTS = 256;
 

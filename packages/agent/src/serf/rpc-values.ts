@@ -25,18 +25,23 @@ import { DecodeError } from "hearsay/kernel";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Bytes of one value from an RPC client. A larger value is refused, and closes the connection. The
- * limit is far above Serf's largest event, and small enough to be read in one step.
+ * The maximum size, in bytes, of one value from an RPC client. A larger value is refused, and
+ * closes the connection. The limit is far above Serf's largest event, and small enough to be
+ * decoded without blocking the event loop.
  */
 export const MAX_RPC_VALUE_BYTES = 64 * 1024;
 
 /**
- * Entries of a list or a map from an RPC client. More are refused, and close the connection. The
- * limit bounds the work of one step.
+ * The maximum number of entries in a list or a map from an RPC client. A longer list or map is
+ * refused, and closes the connection. The limit bounds the time for which decoding blocks the event
+ * loop.
  */
 const MAX_RPC_ENTRIES = 4096;
 
-/** A value larger than this is decoded in a separate step. Typical commands are smaller. */
+/**
+ * A value larger than this is decoded in its own event-loop iteration. Typical commands are
+ * smaller.
+ */
 const SMALL_VALUE_BYTES = 1024;
 
 /** The kinds of fields in requests. */
@@ -89,7 +94,7 @@ export async function* valuesOf(
       await nextTurn();
       const value = waiting.tryRead(wholeValue, MAX_RPC_VALUE_BYTES);
       if (value === undefined) break;
-      // Scanning a large value has used up this step, and decoding it takes just as long.
+      // Yield to the event loop between scanning a large value and decoding it, as both are slow.
       if (value.length > SMALL_VALUE_BYTES) await nextTurn();
       yield new Reader(value);
     }

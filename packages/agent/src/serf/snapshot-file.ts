@@ -185,8 +185,9 @@ function recordOf(line: string): string {
 }
 
 /**
- * Bytes of the file of `--serf-snapshot`. An agent that is given a larger file exits with status 2.
- * A snapshot is compacted at 256 bytes for each member, so the limit is enough for 250,000 members.
+ * The maximum size, in bytes, of the file of `--serf-snapshot`. An agent that is given a larger
+ * file exits with status 2. A snapshot is compacted at 256 bytes for each member, so the limit is
+ * enough for 250,000 members.
  */
 const MAX_SNAPSHOT_BYTES = 64 << 20;
 

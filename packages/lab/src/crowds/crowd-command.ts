@@ -26,10 +26,11 @@ export type CrowdCommand =
   | { readonly type: "run"; readonly rounds: number; readonly untilOver: boolean };
 
 /**
- * Nodes in a crowd, each of which runs the same tenants as a real node. A larger crowd is refused.
+ * The maximum number of nodes in a crowd, each of which runs the same tenants as a real node. A
+ * larger crowd is refused.
  */
 export const MAX_CROWD_NODES = 100_000;
-/** Rounds in one `run` command of a crowd scenario. More are refused. */
+/** The maximum number of rounds in one `run` command of a crowd scenario. More are refused. */
 const MAX_ROUNDS = 100_000;
 
 /** @throws ScenarioError */

@@ -34,8 +34,8 @@ export interface Cell {
 type Parameterised = Pick<Experiment, "defaults" | "choices" | "docs" | "options" | "check">;
 
 /**
- * Combinations of parameters in one experiment command. A larger sweep is refused, which catches a
- * mistyped range.
+ * The maximum number of combinations of parameters in one experiment command. A larger sweep is
+ * refused, which catches a mistyped range.
  */
 const MAX_CELLS = 1000;
 

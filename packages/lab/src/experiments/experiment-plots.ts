@@ -21,9 +21,9 @@ import { figure, finiteOrNone, summary } from "../figures/statistics.ts";
 import { treePicture } from "./tree-picture.ts";
 
 /**
- * Columns in a histogram of whole numbers that has one column per number. Beyond the limit, and for
- * fractional values, the values are grouped into bins. This constant, `COLUMNS` and `FEW` were
- * chosen by eye.
+ * The maximum number of columns in a histogram of whole numbers that has one column per number.
+ * Beyond the limit, and for fractional values, the values are grouped into bins. This constant,
+ * `COLUMNS` and `FEW` were chosen by eye.
  */
 const MAX_COLUMNS = 64;
 const COLUMNS = 32;

@@ -47,8 +47,8 @@ export const CLUSTER_DOCS = {
 } satisfies Partial<Record<keyof ClusterParameters, string>>;
 
 /**
- * Milliseconds for a simulated cluster to form on a network without loss. A run that takes longer
- * fails. The limit exists only so that a broken run ends.
+ * The maximum time, in milliseconds, for a simulated cluster to form on a network without loss. A
+ * run that takes longer fails. The limit exists only so that a broken run ends.
  */
 const MAX_FORMING_MS = 300_000;
 /** The time to wait until the joins are no longer gossiped. It is many times what gossip needs. */

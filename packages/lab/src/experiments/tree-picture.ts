@@ -10,8 +10,8 @@ import { treeLayout } from "../figures/tree-layout.ts";
 const SIZE = 800;
 const RADIUS = 380;
 /**
- * Nodes in the drawing of a tree. For a larger tree, only the inner rings are drawn, because more
- * nodes would be illegible and would make the file large.
+ * The maximum number of nodes in the drawing of a tree. For a larger tree, only the inner rings are
+ * drawn, because more nodes would be illegible and would make the file large.
  */
 const MAX_NODES = 3000;
 

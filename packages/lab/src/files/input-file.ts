@@ -20,8 +20,8 @@ export interface InputFormat {
 }
 
 /**
- * Bytes of a line in a scenario file or a recording. A file with a longer line is refused, unless
- * that line is a record in a recording.
+ * The maximum size, in bytes, of a line in a scenario file or a recording. A file with a longer
+ * line is refused, unless that line is a record in a recording.
  */
 const MAX_INPUT_LINE_BYTES = 4 << 20;
 const LINE_START_BYTES = 16;

@@ -36,8 +36,8 @@ export interface ReplayFlags {
 }
 
 /**
- * Characters in a line that is typed at the prompt of a replay. A longer line is ignored, and the
- * help is shown. The limit is more than a person would type.
+ * The maximum number of characters in a line that is typed at the prompt of a replay. A longer line
+ * is ignored, and the help is shown. The limit is more than a person would type.
  */
 const MAX_ANSWER_CHARS = 1000;
 

@@ -1,6 +1,6 @@
 /**
  * Checks that everything that can grow stays within its limit, at every step.
- * @see docs/production.md#sizing
+ * @see docs/sizing.md
  * @module
  */
 import { resolveCompositionConfig } from "../../../hearsay/src/core/composition/index.ts";

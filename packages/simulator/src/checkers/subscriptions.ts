@@ -3,7 +3,7 @@
  * once, and in the order of its publisher. After the faults, a process must have received, or
  * reported as lost, each message that was published after the process became ready and that a live
  * process has.
- * @see docs/messaging.md#guarantees-of-topics
+ * @see docs/guarantees.md#topics
  * @module
  */
 import { unpackPayloads } from "../../../hearsay/src/cluster/topics/protocol/index.ts";

@@ -28,13 +28,13 @@ import { EVERY_ZONE } from "../../core/multicast/index.ts";
  */
 const MAX_MEMBER_KEYS: number = 1 << 21;
 /**
- * Members in one message of the directory. A message with more is invalid (`tooMany`). The limit is
- * far above any real cluster.
+ * The maximum number of members in one message of the directory. A message with more is invalid
+ * (`tooMany`). The limit is far above any real cluster.
  */
 const MAX_LISTED_MEMBERS: number = 1 << 16;
 /**
- * Bytes of a key of the directory. Longer ones are invalid (`tooLarge`). The limit is twice the
- * longest name of a topic.
+ * The maximum size, in bytes, of a key of the directory. Longer ones are invalid (`tooLarge`). The
+ * limit is twice the longest name of a topic.
  */
 const MAX_DIRECTORY_KEY_BYTES = 256;
 

@@ -10,7 +10,7 @@
  *
  * The hash functions are part of the protocol: a node that drew different numbers would disagree
  * with the cluster about all owners.
- * @see docs/run-it-once.md#one-owner-for-each-key
+ * @see docs/sharding.md
  * @module
  */
 import { ln } from "../../core/kernel/index.ts";

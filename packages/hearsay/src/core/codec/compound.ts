@@ -9,12 +9,15 @@ import { invariant } from "../kernel/index.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 /**
- * Messages in one compound message that this node sends. The count is a byte, but memberlist before
- * 0.2.4 misreads counts of 128 and more.
+ * The maximum number of messages in one compound message that this node sends. The count is a byte,
+ * but memberlist before 0.2.4 misreads counts of 128 and more.
  */
 export const MAX_COMPOUND_PARTS = 127;
 
-/** Bytes of one message in a compound message, whose header stores each length in two bytes. */
+/**
+ * The maximum size, in bytes, of one message in a compound message, whose header stores each length
+ * in two bytes.
+ */
 const MAX_PART_BYTES = 0xffff;
 
 /** Returns the number of bytes that precede the first message of a compound message. */

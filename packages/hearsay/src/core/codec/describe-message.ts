@@ -19,7 +19,7 @@ import { TYPE_BYTE } from "./type-byte.ts";
 /** Extracts the tags from a member's metadata. */
 export type TagsOf = (meta: Uint8Array) => ReadonlyMap<string, string>;
 
-/** Members in one push/pull: memberlist's `maxPushStateNodes`. */
+/** The maximum number of members in one push/pull: memberlist's `maxPushStateNodes`. */
 const MAX_NODES = 1_048_576;
 
 /** The messages that consist of a single struct. */

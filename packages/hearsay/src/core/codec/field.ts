@@ -345,8 +345,9 @@ function readText(reader: Reader, maxBytes: number): string {
  */
 const RECENT: string[] = /* @__PURE__ */ Array.from({ length: 256 }, () => "");
 /**
- * Bytes of a name or topic in the cache of the latest 256 decoded strings. Longer strings are
- * decoded each time. The limit covers usual names, and keeps the cache at 16 KiB.
+ * The maximum size, in bytes, of a name or topic in the cache of the latest 256 decoded strings.
+ * Longer strings are decoded each time. The limit covers usual names, and keeps the cache at 16
+ * KiB.
  */
 const MAX_RECENT_LENGTH = 64;
 

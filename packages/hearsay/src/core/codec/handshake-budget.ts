@@ -8,8 +8,9 @@ import { addressHost } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 
 /**
- * Handshakes from one IP address that were answered but not completed. Further handshakes are
- * refused (`tooManyHandshakes`). The limit is twice the 500 nodes that a test may run on one host.
+ * The maximum number of handshakes from one IP address that were answered but not completed.
+ * Further handshakes are refused (`tooManyHandshakes`). The limit is twice the 500 nodes that a
+ * test may run on one host.
  */
 export const MAX_UNFINISHED_HANDSHAKES = 1024;
 
@@ -20,14 +21,15 @@ export const MAX_UNFINISHED_HANDSHAKES = 1024;
 const FORGIVEN_PER_SECOND = 20;
 
 /**
- * Unknown IP addresses that have their own count of unfinished handshakes. All further addresses
- * share one count.
+ * The maximum number of unknown IP addresses that have their own count of unfinished handshakes.
+ * All further addresses share one count.
  */
 const MAX_HANDSHAKE_SOURCES = 16;
 
 /**
- * Remembered IP addresses that have completed a handshake, and therefore always have their own
- * count of unfinished handshakes. Beyond the limit, the least recent address is forgotten.
+ * The maximum number of remembered IP addresses that have completed a handshake, and therefore
+ * always have their own count of unfinished handshakes. Beyond the limit, the least recent address
+ * is forgotten.
  */
 const MAX_PROVEN_SOURCES = 1024;
 

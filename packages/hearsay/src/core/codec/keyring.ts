@@ -16,8 +16,8 @@ import { markOf } from "./secret-mark.ts";
 // A rotation needs only two or three keys, and each key adds to the cost of rejecting a forged
 // packet.
 /**
- * Keys in a keyring. Installing a further key fails with `ERR_KEY`. A packet that no key decrypts
- * costs one decryption attempt per key.
+ * The maximum number of keys in a keyring. Installing a further key fails with `ERR_KEY`. A packet
+ * that no key decrypts costs one decryption attempt per key.
  */
 export const MAX_KEYS = 16;
 

@@ -15,7 +15,7 @@ import { NO_BYTES } from "./field.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { utf8Size, writeUtf8 } from "./utf8.ts";
 
-/** Bytes of a label: memberlist's `LabelMaxSize`. */
+/** The maximum size, in bytes, of a label: memberlist's `LabelMaxSize`. */
 export const MAX_LABEL_BYTES = 255;
 
 /** The size of the type byte and the length byte, as in memberlist. */

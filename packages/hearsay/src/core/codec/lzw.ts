@@ -18,7 +18,7 @@ import { NO_BYTES } from "./field.ts";
 const CLEAR = 256;
 const END = 257;
 const FIRST_WIDTH = 9;
-/** Bits of the longest code in Go's `compress/lzw`. */
+/** The maximum number of bits of the longest code in Go's `compress/lzw`. */
 const MAX_WIDTH = 12;
 const TABLE_SIZE = 1 << MAX_WIDTH;
 const NONE = -1;

@@ -19,7 +19,10 @@ import type { Reader } from "./reader.ts";
 /** First byte of msgpack's nil. */
 export const NIL = 0xc0;
 
-/** Levels of arrays and maps in an unknown field. No known message nests so deeply. */
+/**
+ * The maximum number of levels of arrays and maps in an unknown field. No known message nests so
+ * deeply.
+ */
 export const MAX_SKIPPED_DEPTH = 16;
 
 /** Whether the next value is nil. If so, it is consumed. */

@@ -26,7 +26,7 @@ import type { StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER } from "./type-byte.ts";
 
 // This is the size of one socket read. A frame is buffered completely before it is decrypted.
-/** Bytes of plaintext in an encrypted frame between hearsay nodes. */
+/** The maximum size, in bytes, of plaintext in an encrypted frame between hearsay nodes. */
 export const MAX_SEALED_PART_BYTES: number = 64 * 1024;
 
 /** The size of a frame's header, which consists of the frame's kind and length. */
@@ -39,7 +39,7 @@ export const LAST_FRAME = 1;
 
 const VERSION = 1;
 
-/** Bytes of payload in an encrypted frame between hearsay nodes. */
+/** The maximum size, in bytes, of payload in an encrypted frame between hearsay nodes. */
 export const MAX_SEQUENCE_PAYLOAD_BYTES: number = payloadSize(VERSION, MAX_SEALED_PART_BYTES);
 
 /** Counts the frames of one side, and builds the additional authenticated data for each frame. */

@@ -25,17 +25,22 @@ import { StreamReader } from "./stream-reader.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
-/** Bytes of a compressed body on a stream: memberlist's `maxPushStateBytes`. */
+/**
+ * The maximum size, in bytes, of a compressed body on a stream: memberlist's `maxPushStateBytes`.
+ */
 export const MAX_COMPRESSED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
-/** Bytes of plaintext from one compressed stream: memberlist's `maxDecompressedBytes`. */
+/**
+ * The maximum size, in bytes, of plaintext from one compressed stream: memberlist's
+ * `maxDecompressedBytes`.
+ */
 export const MAX_INFLATED_STREAM_BYTES: number = 40 * 1024 * 1024;
 
-/** Fields of a compression wrapper. Memberlist sends two. */
+/** The maximum number of fields of a compression wrapper. Memberlist sends two. */
 const MAX_WRAPPER_FIELDS = 16;
 /**
- * Bytes of a field of a compression wrapper, except for the body. Memberlist's fields need fewer
- * than ten bytes.
+ * The maximum size, in bytes, of a field of a compression wrapper, except for the body.
+ * Memberlist's fields need fewer than ten bytes.
  */
 const MAX_WRAPPER_FIELD_BYTES = 256;
 

@@ -29,13 +29,17 @@ import { StreamReader } from "./stream-reader.ts";
 import type { SideFormat, StreamFormat, StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 
-/** Bytes of payload in an encrypted frame of memberlist: its `maxPushStateBytes`. */
+/**
+ * The maximum size, in bytes, of payload in an encrypted frame of memberlist: its
+ * `maxPushStateBytes`.
+ */
 export const MAX_SEALED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
 // The limit is enough for three frames of the maximum size.
 /**
- * Bytes of all streams of a node that wait to be decrypted, which unauthenticated senders can
- * cause. Beyond the limit, the stream is closed (`tooLarge` in `stats().envelopeDrops`).
+ * The maximum size, in bytes, of all streams of a node that wait to be decrypted, which
+ * unauthenticated senders can cause. Beyond the limit, the stream is closed (`tooLarge` in
+ * `stats().envelopeDrops`).
  */
 export const MAX_UNOPENED_BYTES: number = 64 * 1024 * 1024;
 

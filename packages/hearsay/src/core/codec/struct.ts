@@ -67,10 +67,10 @@ export interface Slot {
 
 type Values = Record<string, unknown>;
 
-/** Fields of a struct. Each needs one bit of a 31-bit mask. */
+/** The maximum number of fields of a struct. Each needs one bit of a 31-bit mask. */
 const MAX_FIELDS = 31;
 
-/** Entries of a received struct. Memberlist's structs have fewer than ten. */
+/** The maximum number of entries of a received struct. Memberlist's structs have fewer than ten. */
 export const MAX_STRUCT_ENTRIES = 1024;
 
 export function slots<T>(table: RecordTable<T>): Slot[] {

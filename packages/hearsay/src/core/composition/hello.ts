@@ -56,11 +56,11 @@ interface HelloRecord {
   readonly identity: ProcessIdentity | undefined;
 }
 
-/** Channels in a hello: the letters from a to z and from A to E. */
+/** The maximum number of channels in a hello: the letters from a to z and from A to E. */
 const MAX_CHANNELS = 31;
 /**
- * Bytes of the frame in a hello. Longer frames are invalid (`tooLarge`). The current frame has 18
- * bytes, and the rest is reserved for later versions.
+ * The maximum size, in bytes, of the frame in a hello. Longer frames are invalid (`tooLarge`). The
+ * current frame has 18 bytes, and the rest is reserved for later versions.
  */
 const MAX_OPENING_BYTES = 256;
 

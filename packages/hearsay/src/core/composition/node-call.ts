@@ -17,8 +17,9 @@ import type { NodeEffects } from "./host.ts";
 import type { Drops } from "./stats.ts";
 
 /**
- * Inputs that the protocols of a node send each other in one step. More inputs mean that the
- * protocols are in an endless loop: the input is dropped, and a `trouble` event reports a bug.
+ * The maximum number of inputs that the protocols of a node send each other in one step. More
+ * inputs mean that the protocols are in an endless loop: the input is dropped, and a `trouble`
+ * event reports a bug.
  */
 const MAX_PENDING_INPUTS = 1 << 22;
 

@@ -20,7 +20,7 @@ const SLOT_BITS = 20;
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const GENERATIONS = 1 << 11;
 
-/** Peers in a table at the same time: the slot has 20 bits. */
+/** The maximum number of peers in a table at the same time: the slot has 20 bits. */
 export const MAX_PEERS: number = 1 << SLOT_BITS;
 
 // The columns of a row are stored next to each other in one typed array, which takes a quarter of

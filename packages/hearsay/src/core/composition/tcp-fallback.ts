@@ -66,8 +66,8 @@ const MAX_GOSSIP_LINKS = 48;
  */
 const CROWDED_LINKS = 64;
 /**
- * Packets that wait for one link to open. Later packets are dropped (`ferryFull`), because
- * protocols tolerate packet loss and old packets are of little use.
+ * The maximum number of packets that wait for one link to open. Later packets are dropped
+ * (`ferryFull`), because protocols tolerate packet loss and old packets are of little use.
  */
 const MAX_WAITING = 32;
 

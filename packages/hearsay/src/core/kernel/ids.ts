@@ -12,8 +12,8 @@ import type { Brand } from "./brand.ts";
 export type PeerId = Brand<number, "PeerId">;
 
 /**
- * Bytes of a node's name in UTF-8: Serf's `MaxNodeNameLength`. Longer ones are invalid
- * (`tooLarge`).
+ * The maximum size, in bytes, of a node's name in UTF-8: Serf's `MaxNodeNameLength`. Longer ones
+ * are invalid (`tooLarge`).
  */
 export const MAX_NAME_BYTES = 128;
 

@@ -5,13 +5,13 @@
 import { cutText } from "./cut-text.ts";
 
 /**
- * Characters of a value that an error quotes in full. If a value is longer, the error shows only
- * its beginning.
+ * The maximum number of characters in a value that an error quotes in full. If a value is longer,
+ * the error shows only its beginning.
  */
 const MAX_QUOTED_CHARS = 200;
 /**
- * Characters of an error message. A longer message is shortened in the middle, because the remedy
- * is at the end.
+ * The maximum number of characters in an error message. A longer message is shortened in the
+ * middle, because the remedy is at the end.
  */
 const MAX_ERROR_CHARS = 8192;
 

@@ -154,7 +154,10 @@ export interface TenantWire<M extends Message = Message> {
   readonly queue?: QueueLimits | undefined;
 }
 
-/** Bytes of the id of a process. Longer ids are invalid (`tooLarge`). @internal */
+/**
+ * The maximum size, in bytes, of the id of a process. Longer ids are invalid (`tooLarge`).
+ * @internal
+ */
 export const MAX_PROCESS_ID_BYTES = 256;
 
 /**

@@ -23,14 +23,15 @@ export const EVERY_ZONE: number = WHOLE_RING + 1;
 export const EACH_MEMBER: number = WHOLE_RING + 2;
 
 /**
- * Members of a zone up to which a multicast goes to each member directly. In so small a zone,
- * relays would save hardly any connections, and would add a hop.
+ * The maximum number of members of a zone up to which a multicast goes to each member directly. In
+ * so small a zone, relays would save hardly any connections, and would add a hop.
  */
 export const MAX_DIRECT = 12;
 
 /**
- * Members of a subtree up to which a relay sends to each member directly. Among so few members,
- * further relays often form a chain, which saves one or two connections and adds as many hops.
+ * The maximum number of members of a subtree up to which a relay sends to each member directly.
+ * Among so few members, further relays often form a chain, which saves one or two connections and
+ * adds as many hops.
  */
 const MAX_DIRECT_IN_PART = 4;
 

@@ -143,9 +143,9 @@ export interface AntiEntropyOptions {
   readonly maxDriftMs?: number;
 }
 /**
- * Bytes of changes that wait for one peer, enough for 64 of the largest values. Beyond the limit,
- * the peer gets further changes through anti-entropy (`peerFull`), and further offers when its
- * session has capacity again.
+ * The maximum size, in bytes, of changes that wait for one peer, enough for 64 of the largest
+ * values. Beyond the limit, the peer gets further changes through anti-entropy (`peerFull`), and
+ * further offers when its session has capacity again.
  */
 const MAX_POSTED_BYTES = 4 << 20;
 

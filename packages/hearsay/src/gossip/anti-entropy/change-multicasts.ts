@@ -51,8 +51,8 @@ interface UnlistedWait {
 }
 
 /**
- * Bytes of this node's changes in flight to all replicas. Further changes wait. The limit is half
- * of `MAX_POSTED_BYTES`, so that these changes do not fill a session.
+ * The maximum size, in bytes, of this node's changes in flight to all replicas. Further changes
+ * wait. The limit is half of `MAX_POSTED_BYTES`, so that these changes do not fill a session.
  */
 const MAX_MULTICAST_BYTES: number = 2 << 20;
 const UNKNOWN: Reached = { holders: 0, refusals: 0, answers: 0, silent: [] };

@@ -46,8 +46,9 @@ interface Batch {
 }
 
 /**
- * Bytes of one store's changes that are sent again once its replicas are known. Further changes
- * reach the replicas through anti-entropy. The limit is a quarter of `MAX_POSTED_BYTES`.
+ * The maximum size, in bytes, of one store's changes that are sent again once its replicas are
+ * known. Further changes reach the replicas through anti-entropy. The limit is a quarter of
+ * `MAX_POSTED_BYTES`.
  */
 const MAX_EARLY_BYTES: number = 1 << 20;
 /**

@@ -32,8 +32,9 @@ import type { WantedCopies } from "./store.ts";
 import { bytesOf, NO_TICKET } from "./wire.ts";
 
 /**
- * Remembered offers for stores that are not open, one for each store and peer. Beyond the limit,
- * the oldest offer is forgotten, and its change waits for the next anti-entropy round.
+ * The maximum number of remembered offers for stores that are not open, one for each store and
+ * peer. Beyond the limit, the oldest offer is forgotten, and its change waits for the next
+ * anti-entropy round.
  */
 const MAX_DECLINED = 64;
 

@@ -15,7 +15,8 @@ const TOLERATED_MS = 5000;
  */
 const CONFIRMED_MS = 10_000;
 /**
- * Nodes with a different clock that a node tracks. Beyond the limit, the oldest reading is removed.
+ * The maximum number of nodes with a different clock that a node tracks. Beyond the limit, the
+ * oldest reading is removed.
  */
 const MAX_SKEWS = 1024;
 

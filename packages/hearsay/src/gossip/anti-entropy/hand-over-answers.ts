@@ -41,8 +41,8 @@ const RETRY_MS = 500;
  */
 const OPENING_MS = 50;
 /**
- * Time after which a node forgets a replica that has asked it to take over a store. It is twice as
- * long as `map.close` waits.
+ * The time after which a node forgets a replica that has asked it to take over a store. It is twice
+ * as long as `map.close` waits.
  */
 const MAX_REQUESTER_MS = 2 * MINUTE_MS;
 

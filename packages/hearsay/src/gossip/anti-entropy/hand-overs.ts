@@ -98,9 +98,10 @@ interface Question {
  */
 const MULTICAST_MS = 50;
 /**
- * Replicas that a closing replica asks whether they already have its contents: the partner of its
- * last comparison, and its successors on the ring. Each remaining replica is thus asked by its
- * predecessors, and a cluster that shuts down at once does not connect every pair of nodes.
+ * The maximum number of replicas that a closing replica asks whether they already have its
+ * contents: the partner of its last comparison, and its successors on the ring. Each remaining
+ * replica is thus asked by its predecessors, and a cluster that shuts down at once does not connect
+ * every pair of nodes.
  */
 const MAX_ASKED = 16;
 /**

@@ -67,8 +67,9 @@ interface OfferQueue {
 }
 
 /**
- * Known replicas that a node without a directory asks for confirmations before it asks other
- * members. Beyond the limit, the replica that has been silent longest is forgotten.
+ * The maximum number of known replicas that a node without a directory asks for confirmations
+ * before it asks other members. Beyond the limit, the replica that has been silent longest is
+ * forgotten.
  */
 const MAX_OBSERVED_REPLICAS = 16;
 /**

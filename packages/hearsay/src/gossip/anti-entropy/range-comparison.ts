@@ -65,8 +65,8 @@ export interface WordCounts {
 }
 
 /**
- * Entries of a range that another node may list. For larger ranges, sums are sent. The limit is
- * four times the greatest value of the option `listed`.
+ * The maximum number of entries of a range that another node may list. For larger ranges, sums are
+ * sent. The limit is four times the greatest value of the option `listed`.
  */
 const MAX_LISTED = 16_384;
 

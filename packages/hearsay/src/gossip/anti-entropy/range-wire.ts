@@ -65,8 +65,8 @@ export const LISTED_VERSION_BYTES = 8;
 /** The size of an encoded range, or of the header and bounds of a list of versions. */
 export const RANGE_BYTES = 16;
 /**
- * Ranges of one kind in a message, as many as a 16-bit array header of msgpack can count. A message
- * with more is invalid (`tooMany`).
+ * The maximum number of ranges of one kind in a message, as many as a 16-bit array header of
+ * msgpack can count. A message with more is invalid (`tooMany`).
  */
 const MAX_RANGES = 65_535;
 

@@ -24,13 +24,14 @@ import type { Searches } from "./searches.ts";
 import { ENVELOPE_BYTES } from "./wire.ts";
 
 /**
- * Summaries that a node sends in one round. The limit bounds the traffic of an idle node. If the
- * node's stores have more distinct groups of replicas, the rounds rotate through the groups.
+ * The maximum number of summaries that a node sends in one round. The limit bounds the traffic of
+ * an idle node. If the node's stores have more distinct groups of replicas, the rounds rotate
+ * through the groups.
  */
 const MAX_SUMMARIES = 4;
 /**
- * Buckets of store names in a summary. With more stores, each bucket covers more names. 1,024
- * stores need 96 buckets.
+ * The maximum number of buckets of store names in a summary. With more stores, each bucket covers
+ * more names. 1,024 stores need 96 buckets.
  */
 const MAX_BUCKETS = 256;
 /** The encoded size of a checksum, which consists of two 32-bit lanes. */

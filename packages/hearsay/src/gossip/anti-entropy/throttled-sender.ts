@@ -85,15 +85,16 @@ const COMPARISON_FLOW = 2;
 /** The bytes that a frame adds to its message. */
 const FRAME_BYTES = 4;
 /**
- * Bytes that a stream can receive at once, in addition to the bytes in flight and two messages. If
- * more bytes arrive, the stream is closed (`tooLarge`). The limit is 16 times what Node.js reads at
- * once.
+ * The maximum number of bytes that a stream can receive at once, in addition to the bytes in flight
+ * and two messages. If more bytes arrive, the stream is closed (`tooLarge`). The limit is 16 times
+ * what Node.js reads at once.
  */
 const MAX_CHUNK_BYTES = 1 << 20;
 
 /**
- * Bytes of comparison messages from sessions that wait to be processed. Beyond the limit, the node
- * processes the oldest messages immediately, which slows the senders down.
+ * The maximum size, in bytes, of comparison messages from sessions that wait to be processed.
+ * Beyond the limit, the node processes the oldest messages immediately, which slows the senders
+ * down.
  */
 const MAX_QUEUED_COMPARISON_BYTES = 16 << 20;
 /**

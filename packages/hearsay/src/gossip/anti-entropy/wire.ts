@@ -79,23 +79,25 @@ export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
 /**
- * Bytes of the longest store name. A longer name is refused with `ERR_OPTION`, or is invalid in a
- * message (`tooLarge`). The limit is low because each change repeats the name.
+ * The maximum size, in bytes, of the longest store name. A longer name is refused with
+ * `ERR_OPTION`, or is invalid in a message (`tooLarge`). The limit is low because each change
+ * repeats the name.
  */
 export const MAX_STORE_NAME = 64;
 /**
- * Bytes of the name of a node that confirms a write. A longer name is invalid (`tooLarge`). The
- * limit is far above the longest node name.
+ * The maximum size, in bytes, of the name of a node that confirms a write. A longer name is invalid
+ * (`tooLarge`). The limit is far above the longest node name.
  */
 const MAX_CONFIRMER_BYTES = 1024;
 /**
- * Comparisons in one packet. Further comparisons go in another packet. A packet with more is
- * invalid (`tooMany`).
+ * The maximum number of comparisons in one packet. Further comparisons go in another packet. A
+ * packet with more is invalid (`tooMany`).
  */
 export const MAX_COMPARISON_MESSAGES = 256;
 /**
- * Bytes of one store's payload in a message. A larger payload is invalid (`tooLarge`). The option
- * `maxWordsBytes` sets how much a node reads, and this limit is the greatest value of that option.
+ * The maximum size, in bytes, of one store's payload in a message. A larger payload is invalid
+ * (`tooLarge`). The option `maxWordsBytes` sets how much a node reads, and this limit is the
+ * greatest value of that option.
  */
 export const MAX_BYTES: number = 16 << 20;
 /**
@@ -105,13 +107,13 @@ export const MAX_BYTES: number = 16 << 20;
  */
 export const MAX_IN_FLIGHT_BYTES: number = 1 << 20;
 /**
- * Lanes (32-bit halves) of the checksums in a summary. A summary with more is invalid (`tooMany`).
- * The limit is four times what `MAX_BUCKETS` needs.
+ * The maximum number of lanes (32-bit halves) of the checksums in a summary. A summary with more is
+ * invalid (`tooMany`). The limit is four times what `MAX_BUCKETS` needs.
  */
 const MAX_SUMMARY_LANES = 2048;
 /**
- * Unresponsive replicas that one acknowledgement of a write names. If there are more, the writer
- * asks each replica directly.
+ * The maximum number of unresponsive replicas that one acknowledgement of a write names. If there
+ * are more, the writer asks each replica directly.
  */
 export const MAX_SILENT_NAMES = 256;
 /** The ticket of a change that needs no confirmation. */

@@ -20,7 +20,10 @@ interface Mailing<M> {
   sent: number;
 }
 
-/** Messages that wait to be sent by direct mail. Further messages are rejected (`tooMuchMail`). */
+/**
+ * The maximum number of messages that wait to be sent by direct mail. Further messages are rejected
+ * (`tooMuchMail`).
+ */
 const MAX_MAILINGS = 256;
 
 export class PacedSender<M extends Message> {

@@ -137,9 +137,9 @@ const WIRE: TenantWire<HyParViewMessage> = {
 const REDIAL_MS = 100;
 
 /**
- * Shuffles that a node answers between two of its own shuffles; on average, one shuffle arrives in
- * that time. Further shuffles are not answered (`tooManyShuffles`), so that a flood of shuffles
- * cannot replace the view.
+ * The maximum number of shuffles that a node answers between two of its own shuffles; on average,
+ * one shuffle arrives in that time. Further shuffles are not answered (`tooManyShuffles`), so that
+ * a flood of shuffles cannot replace the view.
  */
 const MAX_ANSWERS = 16;
 
@@ -636,8 +636,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (!this.activeView.has(peer)) return false;
     reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
     this.activeView.delete(peer);
-    // Ask peers that have refused again, because their refusals predate the skipped shuffles and
-    // must not delay the replacement.
+    // Each shuffle normally resets the list of peers that have refused a link. If this node has
+    // skipped shuffles, that list is outdated, and would delay the search for a new neighbour.
     if (this.shuffler.hasSkipped) this.requests.clearBackoffs();
     this.shuffler.skips = 0;
     this.requestsLeft = this.passiveView.size + 1;
@@ -675,8 +675,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   }
 
   /**
-   * Only neighbours get an answer, so a peer that wrongly considers this node a neighbour removes
-   * it.
+   * Answers the heartbeats of neighbours only. A peer that wrongly has this node in its active view
+   * then times out, and removes this node.
    */
   #answerHeartbeat(peer: PeerId, effects: Effects): void {
     if (this.activeView.has(peer)) effects.sendLinked(peer, { type: "beat", isAnswer: true });

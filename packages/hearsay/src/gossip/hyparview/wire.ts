@@ -34,12 +34,12 @@ import type { ZonedEntry } from "../overlay/peer-entry.ts";
 export const HYPARVIEW_CHANNEL: Channel = registeredChannel("hyparview");
 
 /**
- * Peers in one shuffle: the sender, plus the upper bounds of `shuffleActive` and `shufflePassive`.
- * A message with more peers is invalid (`tooMany`).
+ * The maximum number of peers in one shuffle: the sender, plus the upper bounds of `shuffleActive`
+ * and `shufflePassive`. A message with more peers is invalid (`tooMany`).
  */
 const MAX_SHUFFLED = 129;
 
-/** Bridges in one report, which is enough for 32 other zones. */
+/** The maximum number of bridges in one report, which is enough for 32 other zones. */
 export const MAX_LISTED_BRIDGES = 96;
 
 /** The priority of a request to become a neighbour. Only `low` may be refused. */

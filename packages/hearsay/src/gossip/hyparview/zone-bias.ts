@@ -53,7 +53,7 @@ const MAX_PAUSE_ROUNDS = 256;
  * off faster for a bridge than for a local neighbour.
  */
 const BACK_OFF = { local: 2, bridge: 8 } as const;
-/** Addresses whose zones a node remembers, besides those in its views. */
+/** The maximum number of addresses whose zones a node remembers, besides those in its views. */
 const MAX_ADDRESSES = 1024;
 
 /** The parts of HyParView that the bias reads. */

@@ -13,8 +13,8 @@ import type { RelayContext } from "./context.ts";
 /** The window is a quarter of the link backlog at which publishers have to wait. */
 const WINDOW_BYTES = 64 << 10;
 /**
- * Bytes of maps that a gossip node queues for one neighbour. Further messages are dropped
- * (`peerFull`), and a later comparison transfers their writes.
+ * The maximum size, in bytes, of maps that a gossip node queues for one neighbour. Further messages
+ * are dropped (`peerFull`), and a later comparison transfers their writes.
  */
 const MAX_NEIGHBOUR_QUEUE_BYTES = 4 << 20;
 

@@ -23,7 +23,10 @@ export interface Received {
   readonly from: Address;
 }
 
-/** Bytes of the header of a reliable message. The current header has at most 18 bytes. */
+/**
+ * The maximum size, in bytes, of the header of a reliable message. The current header has at most
+ * 18 bytes.
+ */
 const MAX_HEADER_BYTES = 64;
 
 export class ReliableReceiver {

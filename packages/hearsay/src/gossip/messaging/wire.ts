@@ -14,7 +14,10 @@ import type { Channel, MessageType } from "../../core/kernel/index.ts";
 
 export const MESSAGING_CHANNEL: Channel = registeredChannel("messaging");
 
-/** Bytes of a user message on a stream. The value is memberlist's `maxUserMsgBytes`. */
+/**
+ * The maximum size, in bytes, of a user message on a stream. The value is memberlist's
+ * `maxUserMsgBytes`.
+ */
 export const MAX_USER_MESSAGE_BYTES: number = 20 * 1024 * 1024;
 
 /** A message from one member to another. */

@@ -43,11 +43,14 @@ interface Target {
 
 type Effects = TenantEffects<ContactMessage>;
 
-/** Contacts that an overlay remembers. Further contacts are ignored. One live contact is enough. */
+/**
+ * The maximum number of contacts that an overlay remembers. Further contacts are ignored. One live
+ * contact is enough.
+ */
 const MAX_CONTACTS = 16;
 /**
- * Lost peers that an overlay keeps probing. Beyond the limit, the overlay forgets a peer that is
- * known to have exited, or otherwise a random peer.
+ * The maximum number of lost peers that an overlay keeps probing. Beyond the limit, the overlay
+ * forgets a peer that is known to have exited, or otherwise a random peer.
  */
 const MAX_LOST_PEERS = 8;
 /**

@@ -32,8 +32,8 @@ export interface PendingRequestsConfig {
 }
 
 /**
- * Peers that a node asks concurrently to become its neighbours. Further peers are not asked
- * (`tooManyPetitions`). The limit equals the size of the largest active view.
+ * The maximum number of peers that a node asks concurrently to become its neighbours. Further peers
+ * are not asked (`tooManyPetitions`). The limit equals the size of the largest active view.
  */
 const MAX_PENDING_REQUESTS = 64;
 

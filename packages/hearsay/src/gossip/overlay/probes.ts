@@ -14,7 +14,10 @@ import type { Channel, MessageType, Instant, Rng } from "../../core/kernel/index
 import { ZONED_ENTRY } from "./peer-entry.ts";
 import type { ZonedEntry } from "./peer-entry.ts";
 
-/** Peers that the reply to a probe names. A reply with more peers is invalid (`tooMany`). */
+/**
+ * The maximum number of peers that the reply to a probe names. A reply with more peers is invalid
+ * (`tooMany`).
+ */
 const MAX_REFERRALS = 5;
 
 interface ContactProbe {
@@ -57,7 +60,8 @@ export function contactMessages(channel: Channel): readonly MessageType<ContactM
 }
 
 /**
- * Senders of recent probes that a node remembers. Beyond the limit, the oldest sender is forgotten.
+ * The maximum number of senders of recent probes that a node remembers. Beyond the limit, the
+ * oldest sender is forgotten.
  */
 const MAX_VISITORS = 1024;
 /**

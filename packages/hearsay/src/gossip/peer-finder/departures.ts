@@ -23,8 +23,8 @@ interface Closed extends Departure {
 }
 
 /**
- * Closed processes, and senders of messages, that a gossip node remembers. Beyond the limit, the
- * oldest entry is forgotten.
+ * The maximum number of closed processes, and senders of messages, that a gossip node remembers.
+ * Beyond the limit, the oldest entry is forgotten.
  */
 const MAX_DEPARTURES = 512;
 /** A process may still send messages for this long after it has announced its departure. */

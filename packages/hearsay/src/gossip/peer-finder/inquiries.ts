@@ -21,11 +21,14 @@ import { DEPARTURES, INQUIRY, REPLY } from "./wire.ts";
 import type { Identity, Inquired, InquiryReply, Introduction } from "./wire.ts";
 
 /**
- * Bytes of the reply to an inquiry, which is enough for the names of all maps. A longer stream is
- * closed (`badInquiry`).
+ * The maximum size, in bytes, of the reply to an inquiry, which is enough for the names of all
+ * maps. A longer stream is closed (`badInquiry`).
  */
 const MAX_INQUIRY_REPLY_BYTES = 68 << 10;
-/** Bytes of an inquiry between gossip nodes. A longer stream is closed (`badInquiry`). */
+/**
+ * The maximum size, in bytes, of an inquiry between gossip nodes. A longer stream is closed
+ * (`badInquiry`).
+ */
 const MAX_INQUIRY_BYTES = 8 << 10;
 
 const QUESTION = {

@@ -49,8 +49,8 @@ type Notifier = Pick<TenantEffects, "notify">;
  */
 const JOIN_MS = 2 * RESPONSE_MS;
 /**
- * Senders of inquiries that a gossip node notifies when it closes. Beyond the limit, the oldest
- * sender is forgotten.
+ * The maximum number of senders of inquiries that a gossip node notifies when it closes. Beyond the
+ * limit, the oldest sender is forgotten.
  */
 const MAX_REQUESTERS = 32;
 

@@ -16,8 +16,8 @@ import type { PeerInquiries } from "./inquiries.ts";
 import type { KnownPeers } from "./known-peers.ts";
 
 /**
- * Nodes that a closing gossip node notifies of its departure. Further nodes learn of the departure
- * from the notified nodes.
+ * The maximum number of nodes that a closing gossip node notifies of its departure. Further nodes
+ * learn of the departure from the notified nodes.
  */
 const MAX_NOTIFIED = 64;
 const WITNESSES = 4;

@@ -13,7 +13,8 @@ import type { Inquired, InquiryReply } from "./wire.ts";
 import type { KnownPeers } from "./known-peers.ts";
 
 /**
- * Seeds that a gossip node uses at a time. If the list is longer, the node chooses seeds at random.
+ * The maximum number of seeds that a gossip node uses at a time. If the list is longer, the node
+ * chooses seeds at random.
  */
 export const MAX_GOSSIP_SEEDS = 8;
 /** How long a list may be stale. DNS can return only former instances for as long as 30 s. */

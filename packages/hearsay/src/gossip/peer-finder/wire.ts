@@ -37,7 +37,10 @@ export const PHASE = { ready: 0, searching: 1, searched: 2 } as const;
  * closing node (`most`).
  */
 export const DEPARTURES = { few: 32, most: 256 } as const;
-/** Peers that a closing gossip node introduces to the nodes that it notifies of its departure. */
+/**
+ * The maximum number of peers that a closing gossip node introduces to the nodes that it notifies
+ * of its departure.
+ */
 export const MAX_INTRODUCED = 8;
 
 export interface Identity {

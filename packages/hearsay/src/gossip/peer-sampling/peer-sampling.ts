@@ -91,14 +91,14 @@ type Effects = TenantEffects<PeerSamplingMessage>;
 /** The name of the tenant. */
 export const PEER_SAMPLING = "peerSampling";
 /**
- * Requests that a node answers between two of its own exchanges; on average, one request arrives in
- * that time. Further requests are not answered (`tooManyRequests`). The limit is high so that one
- * contact can serve many concurrent joins.
+ * The maximum number of requests that a node answers between two of its own exchanges; on average,
+ * one request arrives in that time. Further requests are not answered (`tooManyRequests`). The
+ * limit is high so that one contact can serve many concurrent joins.
  */
 const MAX_REQUESTS = 256;
 /**
- * Bytes of the entries in a message, so that the message fits into memberlist's 1400 bytes with
- * headers and encryption. Further entries are left out.
+ * The maximum size, in bytes, of the entries in a message, so that the message fits into
+ * memberlist's 1400 bytes with headers and encryption. Further entries are left out.
  */
 const MAX_ENTRIES_BYTES = 1280;
 const NUMBERS = 4_294_967_296;

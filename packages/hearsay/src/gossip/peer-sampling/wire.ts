@@ -28,8 +28,9 @@ import type { PeerEntry } from "../overlay/peer-entry.ts";
 export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
 
 /**
- * Entries in one message: the largest view, plus the sender. A message with more entries is invalid
- * (`tooMany`). Entries beyond `exchangeSize` are ignored (`tooManyEntries`).
+ * The maximum number of entries in one message: the largest view, plus the sender. A message with
+ * more entries is invalid (`tooMany`). Entries beyond `exchangeSize` are ignored
+ * (`tooManyEntries`).
  */
 export const MAX_EXCHANGED = 257;
 /** Ages stop growing at this value, because the field on the wire has 16 bits. */

@@ -133,13 +133,13 @@ const BURST_MS = 1;
  */
 const NEXT_BURST_MS = 20;
 /**
- * Bytes of the publications that are sent in one batch, which is half of one read from a socket. A
- * larger publication is sent alone.
+ * The maximum size, in bytes, of the publications that are sent in one batch, which is half of one
+ * read from a socket. A larger publication is sent alone.
  */
 const MAX_BATCH_BYTES: number = 32 << 10;
 /**
- * Publications that are sent in one batch. Further publications follow in the next batch. Larger
- * batches would bring little additional saving.
+ * The maximum number of publications that are sent in one batch. Further publications follow in the
+ * next batch. Larger batches would bring little additional saving.
  */
 const MAX_BURST = 64;
 

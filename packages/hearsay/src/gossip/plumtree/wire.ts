@@ -56,11 +56,14 @@ export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 export const PLUMTREE_BATCHES: Channel = registeredChannel("plumtreeRuns");
 
 /**
- * Announcements in one message. Further announcements are sent in another message. The limit bounds
- * the work for one message.
+ * The maximum number of announcements in one message. Further announcements are sent in another
+ * message. The limit bounds the work for one message.
  */
 export const MAX_ANNOUNCED = 1024;
-/** Consecutive publications that one announcement can name. The limit equals that of a batch. */
+/**
+ * The maximum number of consecutive publications that one announcement can name. The limit equals
+ * that of a batch.
+ */
 export const MAX_ANNOUNCED_RANGE = 1024;
 
 export interface Gossip extends Message, Publication, Stamped {
@@ -149,8 +152,8 @@ function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): FastBody
 }
 
 /**
- * Publications in one Plumtree message. A message with more publications is invalid (`tooMany`).
- * The limit is far above the `MAX_BURST` that this version sends.
+ * The maximum number of publications in one Plumtree message. A message with more publications is
+ * invalid (`tooMany`). The limit is far above the `MAX_BURST` that this version sends.
  */
 const MAX_BATCHED = 1024;
 

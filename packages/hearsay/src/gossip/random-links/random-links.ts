@@ -71,8 +71,8 @@ const ACCEPT_FACTOR = 2;
 /** The number of members that are asked concurrently. See `#fill`. */
 const PARALLEL_REQUESTS = 2;
 /**
- * Random links of a node: `ACCEPT_FACTOR` times the upper bound of `maxWanted`. Beyond the limit,
- * another link is closed.
+ * The maximum number of random links of a node: `ACCEPT_FACTOR` times the upper bound of
+ * `maxWanted`. Beyond the limit, another link is closed.
  */
 const MAX_RANDOM_LINKS = 128;
 /**

@@ -11,8 +11,9 @@ import type { CurrentCall } from "./current-call.ts";
 import type { MembershipOutcome } from "./events.ts";
 
 /**
- * Joins, leaves and changes of tags in flight, each counted separately. Further calls are refused
- * with `ERR_QUEUE_FULL`. Only a loop that does not await these calls reaches the limit.
+ * The maximum number of joins, leaves and changes of tags in flight, each counted separately.
+ * Further calls are refused with `ERR_QUEUE_FULL`. Only a loop that does not await these calls
+ * reaches the limit.
  */
 const MAX_WAITING_COMMANDS = 256;
 

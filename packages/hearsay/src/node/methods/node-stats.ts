@@ -57,7 +57,7 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly channels: ChannelStats;
   /**
    * How much of each of the node's limits is in use, sorted with the fullest first. The list has up
-   * to 16 maps or rings for each kind of limit. See docs/production.md#sizing.
+   * to 16 maps or rings for each kind of limit. See docs/sizing.md.
    */
   readonly capacities?: readonly Capacity[];
   /** Up to 16 maps whose replicas on this node may lack writes. */

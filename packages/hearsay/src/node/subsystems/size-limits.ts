@@ -1,7 +1,7 @@
 /**
  * Reports features that contact each of their members directly and have too many members. Nothing
  * is refused: such a feature only gets slower, and needs more links than are available to sessions.
- * @see docs/production.md#sizing
+ * @see docs/sizing.md
  * @module
  */
 import { describeOversize } from "../../cluster/diagnosis/api/index.ts";

@@ -44,12 +44,14 @@ export function optionsOf(path: string, name: string): Documented[] {
   });
 }
 
+const STARTS_WITH_BYTES = /^(?:Bytes|The [\w ]*?(?:size,? in bytes|number of bytes))/u;
+
 /** A number with its unit: bytes if the text is about bytes. */
 export function shown(value: unknown, meaning: string): string {
   if (typeof value !== "number")
     return typeof value === "string" ? `\`"${value}"\`` : `\`${String(value)}\``;
   if (!Number.isFinite(value)) return "`Infinity`";
-  if (!meaning.startsWith("Bytes")) return value.toLocaleString("en");
+  if (!STARTS_WITH_BYTES.test(meaning)) return value.toLocaleString("en");
   for (const [unit, size] of [
     ["MiB", 1 << 20],
     ["KiB", 1 << 10],

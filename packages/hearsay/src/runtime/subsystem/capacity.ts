@@ -3,7 +3,7 @@
  * @module
  */
 
-/** The usage of one limit of a node. docs/production.md#sizing lists the kinds. */
+/** The usage of one limit of a node. docs/sizing.md lists the kinds. */
 export interface Capacity {
   /** What is limited, such as `mapKeys`. Later versions may add kinds. */
   readonly kind: string;

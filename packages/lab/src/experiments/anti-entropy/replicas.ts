@@ -21,8 +21,8 @@ import type { Places } from "../crowd/places.ts";
 
 export const STORE = "db";
 /**
- * Bytes in one message between the replicas of an experiment. A crowd has no streams, so the limit
- * is just below the maximum size of a UDP datagram.
+ * The maximum size, in bytes, of one message between the replicas of an experiment. A crowd has no
+ * streams, so the limit is just below the maximum size of a UDP datagram.
  */
 const MAX_BYTES = 65_000;
 

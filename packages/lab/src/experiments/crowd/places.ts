@@ -49,8 +49,9 @@ export const PLACE_MEASURES = {
 } as const;
 
 /**
- * Nodes in an experiment that chooses peers by distance or rank. More are refused, because each
- * node stores a weight for every other node, which makes four million weights at the limit.
+ * The maximum number of nodes in an experiment that chooses peers by distance or rank. More are
+ * refused, because each node stores a weight for every other node, which makes four million weights
+ * at the limit.
  */
 const MAX_WEIGHED = 2000;
 

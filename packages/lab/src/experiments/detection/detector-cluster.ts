@@ -36,8 +36,8 @@ const VERDICT_TYPES: Readonly<Record<JudgementEvent["state"], DetectorVerdict["t
   alive: "alive",
 };
 /**
- * Milliseconds for a simulated detector cluster to form. A run that takes longer fails. The limit
- * exists only so that a broken run ends.
+ * The maximum time, in milliseconds, for a simulated detector cluster to form. A run that takes
+ * longer fails. The limit exists only so that a broken run ends.
  */
 const MAX_FORMING_MS = 300_000;
 /**

@@ -40,8 +40,9 @@ const LIFE_OPTIONS = {
 } satisfies Record<string, OptionSpec>;
 
 /**
- * Milliseconds that an experiment waits for a crash to be detected, after which the crash counts as
- * missed. The limit is high because φ is slow, and exists only so that a broken run ends.
+ * The maximum time, in milliseconds, that an experiment waits for a crash to be detected, after
+ * which the crash counts as missed. The limit is high because φ is slow, and exists only so that a
+ * broken run ends.
  */
 const MAX_MS = 120_000;
 

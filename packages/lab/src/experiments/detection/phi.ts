@@ -62,8 +62,8 @@ type ArrivalParameters = ParametersOf<typeof ARRIVAL_OPTIONS>;
 
 const NAME = "x";
 /**
- * Milliseconds that are searched for the time at which φ crosses the threshold. Later times are not
- * found. The limit is above any useful timeout.
+ * The maximum time, in milliseconds, that are searched for the time at which φ crosses the
+ * threshold. Later times are not found. The limit is above any useful timeout.
  */
 const MAX_SEARCH_MS = 1e9;
 

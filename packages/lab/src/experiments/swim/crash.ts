@@ -48,8 +48,8 @@ interface Notice {
 }
 
 /**
- * Milliseconds that an experiment waits until all members know the restarted nodes again. After
- * that it continues anyway. The limit exists only so that a broken run ends.
+ * The maximum time, in milliseconds, that an experiment waits until all members know the restarted
+ * nodes again. After that it continues anyway. The limit exists only so that a broken run ends.
  */
 const MAX_RETURN_MS = 60_000;
 /** The number of probe rounds to wait until the members' probes are synchronized. */

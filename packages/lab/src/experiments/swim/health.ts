@@ -18,8 +18,8 @@ export interface HealthParameters extends ClusterParameters {
 }
 
 /**
- * Milliseconds that the experiment waits for the member's local health score to return to 0. After
- * that the run ends. The limit exists only so that a broken run ends.
+ * The maximum time, in milliseconds, that the experiment waits for the member's local health score
+ * to return to 0. After that the run ends. The limit exists only so that a broken run ends.
  */
 const MAX_RECOVERY_MS = 600_000;
 

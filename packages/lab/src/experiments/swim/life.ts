@@ -27,8 +27,8 @@ export interface LifeParameters extends ClusterParameters {
 }
 
 /**
- * Milliseconds that the experiment waits for an event, after which the event counts as missed. The
- * limit exists only so that a broken run ends.
+ * The maximum time, in milliseconds, that the experiment waits for an event, after which the event
+ * counts as missed. The limit exists only so that a broken run ends.
  */
 const MAX_MS = 30_000;
 

@@ -29,8 +29,8 @@ export interface SuspicionParameters {
 }
 
 /**
- * Milliseconds that the experiment waits for the suspicion to time out. After that the run ends
- * without a value. The limit exists only so that a broken run ends.
+ * The maximum time, in milliseconds, that the experiment waits for the suspicion to time out. After
+ * that the run ends without a value. The limit exists only so that a broken run ends.
  */
 const MAX_MS = 3_600_000;
 

@@ -1,5 +1,5 @@
 /**
- * The guarantees of docs/gossip.md and of topics in docs/messaging.md, as functions of a history.
+ * The guarantees of gossip nodes and of topics in docs/guarantees.md, as functions of a history.
  * @module
  */
 import { ALARM_CHECKERS } from "./alarm-checkers.ts";
@@ -99,7 +99,7 @@ const CHECKERS = {
       if (!mayBeUncertain && run.reports.some(({ uncertain }) => uncertain))
         yield `${nameOf(run)} reported a possible loss without a cause`;
       if (run.reports.length === 0) continue;
-      // In these two cases the count can include history, as docs/messaging.md and docs/gossip.md say.
+      // In these two cases the count can include history, as the manual says.
       const mayCountHistory =
         history.plan.api === "createNode" || mayHaveMetWrongClock(history, run);
       const sinceMs = mayCountHistory ? 0 : run.startMs - AGE_SLACK_MS;

@@ -1,5 +1,5 @@
 /**
- * The guarantees of docs/maps.md, as functions of a lifecycle history.
+ * The guarantees of maps in docs/guarantees.md, as functions of a lifecycle history.
  * @module
  */
 import { firstIllegalCall, secondTake } from "../agreement/linearizability.ts";

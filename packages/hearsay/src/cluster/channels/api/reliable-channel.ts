@@ -3,7 +3,7 @@
  *
  * Each value arrives once and in the order in which it was sent, even if connections break.
  * Otherwise, the sender learns that the value may have been lost.
- * @see docs/messaging.md#channels
+ * @see docs/channels.md
  * @module
  */
 import { MAX_CHANNEL_VALUE_BYTES } from "../protocol/index.ts";
@@ -61,7 +61,7 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
 
 /**
  * A reliable, ordered channel between members, returned by `node.channel`. See
- * docs/messaging.md#channels.
+ * docs/channels.md.
  */
 export class ReliableChannel<T = unknown> {
   /** The name of the channel. */

@@ -5,7 +5,7 @@
  * Sessions deliver messages once and in order. This state machine also tracks which members take
  * part and how much each member has handled, so that back-pressure extends from the receiving
  * application to the sender.
- * @see docs/messaging.md#channels
+ * @see docs/channels.md
  * @module
  */
 import {
@@ -58,9 +58,9 @@ const CHANNEL_WINDOW_BYTES: number = 1 << 20;
  */
 const REPORT_MS = 20;
 /**
- * Bytes of one channel that a member has not handled yet, if the sender does not await its calls.
- * Beyond the limit, `send` is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. The
- * limit equals the size of the largest value.
+ * The maximum size, in bytes, of one channel that a member has not handled yet, if the sender does
+ * not await its calls. Beyond the limit, `send` is refused with `ERR_QUEUE_FULL`, and `publish`
+ * drops the member. The limit equals the size of the largest value.
  */
 const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
 /**

@@ -19,13 +19,13 @@ import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 export const CHANNELS_ID: Channel = registeredChannel("messaging");
 
 /**
- * Bytes of a channel's name. Longer ones are refused with `ERR_OPTION`. The limit is the same as
- * for topics.
+ * The maximum size, in bytes, of a channel's name. Longer ones are refused with `ERR_OPTION`. The
+ * limit is the same as for topics.
  */
 export const MAX_CHANNEL_NAME_BYTES = 128;
 /**
- * Bytes of one value on a channel. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. The
- * receiver holds a whole value in memory.
+ * The maximum size, in bytes, of one value on a channel. Larger ones are refused with
+ * `ERR_MESSAGE_TOO_LARGE`. The receiver holds a whole value in memory.
  */
 export const MAX_CHANNEL_VALUE_BYTES: number = 64 << 20;
 

@@ -1,6 +1,6 @@
 /**
  * The limits that ordinary use can reach, and the finding for a limit that is nearly reached.
- * @see docs/production.md#sizing
+ * @see docs/sizing.md
  * @module
  */
 import type { Finding } from "./finding.ts";
@@ -65,7 +65,7 @@ export function capacityFindings(all: readonly ReportedCapacity[]): Finding[] {
   }
   return Array.from(groups.values(), ({ fullest, members }) => {
     const others = members.size > 1 ? `, and ${members.size} members are near this limit` : "";
-    const remedy = KINDS.get(fullest.kind)?.[1] ?? "See docs/production.md#sizing.";
+    const remedy = KINDS.get(fullest.kind)?.[1] ?? "See docs/sizing.md.";
     return {
       code: "nearly-full",
       about: [...members].toSorted(),

@@ -31,7 +31,10 @@ export type LockOutcome = "held" | "taken" | "unguarded";
 type State = "choosing" | "held";
 
 const PREFIX = ".lock-";
-/** Bytes of a Unix socket's path. The smallest limit among operating systems is 104. */
+/**
+ * The maximum size, in bytes, of a Unix socket's path. The smallest limit among operating systems
+ * is 104.
+ */
 const MAX_PATH_BYTES = 100;
 /**
  * A process that does not answer within this time is assumed to be paused, and keeps its lock. A

@@ -38,8 +38,8 @@ interface Message {
 type Watcher = (changes: readonly PresenceChange[]) => void;
 
 /**
- * Bytes of memory for the presence entries that one node tracks. Further entries are refused with
- * `ERR_QUEUE_FULL`. About 80,000 small entries fit.
+ * The maximum size, in bytes, of memory for the presence entries that one node tracks. Further
+ * entries are refused with `ERR_QUEUE_FULL`. About 80,000 small entries fit.
  */
 const MAX_TRACKED_BYTES: number = 32 << 20;
 /**

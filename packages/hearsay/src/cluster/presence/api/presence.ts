@@ -42,10 +42,14 @@ export interface Tracked<Meta = unknown> {
 }
 
 /**
- * Bytes of the name of a presence room, and of a presence key. Keys of maps have the same limit.
+ * The maximum size, in bytes, of the name of a presence room, and of a presence key. Keys of maps
+ * have the same limit.
  */
 const MAX_PRESENCE_KEY_BYTES = 1024;
-/** Characters of the `meta` of a presence entry, as JSON. Every member stores every entry. */
+/**
+ * The maximum number of characters in the `meta` of a presence entry, as JSON. Every member stores
+ * every entry.
+ */
 const MAX_META_LENGTH = 16_384;
 
 /**

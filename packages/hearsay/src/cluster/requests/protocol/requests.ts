@@ -21,7 +21,7 @@
  * - A streamed answer can be at most `STREAM_WINDOW_BYTES` ahead of the application that reads it.
  *   Beyond that, the handler waits (back-pressure).
  *
- * @see docs/messaging.md#requests
+ * @see docs/requests.md
  * @module
  */
 import {

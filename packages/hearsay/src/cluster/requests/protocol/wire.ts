@@ -35,22 +35,25 @@ import type { Channel, ErrorCode, MessageType, Thrown } from "../../../core/kern
 export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
 
 // These limits are small because every request carries the handler name, the key and the trace.
-/** Bytes of a handler's name. Longer ones are refused with `ERR_OPTION`. */
+/** The maximum size, in bytes, of a handler's name. Longer ones are refused with `ERR_OPTION`. */
 export const MAX_HANDLER_BYTES = 128;
-/** Bytes of a request's key. Longer ones are refused with `ERR_OPTION`. */
+/** The maximum size, in bytes, of a request's key. Longer ones are refused with `ERR_OPTION`. */
 export const MAX_REQUEST_KEY_BYTES = 1024;
 // This limit equals the default maximum size of a frame on a link.
 /**
- * Bytes of a request or an answer, including 2 KiB that are reserved for names and numbers. Larger
- * ones are refused with `ERR_MESSAGE_TOO_LARGE`.
+ * The maximum size, in bytes, of a request or an answer, including 2 KiB that are reserved for
+ * names and numbers. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`.
  */
 export const MAX_REQUEST_BYTES: number = 1 << 20;
 // This limit is enough for any message that is meant for humans.
-/** Bytes of a handler's error message that the caller gets. The rest is truncated. */
+/**
+ * The maximum size, in bytes, of a handler's error message that the caller gets. The rest is
+ * truncated.
+ */
 export const MAX_WORDS_BYTES = 4096;
 /**
- * Bytes of the name and of the code of a handler's error, enough for 128 characters of three bytes.
- * The rest is truncated.
+ * The maximum size, in bytes, of the name and of the code of a handler's error, enough for 128
+ * characters of three bytes. The rest is truncated.
  */
 const MAX_LABEL_BYTES = 384;
 /**

@@ -39,8 +39,8 @@ import type { TopicsOptions } from "./delivery-options.ts";
 import type { Tracing } from "../../../runtime/options/tracing.ts";
 
 /**
- * Topics of other nodes that `node.topics()` lists. Further topics are left out, so that other
- * nodes cannot fill this node's memory.
+ * The maximum number of topics of other nodes that `node.topics()` lists. Further topics are left
+ * out, so that other nodes cannot fill this node's memory.
  */
 const MAX_LISTED_TOPICS = 1024;
 

@@ -15,8 +15,8 @@ import type { PubSubContext } from "./wire.ts";
  */
 const EXPECTED_MS = CONVERGENCE_MS;
 /**
- * Messages that have arrived by flood, rumor or mail before their publisher has announced them.
- * Beyond the limit, the older half is forgotten.
+ * The maximum number of messages that have arrived by flood, rumor or mail before their publisher
+ * has announced them. Beyond the limit, the older half is forgotten.
  */
 const MAX_UNNAMED_MESSAGES = 32_768;
 

@@ -36,8 +36,9 @@ import type { GapEnd, PubSubContext, StreamHead } from "./wire.ts";
  */
 const NEXT_SOURCE_MS = RESPONSE_MS;
 /**
- * Nodes other than the publisher from which a node can request a publisher's missing messages. A
- * further node replaces the node that is furthest behind. The publisher remains the last resort.
+ * The maximum number of nodes other than the publisher from which a node can request a publisher's
+ * missing messages. A further node replaces the node that is furthest behind. The publisher remains
+ * the last resort.
  */
 const MAX_STREAM_SOURCES = 4;
 /**

@@ -28,8 +28,8 @@ import type { PubSubContext } from "./wire.ts";
  */
 const CHECK_MS = 100;
 /**
- * Checks after which a publisher's messages are announced even if more keep arriving. This gives
- * one announcement per second.
+ * The maximum number of checks after which a publisher's messages are announced even if more keep
+ * arriving. This gives one announcement per second.
  */
 const MAX_CHECKS = 10;
 

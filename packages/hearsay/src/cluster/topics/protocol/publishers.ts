@@ -12,9 +12,9 @@ import type { TopicOrigin } from "./events.ts";
 import type { TopicStream } from "./stream.ts";
 
 /**
- * Publishing processes whose message streams a node has forgotten, and for which it keeps a
- * watermark. Beyond the limit, the oldest watermark is replaced by a time, and messages from before
- * that time are not delivered.
+ * The maximum number of publishing processes whose message streams a node has forgotten, and for
+ * which it keeps a watermark. Beyond the limit, the oldest watermark is replaced by a time, and
+ * messages from before that time are not delivered.
  */
 const MAX_WATERMARKS = 16_384;
 

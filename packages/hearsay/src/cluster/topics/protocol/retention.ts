@@ -18,18 +18,20 @@ import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 
 /**
- * Pairs of a topic and a publisher that a node remembers although they are not in use, such as
- * those of closed topics. Beyond the limit, a newly opened topic can get less history.
+ * The maximum number of pairs of a topic and a publisher that a node remembers although they are
+ * not in use, such as those of closed topics. Beyond the limit, a newly opened topic can get less
+ * history.
  */
 const MAX_IDLE_STREAMS = 16_384;
 /**
- * Pairs of an open topic and a publisher that a subscriber tracks exactly, at about 400 bytes each.
- * Beyond the limit, a subscriber can be told that it has missed messages that it has received.
+ * The maximum number of pairs of an open topic and a publisher that a subscriber tracks exactly, at
+ * about 400 bytes each. Beyond the limit, a subscriber can be told that it has missed messages that
+ * it has received.
  */
 const MAX_KEPT_STREAMS = 1_048_576;
 /**
- * Topics of failed members, for which a publisher remembers its streams in case the member returns.
- * Beyond the limit, the topics of the earliest failure are forgotten.
+ * The maximum number of topics of failed members, for which a publisher remembers its streams in
+ * case the member returns. Beyond the limit, the topics of the earliest failure are forgotten.
  */
 const MAX_ABSENT_TOPICS = 262_144;
 

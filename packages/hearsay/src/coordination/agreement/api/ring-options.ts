@@ -54,8 +54,8 @@ export interface ResolvedRingOptions extends OwnerRules {
 }
 
 /**
- * Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. The limit is the same as for a
- * topic.
+ * The maximum size, in bytes, of a ring's name. Longer ones are refused with `ERR_OPTION`. The
+ * limit is the same as for a topic.
  */
 const MAX_RING_BYTES = 128;
 

@@ -49,7 +49,7 @@ export class SkippedTicks {
     if (isTimeout(why)) this.#lateReportedAt = this.#clock.now();
     const message =
       `ring ${this.#ring} skipped ${listed(keys)} on this node, because ${EXPLANATIONS[why]}${cause === undefined ? "" : ` (${cause})`}. ` +
-      "Check whether the work was done. See docs/run-it-once.md";
+      "Check whether the work was done. See docs/jobs.md#ticks";
     this.#trouble(new HearsayError("ERR_TICK_SKIPPED", message, { received: keys }));
   }
 }

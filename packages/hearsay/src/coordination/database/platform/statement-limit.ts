@@ -52,28 +52,29 @@ interface Call {
 }
 
 /**
- * Statements that hearsay runs in PostgreSQL concurrently through one pool, including those that
- * have timed out. Further statements wait. Each of the five kinds of statements may exceed the
- * limit with its first statement, so the total is at most 12.
+ * The maximum number of statements that hearsay runs in PostgreSQL concurrently through one pool,
+ * including those that have timed out. Further statements wait. Each of the five kinds of
+ * statements may exceed the limit with its first statement, so the total is at most 12.
  */
 const MAX_STATEMENTS = 8;
 
 /**
- * Concurrent statements in PostgreSQL that write to durable maps. Further writes are batched. The
- * limit exists because every kind of stall blocks these statements.
+ * The maximum number of concurrent statements in PostgreSQL that write to durable maps. Further
+ * writes are batched. The limit exists because every kind of stall blocks these statements.
  */
 const MAX_WRITE_STATEMENTS = 4;
 
 /**
- * Statements of one kind that have timed out but are still running in PostgreSQL. Further
- * statements of that kind fail until one of the running statements has finished.
+ * The maximum number of statements of one kind that have timed out but are still running in
+ * PostgreSQL. Further statements of that kind fail until one of the running statements has
+ * finished.
  */
 const MAX_STALLED_STATEMENTS = 2;
 
 /**
- * Statements that have timed out, and that the PostgreSQL driver has not yet completed or removed
- * from its queue. Further calls fail immediately. The limit is several times the 10 connections of
- * a default `pg` pool.
+ * The maximum number of statements that have timed out, and that the PostgreSQL driver has not yet
+ * completed or removed from its queue. Further calls fail immediately. The limit is several times
+ * the 10 connections of a default `pg` pool.
  */
 const MAX_ABANDONED_STATEMENTS = 64;
 

@@ -50,8 +50,8 @@ import { endReservation, failOperation, onWritten } from "./writes.ts";
 type Effects = Step["effects"];
 
 /**
- * Bytes of committed rows that are queued for one peer. Beyond the limit, further rows are not sent
- * (`peerFull`), and the peer gets them by polling.
+ * The maximum size, in bytes, of committed rows that are queued for one peer. Beyond the limit,
+ * further rows are not sent (`peerFull`), and the peer gets them by polling.
  */
 const MAX_DURABLE_BACKLOG_BYTES = 16 << 20;
 const TWO_32 = 0x1_0000_0000;

@@ -13,7 +13,8 @@ import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 
 /**
- * Bytes in one read of the rows that a poll has listed. Further rows are fetched by the next read.
+ * The maximum size, in bytes, of one read of the rows that a poll has listed. Further rows are
+ * fetched by the next read.
  */
 const MAX_FETCH_BYTES = 1 << 20;
 

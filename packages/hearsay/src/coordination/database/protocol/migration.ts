@@ -32,7 +32,10 @@ import { enqueue, queueOf } from "./writes.ts";
  * it has exited, the replica may only be partitioned, and may still decide updates.
  */
 export const FAILED_REPLICA_MS: number = OUTAGE_MS / 2;
-/** Concurrent imports of keys of one map. Further keys wait in the plain store. */
+/**
+ * The maximum number of concurrent imports of keys of one map. Further keys wait in the plain
+ * store.
+ */
 const MAX_IMPORTS = 4 * MAX_STATEMENT_ROWS;
 /**
  * The id for commands whose outcome no tenant waits for. It cannot collide with the host's ids,

@@ -6,7 +6,10 @@
 import type { ChangedKey, DatabaseRow } from "../../../core/kernel/index.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 
-/** Bytes of one write, read or page of a durable map. Further rows follow in the next statement. */
+/**
+ * The maximum size, in bytes, of one write, read or page of a durable map. Further rows follow in
+ * the next statement.
+ */
 export const MAX_STATEMENT_BYTES: number = 4 << 20;
 
 /**

@@ -17,8 +17,8 @@ import { DurableTable } from "./table.ts";
  */
 const RECENT_MS = 10 * SECOND_MS;
 /**
- * Bytes of recently used sessions that a durable session store keeps. Beyond the limit, the least
- * recently used rows are dropped.
+ * The maximum size, in bytes, of recently used sessions that a durable session store keeps. Beyond
+ * the limit, the least recently used rows are dropped.
  */
 const MAX_RECENT_BYTES = 4 << 20;
 const SCANNED_ROWS = 250;

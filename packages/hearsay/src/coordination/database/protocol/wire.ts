@@ -14,7 +14,10 @@ import { registeredChannel, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { DatabaseRow, MessageType, RowKey } from "../../../core/kernel/index.ts";
 import { MAX_STORE_NAME } from "../../../gossip/anti-entropy/index.ts";
 
-/** Rows of one write, read or poll of a durable map. Further rows follow in the next statement. */
+/**
+ * The maximum number of rows of one write, read or poll of a durable map. Further rows follow in
+ * the next statement.
+ */
 export const MAX_STATEMENT_ROWS = 1000;
 
 export type SentRow = Pick<DatabaseRow, "key" | "stamp" | "value" | "expiresAt">;

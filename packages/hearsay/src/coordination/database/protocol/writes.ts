@@ -39,8 +39,8 @@ import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { KeyTurnClaim } from "./wire.ts";
 
 /**
- * Concurrent statements of one node for operations on durable maps. Further operations wait, and
- * share the next statement.
+ * The maximum number of concurrent statements of one node for operations on durable maps. Further
+ * operations wait, and share the next statement.
  */
 const MAX_STATEMENTS = 4;
 /**

@@ -72,8 +72,8 @@ export interface ClusterRing extends RingView {
 }
 
 /**
- * Rows in each list (jobs, locks, rings) of `node.work`. Further rows are omitted, and their
- * members are listed in `truncated`.
+ * The maximum number of rows in each list (jobs, locks, rings) of `node.work`. Further rows are
+ * omitted, and their members are listed in `truncated`.
  */
 const MAX_WORK_ROWS = 2048;
 

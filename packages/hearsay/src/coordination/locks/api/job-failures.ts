@@ -18,7 +18,10 @@ export interface JobFailure {
 }
 
 const FAILING_COUNT = 3;
-/** Characters of a job's last error that a node keeps. The `trouble` event has the whole error. */
+/**
+ * The maximum number of characters in a job's last error that a node keeps. The `trouble` event has
+ * the whole error.
+ */
 const MAX_JOB_ERROR_CHARS = 500;
 /**
  * A job has recovered when a run lasts twice as long as the last failed run, within these bounds.

@@ -1,6 +1,6 @@
 /**
  * Implements `node.lock`, which runs a function while this node holds the grant for a name.
- * @see docs/run-it-once.md
+ * @see docs/locks.md
  * @module
  */
 import { MAX_CLAIM_KEY_BYTES } from "../../agreement/protocol/index.ts";

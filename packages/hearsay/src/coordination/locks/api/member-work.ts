@@ -32,8 +32,8 @@ export interface MemberWork {
 }
 
 /**
- * Characters of JSON in each list (jobs, locks, rings) that a member sends for `node.work`. Further
- * rows are omitted, and the member is listed in `truncated`.
+ * The maximum number of characters of JSON in each list (jobs, locks, rings) that a member sends
+ * for `node.work`. Further rows are omitted, and the member is listed in `truncated`.
  */
 const MAX_WORK_LIST_CHARS = 65_536;
 

@@ -8,7 +8,7 @@
  *                           └──throws──▶ backoff ──▶ the grant passes to a new claim,
  *                                                    with a new token
  *
- * @see docs/run-it-once.md
+ * @see docs/jobs.md
  * @module
  */
 import {
@@ -82,7 +82,7 @@ const NOT_GRANTED = {
   missing: [],
 };
 
-/** A job that runs on one member, returned by `node.single`. See docs/run-it-once.md. */
+/** A job that runs on one member, returned by `node.single`. See docs/jobs.md. */
 export class SingleJob {
   /** The name of the job. */
   readonly name: string;

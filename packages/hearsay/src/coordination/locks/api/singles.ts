@@ -28,8 +28,8 @@ export interface JobStats {
 }
 
 /**
- * Jobs (`node.single`) of one node. Further jobs are rejected with `ERR_QUEUE_FULL`. The limit
- * exists because a node sends all its claims to each new leader.
+ * The maximum number of jobs (`node.single`) of one node. Further jobs are rejected with
+ * `ERR_QUEUE_FULL`. The limit exists because a node sends all its claims to each new leader.
  */
 const MAX_SINGLES = 1024;
 

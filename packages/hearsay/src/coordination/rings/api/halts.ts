@@ -18,14 +18,14 @@ type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => 
 const HALT_REQUESTS = "hearsay.halts";
 const ANSWER_MS = 2 * RESPONSE_MS;
 /**
- * Members that one call of `node.halts` asks. Successive calls rotate through the members, so that
- * the cost of a call does not grow with the cluster. The call also asks up to this many members
- * that reported a halt in the previous call.
+ * The maximum number of members that one call of `node.halts` asks. Successive calls rotate through
+ * the members, so that the cost of a call does not grow with the cluster. The call also asks up to
+ * this many members that reported a halt in the previous call.
  */
 const MAX_ASKED_FOR_HALTS = 16;
 /**
- * Halts of one member, and missing members of one halt, that `node.halts` lists. Further entries
- * are omitted.
+ * The maximum number of halts of one member, and missing members of one halt, that `node.halts`
+ * lists. Further entries are omitted.
  */
 const MAX_LISTED_HALTS = 64;
 /**

@@ -34,12 +34,13 @@ const SAME_START_MS = 10_000;
  */
 const DEPLOYMENT_STEP_MS = 600_000;
 /**
- * Members that a node asks whether they work on the keys that they own in a ring. The remaining
- * members are asked by other nodes.
+ * The maximum number of members that a node asks whether they work on the keys that they own in a
+ * ring. The remaining members are asked by other nodes.
  */
 const MAX_ASKED_OWNERS = 3;
 /**
- * Rings in one request of the check for idle owners. The node asks about further rings 30 s later.
+ * The maximum number of rings in one request of the check for idle owners. The node asks about
+ * further rings 30 s later.
  */
 const MAX_ASKED_RINGS = 128;
 const NAMED_RINGS = 3;

@@ -15,9 +15,9 @@ import { noop } from "../../../runtime/noop.ts";
 import type { AskingContext } from "./ring-context.ts";
 
 /**
- * Members with which a joining node exchanges its member list directly. A node that joins a cluster
- * with more members relies on gossip alone, because from ten members on, memberlist's formula
- * doubles the retransmissions.
+ * The maximum number of members with which a joining node exchanges its member list directly. A
+ * node that joins a cluster with more members relies on gossip alone, because from ten members on,
+ * memberlist's formula doubles the retransmissions.
  */
 const MAX_JOIN_EXCHANGES = 9;
 

@@ -4,7 +4,7 @@
  *     the members that the node sees, ──▶ the owners ──▶ owner, owners, isMine
  *     or with a policy the agreed view        └── if they have changed ──▶ watchers
  *
- * @see docs/run-it-once.md#one-owner-for-each-key
+ * @see docs/sharding.md
  * @module
  */
 import { MAX_CLAIM_KEY_BYTES } from "../../agreement/protocol/index.ts";
@@ -73,12 +73,12 @@ const PAUSED: Refused<NoOwnerReason> = {
   words: "this node was paused, and has not caught up with the cluster yet",
 };
 
-/** Owners that one call of `ring.owners` returns. */
+/** The maximum number of owners that one call of `ring.owners` returns. */
 const MAX_OWNERS = 65_536;
 
 /**
  * Assigns each key to one live member. Returned by `node.ring`; see
- * docs/run-it-once.md#one-owner-for-each-key.
+ * docs/sharding.md.
  */
 export class Ring {
   /** The name of the ring. */

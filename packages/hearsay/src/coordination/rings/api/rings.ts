@@ -60,8 +60,8 @@ interface OpenRing {
 }
 
 /**
- * Open rings of one node. Further rings are rejected with `ERR_QUEUE_FULL`. A program needs only a
- * few rings, so the limit catches a leak.
+ * The maximum number of open rings of one node. Further rings are rejected with `ERR_QUEUE_FULL`. A
+ * program needs only a few rings, so the limit catches a leak.
  */
 const MAX_RINGS = 1024;
 

@@ -44,8 +44,8 @@ export interface UpdatingNode {
 type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
 
 /**
- * UTF-16 code units in the routing key of an update request. A longer key is truncated, which is
- * harmless because the request's payload contains the whole key.
+ * The maximum number of UTF-16 code units in the routing key of an update request. A longer key is
+ * truncated, which is harmless because the request's payload contains the whole key.
  */
 const MAX_UNITS = 80;
 /** This error aborts a request whose policy is no longer the policy of the map. */

@@ -72,8 +72,9 @@ export interface MapState {
   /** The ring's checkpoints, or `undefined` before the first commit. */
   checkpoints: Checkpoints | undefined;
   /**
-   * The checkpoint since which this node has received all records. It is cleared once the store has
-   * reached that checkpoint.
+   * The checkpoint that the store must still reach by synchronizing with other replicas, because
+   * the ring has sent this node only the records after it. It is `undefined` if the store lacks
+   * nothing.
    */
   lacking: string | undefined;
   /** The latest checkpoint in the store, and the store's change count at that point. */
@@ -89,7 +90,10 @@ export interface MapState {
   reportedEpoch: number | undefined;
 
   // The following fields belong to `inheritance.ts`.
-  /** The `mergedIn` of the epoch for which this node last pulled rows. */
+  /**
+   * The leader's term for which this node last pulled rows from other replicas: the current term
+   * before `StateEpoch.mergedIn` is committed, and that value afterwards.
+   */
   mergedIn: number | undefined;
   hasSeenOtherRule: boolean;
   inheritance: Inheritance | undefined;
@@ -104,7 +108,8 @@ export interface Inheritance {
   /** The replicas whose rows have not all arrived, or `undefined` before the replicas are asked. */
   pending: readonly string[] | undefined;
   /**
-   * The store's change count that its snapshot must reach. It is set when all rows have arrived.
+   * The store's change count when the last pulled row arrived. The pull is complete when a snapshot
+   * contains that many changes.
    */
   changes?: number;
   startedAt: Instant;
@@ -128,8 +133,8 @@ export interface MapStep {
   readonly map: MapState;
   readonly ring: Readonly<RingState>;
   /**
-   * The map's store, or `undefined` until the map has loaded its snapshot and has finished its
-   * search.
+   * The map's store. It is `undefined` until the map has loaded its snapshot, and has finished
+   * asking the other replicas for its contents.
    */
   readonly store: MapStore | undefined;
   readonly now: Instant;

@@ -18,8 +18,8 @@ import { UNREACHABLE } from "./wire.ts";
 
 const NO_FRAME = new Uint8Array(0);
 /**
- * Concurrent connection attempts on behalf of other members. During a partition these attempts
- * hang, and without a limit each node would dial every unreachable member.
+ * The maximum number of concurrent connection attempts on behalf of other members. During a
+ * partition these attempts hang, and without a limit each node would dial every unreachable member.
  */
 const MAX_RELAY_DIALS = 8;
 

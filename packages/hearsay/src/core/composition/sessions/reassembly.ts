@@ -8,8 +8,8 @@ import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { Piece } from "./wire.ts";
 
 /**
- * Bytes of all incomplete messages, enough for 16 messages of the largest size, 64 MiB. A session
- * that exceeds the limit is closed (`tooManyParts`).
+ * The maximum size, in bytes, of all incomplete messages, enough for 16 messages of the largest
+ * size, 64 MiB. A session that exceeds the limit is closed (`tooManyParts`).
  */
 const MAX_PARTIAL_BYTES: number = 1 << 30;
 

@@ -45,15 +45,15 @@ import { SESSION_PING } from "./wire.ts";
  */
 const STALL_MS = RESPONSE_MS;
 /**
- * Longest wait before a node asks for a relay. It is less than half of the default timeout of a
+ * The longest wait before a node asks for a relay. It is less than half of the default timeout of a
  * request.
  */
 const MAX_WAIT_MS = 4 * STALL_MS;
 /** After this time without a false alarm, the wait before asking relays returns to `STALL_MS`. */
 const CALM_MS = 5 * MAX_WAIT_MS;
 /**
- * Longest pause between two rounds of a search for a route. A longer pause would send less during a
- * partition, but would notice later that the partition has healed.
+ * The longest pause between two rounds of a search for a route. A longer pause would send less
+ * during a partition, but would notice later that the partition has healed.
  */
 const MAX_ROUND_MS = 4 * STALL_MS;
 /**

@@ -54,8 +54,8 @@ const FRAME_BYTES: number = 64 << 10;
  */
 const LINK_BYTES: number = 128 << 10;
 /**
- * Sessions in addition to one for each member. Further requests for a session get no response
- * (`tooManySessions`). The limit bounds the memory that non-members can use.
+ * The maximum number of sessions in addition to one for each member. Further requests for a session
+ * get no response (`tooManySessions`). The limit bounds the memory that non-members can use.
  */
 const MAX_NON_MEMBER_SESSIONS = 1024;
 /**
@@ -73,13 +73,13 @@ const DEFAULT_LINKS = 512;
 const ACK_DELAY_MS = 100;
 const ACK_BYTES: number = 128 << 10;
 /**
- * Delay of an acknowledgement in ms, if only protocols with `acksLate` have sent data. It is a
- * quarter of `STALL_MS`.
+ * The maximum delay of an acknowledgement in ms, if only protocols with `acksLate` have sent data.
+ * It is a quarter of `STALL_MS`.
  */
 const MAX_ACK_DELAY_MS = 250;
 /**
- * Bytes that a protocol may post to one peer beyond twice its own limit, enough for two messages of
- * the largest size, 64 MiB. More bytes close the session (`overLimit`).
+ * The maximum number of bytes that a protocol may post to one peer beyond twice its own limit,
+ * enough for two messages of the largest size, 64 MiB. More bytes close the session (`overLimit`).
  */
 const MAX_EXCESS_BYTES: number = 128 << 20;
 

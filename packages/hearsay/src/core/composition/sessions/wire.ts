@@ -45,7 +45,10 @@ export const DROPPED = 4;
 // diagram above.
 export const SESSION_HEADER_BYTES = 18;
 export const PIECE_HEADER_BYTES = 8;
-/** Bytes of a session's header, with the longest header of a relay: 3 bytes and a name. */
+/**
+ * The maximum size, in bytes, of a session's header, with the longest header of a relay: 3 bytes
+ * and a name.
+ */
 export const MAX_HEADER_BYTES: number = SESSION_HEADER_BYTES + 3 + 255;
 
 const CONTINUES = 0x8000_0000;

@@ -10,9 +10,9 @@ import { NO_PEER } from "../../../core/kernel/index.ts";
 import type { PeerId, PeerSampler, Rng } from "../../../core/kernel/index.ts";
 
 /**
- * Remembered peers that do not take part in an aggregate. Beyond the limit, the peer contacted
- * least recently is contacted again. The limit bounds memory, and is above the size of most
- * clusters.
+ * The maximum number of remembered peers that do not take part in an aggregate. Beyond the limit,
+ * the peer contacted least recently is contacted again. The limit bounds memory, and is above the
+ * size of most clusters.
  */
 const MAX_ABSENT_PEERS = 4096;
 /**

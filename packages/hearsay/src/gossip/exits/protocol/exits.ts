@@ -97,8 +97,8 @@ type LinkUp = Extract<TenantInput, { readonly type: "linkUp" }>;
 type Effects = TenantEffects<ExitsMessage>;
 
 /**
- * Exited processes that a node remembers. Beyond the limit, the oldest process is forgotten, and
- * its exit must then be confirmed again.
+ * The maximum number of exited processes that a node remembers. Beyond the limit, the oldest
+ * process is forgotten, and its exit must then be confirmed again.
  */
 const MAX_EXITED = 1024;
 /**

@@ -11,8 +11,8 @@ const FIRST_PAUSE_MS = 4;
 const INQUIRY_MS = 2 * RESPONSE_MS;
 
 /**
- * Processes whose exit a node checks concurrently. Further processes are ignored
- * (`tooManyInquiries`).
+ * The maximum number of processes whose exit a node checks concurrently. Further processes are
+ * ignored (`tooManyInquiries`).
  */
 const MAX_INQUIRIES = 1024;
 

@@ -21,8 +21,8 @@ export interface ProcessId {
 }
 
 /**
- * Bytes of a discovery provider's description of a process. A longer description is reported as
- * `trouble` and not used. The other parts of an id need up to 96 bytes.
+ * The maximum size, in bytes, of a discovery provider's description of a process. A longer
+ * description is reported as `trouble` and not used. The other parts of an id need up to 96 bytes.
  */
 const MAX_DESCRIPTION_BYTES = 160;
 

@@ -45,8 +45,9 @@ import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { MapReports } from "./map-reports.ts";
 
 /**
- * Maps, sets and counters that are open on a node. This is the default of `maxStores`. Opening more
- * is refused with `ERR_QUEUE_FULL`, and further maps of other nodes are not opened.
+ * The maximum number of maps, sets and counters that are open on a node. This is the default of
+ * `maxStores`. Opening more is refused with `ERR_QUEUE_FULL`, and further maps of other nodes are
+ * not opened.
  */
 export const MAX_MAPS = 1024;
 

@@ -17,8 +17,8 @@ interface Waiting extends Awaited {
 }
 
 /**
- * Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. The limit
- * equals the limit on a node's commands.
+ * The maximum number of writes that wait for copies at the same time. More are refused with
+ * `ERR_QUEUE_FULL`. The limit equals the limit on a node's commands.
  */
 const MAX_AWAITED = 65_536;
 /** Group numbers start here, above every ticket. */

@@ -47,9 +47,9 @@ const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
  */
 const ROW_MARGIN_BYTES = 4096;
 /**
- * Bytes of unanswered requests in one comparison. With more, the comparison ends (`tooLarge`), and
- * the next comparison continues the work. The limit is about the size of the versions of a million
- * rows.
+ * The maximum size, in bytes, of the unanswered requests in one comparison. Beyond the limit, the
+ * comparison ends (`tooLarge`), and the next comparison continues the work. The version numbers of
+ * a million rows take about this much space.
  */
 const MAX_BACKLOG_BYTES = 8 << 20;
 /**
@@ -110,8 +110,8 @@ export class RowComparison implements Comparison {
   }
 
   /**
-   * Starts no comparison while another node is sending its rows, because a second node would send
-   * the same rows.
+   * Starts a comparison, unless a peer is already sending its rows to this node, because a second
+   * peer would send the same rows again.
    */
   beginWith(_peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined {
     const store = this.#store;
@@ -389,9 +389,9 @@ export class RowComparison implements Comparison {
   }
 
   /**
-   * Encodes a message. A message without `ranges` says that the peer lacks no rows, and `asks` says
-   * that this node may lack rows. Only a node that accepts rows may ask for confirmation that it
-   * has all rows.
+   * Encodes a comparison message. Omitting `ranges` tells the peer that it already has all of this
+   * node's rows. The flag `asks` tells the peer that this node may lack rows, and requests a
+   * confirmation once the peer has nothing more to send.
    */
   #message(
     turn: StoreTurn,

@@ -18,13 +18,13 @@ import type { Pipeline } from "./pipeline.ts";
  */
 const SILENCE_MS = 1500;
 /**
- * Pipelined comparisons of one map. Beyond the limit, the comparison that has been silent longest
- * ends.
+ * The maximum number of pipelined comparisons of one map. Beyond the limit, the comparison that has
+ * been silent longest ends.
  */
 const MAX_PIPELINES = 64;
 /**
- * Comparisons of one map that are remembered as incomplete. Beyond the limit, the oldest is
- * forgotten. The limit is several times the number that can be in flight.
+ * The maximum number of comparisons of one map that are remembered as incomplete. Beyond the limit,
+ * the oldest is forgotten. The limit is several times the number that can be in flight.
  */
 const MAX_INCOMPLETE = 4 * MAX_PIPELINES;
 

@@ -112,8 +112,8 @@ export interface PipelineHead {
 const ROW_TAG = 2;
 
 /**
- * Bytes of a replica id. A longer id is invalid (`tooLarge`). Nodes generate ids of up to eleven
- * bytes.
+ * The maximum size, in bytes, of a replica id. A longer id is invalid (`tooLarge`). Nodes generate
+ * ids of up to eleven bytes.
  */
 const MAX_REPLICA_BYTES = 64;
 /** The maximum size of the tag and the head that precede the range message. */

@@ -43,8 +43,8 @@ const CLUSTER_ROUNDS = 8;
  */
 const SECOND_EXCHANGE_GOSSIPS = 10;
 /**
- * Concurrent state exchanges with dead members; each exchange holds a whole state in memory.
- * Further exchanges are postponed to a later round (`tooManyExchanges`).
+ * The maximum number of concurrent state exchanges with dead members; each exchange holds a whole
+ * state in memory. Further exchanges are postponed to a later round (`tooManyExchanges`).
  */
 const MAX_EXCHANGES = 16;
 /**

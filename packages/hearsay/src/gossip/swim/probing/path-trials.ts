@@ -35,8 +35,8 @@ import type { TcpPingResult } from "./tcp-pinger.ts";
 export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
 /**
- * Concurrent tests of the path to a member. More are refused with `ERR_QUEUE_FULL`. Each test sends
- * 20 packets at once, and opens a connection.
+ * The maximum number of concurrent tests of the path to a member. More are refused with
+ * `ERR_QUEUE_FULL`. Each test sends 20 packets at once, and opens a connection.
  */
 export const MAX_TRIALS = 64;
 /**

@@ -19,8 +19,8 @@ import type { Pinger } from "./pinger.ts";
 export type PingsConfig = Pick<MembershipConfig, "probeTimeoutMs">;
 
 /**
- * Concurrent calls of `ping`. Further calls are refused with `ERR_QUEUE_FULL`. The limit bounds the
- * burst of packets that a program can cause.
+ * The maximum number of concurrent calls of `ping`. Further calls are refused with
+ * `ERR_QUEUE_FULL`. The limit bounds the burst of packets that a program can cause.
  */
 export const MAX_PINGS = 256;
 

@@ -57,8 +57,8 @@ interface Attempt {
 }
 
 /**
- * Concurrent pings over TCP, each of which takes a socket. Further pings are not sent
- * (`tooManyTcpPings`).
+ * The maximum number of concurrent pings over TCP, each of which takes a socket. Further pings are
+ * not sent (`tooManyTcpPings`).
  */
 const MAX_ATTEMPTS = 64;
 

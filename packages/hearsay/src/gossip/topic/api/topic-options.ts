@@ -123,6 +123,6 @@ export function checkTopicName(name: unknown): void {
 
 /**
  * The protocol that delivers a topic's messages, which determines the guarantees; see
- * docs/messaging.md#topics.
+ * docs/topics.md.
  */
 export type Delivery = "tree" | "flood" | "rumor" | "mail";

@@ -159,7 +159,7 @@ interface TopicSchema<T> {
   readonly incoming: ValidationQueue;
 }
 
-/** A publish/subscribe topic, returned by `node.topic`. See docs/messaging.md#topics. */
+/** A publish/subscribe topic, returned by `node.topic`. See docs/topics.md. */
 export class Topic<T = unknown, Input = any> {
   readonly name: string;
   /** @internal @deprecated Internal. */

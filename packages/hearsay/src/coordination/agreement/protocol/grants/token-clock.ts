@@ -16,7 +16,7 @@ import { isLeased } from "../quorums.ts";
 import { DRAWS_PER_MS, drawTimed, statePositionOf } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 
-/** The maximum difference between wall clocks that docs/run-it-once.md allows. */
+/** The maximum difference between wall clocks that docs/guarantees.md allows. */
 const MAX_SKEW_MS = 5 * MINUTE_MS;
 
 /** The lower bound of a new token in a ring without an arbiter. */

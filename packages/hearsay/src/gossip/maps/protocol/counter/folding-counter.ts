@@ -31,8 +31,8 @@ import {
 import type { Total } from "./sum-names.ts";
 
 /**
- * Former processes whose sums a counter keeps separately. When there are 25% more, the counter
- * compacts the oldest sums into one total.
+ * The maximum number of former processes whose sums a counter keeps separately. When there are 25%
+ * more, the counter compacts the oldest sums into one total.
  */
 export const MAX_KEPT_SUMS = 1024;
 

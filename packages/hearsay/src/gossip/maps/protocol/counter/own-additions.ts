@@ -11,8 +11,8 @@
  */
 
 /**
- * Nodes for which a counter remembers which additions they have received. Beyond the limit, the
- * node that has been silent longest counts as lost.
+ * The maximum number of nodes for which a counter remembers which additions they have received.
+ * Beyond the limit, the node that has been silent longest counts as lost.
  */
 const MAX_RECEIVERS = 4096;
 /** Several lost nodes are remembered, because the most recently lost node may come back. */
