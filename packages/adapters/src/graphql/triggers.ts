@@ -1,7 +1,7 @@
 /**
  * Routes events by trigger name, for both GraphQL adapters. Each trigger maps to a topic, which is
  * open while it is in use.
- * @see docs/adapters/README.md#graphql-subscriptions
+ * @see docs/adapters/graphql.md
  * @module
  */
 import { createHash } from "node:crypto";

@@ -1,6 +1,6 @@
 /**
  * The open documents of one Hocuspocus server, and the hooks through which the server reports them.
- * @see docs/adapters/README.md#hocuspocus
+ * @see docs/adapters/hocuspocus.md
  * @module
  */
 import { HearsayError } from "hearsay";

@@ -1,7 +1,7 @@
 /**
  * Decides which instance executes each scheduled run of a task: the instance for which `ring.once`
  * resolves with `true`. With `noOverlap`, that instance must also acquire the task's lock.
- * @see docs/adapters/README.md#node-cron
+ * @see docs/adapters/node-cron.md
  * @module
  */
 import { HearsayError } from "hearsay";

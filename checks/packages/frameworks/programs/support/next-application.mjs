@@ -1,5 +1,5 @@
 /**
- * A Next.js application with the setup from docs/adapters/README.md#nextjs. It shows a price that
+ * A Next.js application with the setup from docs/adapters/nextjs.md. It shows a price that
  * it reads from a file.
  * @module
  */
