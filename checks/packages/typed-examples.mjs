@@ -78,6 +78,7 @@ if (runsAs(import.meta.url)) {
   const paths = [
     ...guidePages(),
     "docs/production.md",
+    "docs/monitoring.md",
     "docs/protocols/your-own.md",
     ...["hearsay", "adapters", "agent"].map((name) => `packages/${name}/README.md`),
   ];
