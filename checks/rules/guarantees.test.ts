@@ -11,10 +11,12 @@ function namesTest(comment: string): boolean {
   return existsSync(new URL(path, ROOT)) && read(path).includes(title);
 }
 
-test("each test that the manual names exists", () => {
+test("each test that the manual or the changelog names exists", () => {
   const comments = readdirSync(new URL("docs", ROOT), { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".md"))
-    .flatMap((file) => read(`docs/${file}`).split("\n"))
+    .map((file) => `docs/${file}`)
+    .concat("packages/hearsay/CHANGELOG.md")
+    .flatMap((path) => read(path).split("\n"))
     .map((line) => line.trim())
     .filter((line) => line.startsWith("<!-- test"));
   expect(comments.length).toBeGreaterThan(50);

@@ -1,4 +1,4 @@
-/** The manual describes today's product, so only its upgrade steps name versions before 0.5. */
+/** The manual describes today's product, so only the changelogs name versions before 0.5. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
@@ -26,12 +26,11 @@ function oldVersionLines(markdown: string): string[] {
     );
 }
 
-test("only the upgrade steps name versions before 0.5", () => {
+test("the manual names no version before 0.5", () => {
   const [contents = ""] = read("README.md").split("## The project");
   const manual = Array.from(contents.matchAll(/\(([\w/-]+\.md)\)/gu), ([, page = ""]) => page);
   expect(manual).toContain("options.md");
   const pages = new Set([...manual, "../README.md", "../SECURITY.md"]);
-  pages.delete("upgrading.md");
   const found = [...pages].flatMap((page) =>
     oldVersionLines(read(page)).map((line) => `${page}: ${line}`),
   );
