@@ -28,7 +28,7 @@ const OWN = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "
  * The source links on this page are dropped. It links to about 200 source files, whose pages would
  * take most of the build time.
  */
-const FIXED_LIMITS = "docs/fixed-limits.md";
+const FIXED_LIMITS = "docs/internals/fixed-limits.md";
 
 /** @param {string} pages */
 export function writePages(pages) {
@@ -43,8 +43,7 @@ export function writePages(pages) {
   const queue = [...OWN, ...markdownIn("docs"), "examples/README.md"];
   const seen = new Set(queue);
   for (const path of queue) {
-    const text =
-      path === "examples/README.md" ? listOfExamples() : readFileSync(join(root, path), "utf8");
+    const text = readFileSync(join(root, path), "utf8");
     const linked = eachLink(withTitles(text), (link) => {
       if (/^[a-z][a-z0-9+.-]*:|^#/iu.test(link)) return link;
       const [to = "", anchor] = link.split("#", 2);
@@ -151,22 +150,4 @@ function sourcePage(path) {
   const language = /\.m?(?<code>[jt]s)$/u.exec(path)?.groups?.["code"] ?? "text";
   const text = readFileSync(join(root, path), "utf8");
   return `---\nsearch: false\n---\n\n# ${path}\n\n\`\`\`\`${language}\n${text}\`\`\`\`\n`;
-}
-
-function listOfExamples() {
-  const files = readdirSync(join(root, "examples")).filter((file) => /\.(?:mjs|ts)$/u.test(file));
-  const rows = files.map((file) => {
-    const first = readFileSync(join(root, "examples", file), "utf8").split("\n", 1)[0] ?? "";
-    return `| [${file}](${file}) | ${first.replace(/^\/\/ /u, "")} |`;
-  });
-  return [
-    "# Examples",
-    "",
-    "Each example is a complete program. Run one with `npm run example NAME`.",
-    "",
-    "| program | shows |",
-    "| --- | --- |",
-    ...rows,
-    "",
-  ].join("\n");
 }
