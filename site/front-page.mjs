@@ -1,6 +1,6 @@
 /**
- * Generates the front page. The picture, the rule for choosing a node, the two use cases, the first
- * program and the figures all come from the README.
+ * Generates the front page. The summary, the four features, the picture, the first program, the
+ * rule for choosing a node and the figures all come from the README.
  * @module
  */
 import { posix } from "node:path";
@@ -28,21 +28,26 @@ function sectionOf(readme, title) {
   return section.trim();
 }
 
-/** @param {string} readme */
-function ruleOf(readme) {
-  const rule = readme.split("\n").find((line) => line.startsWith("**Use `createNode`.**"));
-  if (rule === undefined) throw new Error("the front page needs the README's rule for choosing");
-  return rule;
+/**
+ * Returns the first paragraph below the title, which says what a user gets.
+ * @param {string} readme
+ */
+function summaryOf(readme) {
+  const [, summary] = readme.split("\n\n", 2);
+  if (summary === undefined) throw new Error("the front page needs a summary in README.md");
+  return summary;
 }
 
 /** @param {string} readme */
-function waysIn(readme) {
+function featuresOf(readme) {
   const item = /^- \*\*\[(?<title>.+?)\]\(\.(?<link>\/.+?)\.md\)\.\*\* (?<details>.+)$/gmu;
-  const ways = Array.from(readme.matchAll(item), ({ groups }) => groups);
-  if (ways.length !== 2) {
-    throw new Error("the front page needs two list items in README.md that start with a bold link");
+  const features = Array.from(readme.matchAll(item), ({ groups }) => groups);
+  if (features.length !== 4) {
+    throw new Error(
+      "the front page needs four list items in README.md that start with a bold link",
+    );
   }
-  return ways;
+  return features;
 }
 
 /** @param {string} readme The README, with its links already rewritten for the site. */
@@ -53,8 +58,7 @@ export function frontPage(readme) {
     hero: {
       name: "hearsay",
       text: "Gossip for TypeScript",
-      tagline:
-        "Each process talks to a few peers, and soon the whole cluster knows what has changed.",
+      tagline: summaryOf(readme),
       image: heroImage(readme),
       actions: [
         { theme: "brand", text: "Get started", link: "/docs/guides/get-started" },
@@ -68,29 +72,21 @@ export function frontPage(readme) {
         { theme: "alt", text: "Overview", link: "/overview" },
       ],
     },
-    features: waysIn(readme),
+    features: featuresOf(readme),
   };
   // The front matter can be written as JSON, because JSON is valid YAML.
   return `---
 ${JSON.stringify(head)}
 ---
 
-## Which node?
-
-${ruleOf(readme)}
-
 ${sectionOf(readme, "Install, run, test")}
 
 ${sectionOf(readme, "A first program")}
 
+${sectionOf(readme, "Which node?")}
+
 ${sectionOf(readme, "Figures")}
 
-## See what the cluster does
-
-[The agent](./docs/agent.md) gives a cluster of \`createNode\` a command line, an HTTP API and a dashboard. It also joins clusters of memberlist and Serf.
-
-![The dashboard: one of eight members is dead, and what to do about it](./docs/pictures/dashboard.png)
-
-[All pages](./docs/index.md) · [API](./api/index.md) · [Limits](./overview.md#limits) · [Results](./docs/results/index.md)
+[All pages](./docs/index.md) · [API](./api/index.md) · [Guarantees](./docs/guarantees.md) · [Limits](./overview.md#limits) · [Results](./docs/results/index.md)
 `;
 }

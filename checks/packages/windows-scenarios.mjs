@@ -70,7 +70,9 @@ async function readme() {
   const expected = blocks.find(({ terminal }) => terminal === 1);
   assert.ok(first && expected, "the README shows a command and its output");
   for (const line of expected.text.trim().split("\n")) {
-    await until(`the first terminal prints "${line}"`, () => first.output.includes(line));
+    // A line begins with an ellipsis if its first word differs between runs.
+    const text = line.replace(/^…/u, "");
+    await until(`the first terminal prints "${line}"`, () => first.output.includes(text));
   }
 }
 

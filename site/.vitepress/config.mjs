@@ -65,13 +65,15 @@ const STYLE = `${TABLE_STYLE}
   #app .VPHero :is(.image-container, .image-src) {
     position: static; width: auto; height: auto; max-width: 100%; max-height: none; transform: none;
   }
+  #app .VPHero .tagline { font-size: 18px; line-height: 28px; }
   .VPHero .image-bg { display: none; }
   .VPHome .vp-doc img { border: 1px solid var(--vp-c-divider); border-radius: 8px; }
 `;
 
 export default defineConfig({
   title: "hearsay",
-  description: "Gossip for TypeScript: members, messages and shared state without a server",
+  description:
+    "Gossip for TypeScript: members, messages, shared state and jobs, without a central server",
   srcDir: "build/pages",
   outDir: "dist",
   cacheDir: "build/cache",

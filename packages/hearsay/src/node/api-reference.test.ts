@@ -29,7 +29,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "Reliable channel",
-    intro: "`node.channel(name, listener)`. See [channels](messaging.md#channels).",
+    intro: "`node.channel(name, listener)`. See [channels](channels.md).",
     from: [["cluster/channels/api/reliable-channel.ts", "ReliableChannel"]],
   },
   {
@@ -39,7 +39,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "Topic",
-    intro: "`node.topic(name)`. See [topics](messaging.md#topics).",
+    intro: "`node.topic(name)`. See [topics](topics.md).",
     from: [["gossip/topic/api/topic.ts", "Topic"]],
   },
   {
@@ -69,13 +69,12 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "Ring",
-    intro:
-      "`node.ring(name)`. See [one owner for each key](run-it-once.md#one-owner-for-each-key).",
+    intro: "`node.ring(name)`. See [sharding](sharding.md).",
     from: [["coordination/rings/api/ring.ts", "Ring"]],
   },
   {
     title: "Job",
-    intro: "`node.single(name, fn)`. See [run it once](run-it-once.md#jobs).",
+    intro: "`node.single(name, fn)`. See [jobs](jobs.md).",
     from: [["coordination/locks/api/single-job.ts", "SingleJob"]],
   },
   {
