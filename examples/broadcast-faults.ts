@@ -1,4 +1,4 @@
-// A rumor meets loss, delay, duplicates and a partition, in a run with a fixed number of rounds.
+// A rumor spreads despite loss, delay, duplicates and a partition, in a fixed number of rounds.
 import { RumorMongering } from "hearsay/broadcast";
 import { simulateBroadcast } from "hearsay/sim";
 

@@ -3,7 +3,7 @@ import { RumorMongering } from "hearsay/broadcast";
 import { line } from "hearsay/overlay";
 import { simulateBroadcast } from "hearsay/sim";
 
-// A number stands for that many nodes that all know each other.
+// A number as the topology means a full mesh of that many nodes.
 for (const [title, topology] of Object.entries({ "full mesh": 8, line: line(8) })) {
   const { history, messages } = simulateBroadcast({
     seed: 1,

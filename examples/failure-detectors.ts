@@ -1,4 +1,4 @@
-// Three failure detectors that gossip heartbeats judge the same crash: timeout, phi and GEMS.
+// Three failure detectors that gossip heartbeats detect the same crash: timeout, phi and GEMS.
 // Each detector runs alongside SWIM in a simulated cluster of five nodes.
 import { VirtualCluster } from "hearsay/sim";
 

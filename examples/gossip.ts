@@ -1,5 +1,5 @@
 // The smallest gossip program: two nodes on real sockets share a typed topic.
-// docs/gossip.md explains it.
+// docs/gossip.md explains gossip nodes.
 import { createGossip } from "hearsay/gossip";
 
 const ann = createGossip({ bind: "127.0.0.1:0" });

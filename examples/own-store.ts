@@ -11,7 +11,8 @@ interface Part {
   lines: readonly string[];
 }
 
-// Peers can send anything. A field throws a DecodeError for bad bytes, and the node drops the message.
+// Peers can send anything. A field throws a DecodeError for malformed bytes, and the node then drops
+// the message.
 const DELTA = list(
   record<Part>({ origin: text(128), first: uint32(), lines: list(text(1000), 1000) }),
   1000,
@@ -116,7 +117,7 @@ for (const [i, node] of crowd.live.slice(0, 4).entries()) {
   });
 }
 
-// The four writers have their own lines without a delivery.
+// Do not count the four lines that the writers hold themselves.
 const delivered = () => stores.flatMap(({ logs }) => [...logs.values()].flat()).length - 4;
 crowd.run(300);
 console.log(`after 0.3 s, by rumors alone: ${delivered()} of ${4 * 49} lines delivered`);

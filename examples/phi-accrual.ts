@@ -1,4 +1,4 @@
-// The phi accrual detector judges a silence by the heartbeats that the same peer sent earlier.
+// The phi accrual detector compares a peer's silence with the intervals of its earlier heartbeats.
 // It suspects a punctual peer sooner than a peer whose heartbeats have always been irregular.
 import { PhiDetector } from "hearsay/detection";
 import { instant, later } from "hearsay/kernel";

@@ -1,5 +1,6 @@
-// A service registry among 100 gossip nodes, for fleets that are too large for catalogue/.
+// A service registry among 100 gossip nodes, for fleets that are too large for a member list.
 // Each instance renews its own entry, so a crashed instance stays listed for up to 30 s.
+// Smaller fleets should use the member list, as the example in catalogue/ does.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGossip, type GossipNode } from "hearsay/gossip";
 

@@ -1,4 +1,4 @@
-// Tags are short key-value pairs that describe a node. All members see them, and every change.
+// Tags are short key-value pairs that describe a node, and all members see their changes.
 import { createNode, HearsayError, type MemberEvent, type MemberView } from "hearsay";
 
 const web = createNode({

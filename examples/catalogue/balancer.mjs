@@ -1,5 +1,5 @@
-// A load balancer whose catalogue is the member list. It answers GET /SERVICE from an instance of
-// that service, and GET / with the catalogue.
+// A load balancer that uses the member list as its service catalogue.
+// It forwards GET /SERVICE to an instance of that service, and answers GET / with the catalogue.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { createNode } from "hearsay";
@@ -14,7 +14,7 @@ node.on("fail", ({ member }) => console.log(`${member.name} is dead`));
 
 /** @type {{ name: string, service: string, zone: string | undefined, url: string }[]} */
 let catalogue = [];
-// A suspect instance is left out too. It returns with the event `alive`.
+// The catalogue also omits a suspect instance, until its `alive` event arrives.
 function readCatalogue() {
   catalogue = node.members().flatMap(({ name, state, tags }) => {
     const [service, zone, url] = [tags.get("service"), tags.get("zone"), tags.get("url")];
@@ -27,7 +27,7 @@ for (const type of /** @type {const} */ (["join", "update", "suspect", "alive", 
 
 let requests = 0;
 /**
- * The instances in the order to try: first those in the balancer's zone, which take turns.
+ * Orders the instances of a service round-robin, with those in the balancer's zone first.
  * @param {string} service
  */
 function candidates(service) {
@@ -42,7 +42,7 @@ function candidates(service) {
 const server = createServer(async ({ method, url: path = "/" }, response) => {
   if (method !== "GET") return void response.writeHead(405, { allow: "GET" }).end();
   if (path === "/") return void response.end(JSON.stringify(catalogue));
-  // An instance can fail before its death is known, so a request may need another attempt.
+  // A crashed instance stays listed until the crash is detected, so a request may need a retry.
   for (const { name, url } of candidates(path.slice(1)).slice(0, ATTEMPTS)) {
     response.appendHeader("x-tried", encodeURIComponent(name));
     try {

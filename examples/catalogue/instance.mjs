@@ -1,4 +1,4 @@
-// An instance of a service. Its tags are its entry in the catalogue, so it has nothing to renew.
+// A service instance whose tags are its entry in the catalogue, so the entry needs no renewal.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { createNode } from "hearsay";
@@ -9,7 +9,7 @@ const server = createServer((_, response) => response.end(`${node.name}\n`));
 await once(server.listen(Number(PORT), HOST), "listening");
 const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
 
-// The node joins only now, so that no request arrives before the server listens.
+// Join the cluster last, so that no request arrives before the server listens.
 const node = createNode({ tags: { service: SERVICE, zone: ZONE, url: `http://${HOST}:${port}` } });
 node.on("trouble", ({ error }) => console.error(error.code, error.message));
 await node.start();

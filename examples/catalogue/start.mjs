@@ -1,5 +1,5 @@
 // A service catalogue: six instances in three zones and a load balancer, as separate processes.
-// It kills the instances in the balancer's zone, and shows where the requests go.
+// This program kills the instances in the balancer's zone, and shows where the requests go.
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -9,7 +9,8 @@ const NAMES = ["web-a1", "web-a2", "web-b1", "web-b2", "web-c1", "web-c2"];
 const REQUESTS = 60;
 
 /**
- * On several hosts, set `HEARSAY_DISCOVERY`, `HEARSAY_SECRET` and `HOST` instead.
+ * Starts a process that finds its peers on this host. To run on several hosts, set
+ * `HEARSAY_DISCOVERY`, `HEARSAY_SECRET` and `HOST` instead.
  * @param {string} program
  * @param {string} name
  * @param {string} zone
@@ -30,7 +31,10 @@ const balancer = start("balancer.mjs", "balancer", "a");
 const instances = new Map(NAMES.map((name) => [name, start("instance.mjs", name, name[4])]));
 const lines = createInterface(balancer.stdout)[Symbol.asyncIterator]();
 
-/** @param {string} prefix Resolves with the rest of the balancer's next line that begins so. */
+/**
+ * Waits until the balancer prints a line with this prefix, and returns the rest of the line.
+ * @param {string} prefix
+ */
 async function untilLine(prefix) {
   for (let line = await lines.next(); !line.done; line = await lines.next()) {
     if (line.value.startsWith(prefix)) return line.value.slice(prefix.length);

@@ -1,5 +1,6 @@
 // A chat with rooms, logins, pinned messages, background jobs, a rate limit, a cron task and a flag.
-// With DATABASE_URL, PostgreSQL keeps its data; without the variable, it runs in memory. See docs/deploy.md.
+// The chat stores its data in PostgreSQL if DATABASE_URL is set, and otherwise in memory.
+// docs/deploy.md explains how to run it.
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
@@ -24,7 +25,7 @@ const poolOptions = { connectionString: DATABASE_URL, max: 4, connectionTimeoutM
 const pool = DATABASE_URL ? new Pool(poolOptions).on("error", console.error) : undefined;
 const queuePool = pool && new Pool({ connectionString: DATABASE_URL }).on("error", console.error);
 
-// Without a database, the node asks the platform for the other instances.
+// Without a database, the node discovers the other instances through the hosting platform.
 const node = sharedNode({ ...(pool && { database: postgres(pool) }), closeOnSignals: false });
 const flags = node.map("flags", { durable: node.hasDatabase });
 await Promise.all([node.ready(), flags.ready()]);
@@ -35,7 +36,7 @@ app.use(
   rateLimit({ limit: Number(LIMIT), keyGenerator: () => "all", store: createExpressStore() }),
 );
 app.get("/muted", (_request, response) => response.json(flags.get("muted") ?? false));
-// oxlint-disable-next-line no-async-endpoint-handlers -- Express 5 takes the rejection.
+// oxlint-disable-next-line no-async-endpoint-handlers -- Express 5 handles rejected promises.
 app.put("/muted", express.json({ strict: false }), async (request, response) => {
   await flags.set("muted", request.body === true, { copies: "all" });
   response.sendStatus(204);

@@ -1,4 +1,5 @@
-// Background jobs for the chat. hearsay has no queue: pg-boss keeps the jobs in the same database. See docs/run-it-once.md#queues.
+// Background jobs for the chat.
+// hearsay has no work queue, so pg-boss stores the jobs in the same database. See docs/jobs.md#queues.
 import { setTimeout as sleep } from "node:timers/promises";
 
 const QUEUE = "mail";
@@ -19,7 +20,7 @@ export async function startJobs(pool, run) {
   /** @type {import("pg-boss").Db} */
   const db = { executeSql: (text, values) => pool.query(text, values) };
   const boss = new PgBoss({ db, schedule: false, maintenanceIntervalSeconds: 5 });
-  // pg-boss can fail if several instances create its schema at once, so they take turns.
+  // pg-boss can fail if several instances create its schema concurrently, so take a lock.
   const turn = await pool.connect();
   try {
     await turn.query("BEGIN; SELECT pg_advisory_xact_lock(hashtext('chat jobs'))");
@@ -30,7 +31,8 @@ export async function startJobs(pool, run) {
     await turn.query("ROLLBACK").finally(() => turn.release());
   }
 
-  // Not boss.work: in pg-boss 10, it causes an unhandled rejection if the database fails while a job completes.
+  // Poll instead of calling `boss.work`, which in pg-boss 10 causes an unhandled rejection if the
+  // database fails while a job completes.
   async function workOnce() {
     const batch = await boss.fetch(QUEUE, { batchSize: 20 });
     /** @param {import("pg-boss").Job<Mail>} job */

@@ -1,4 +1,5 @@
-// Logins and "who is online" for the chat. Any name is accepted: put your own check of a password into /login.
+// Logins and "who is online" for the chat.
+// /login accepts any name, so add your own password check there.
 import { createExpressSessionStore } from "@hearsay/adapters/express-session";
 import express from "express";
 import session from "express-session";
@@ -7,7 +8,7 @@ import { sharedNode } from "hearsay";
 const { SESSION_SECRET: secret = "only for a laptop" } = process.env;
 
 /**
- * Resolves when this instance knows all sessions, and who is online.
+ * Resolves when this instance has loaded all sessions and the list of online users.
  * @param {import("express").Express} app
  * @param {import("socket.io").Server} io
  */
@@ -39,7 +40,7 @@ export async function addLogins(app, io) {
 
   const online = sharedNode().presence("online");
   app.get("/online", (_request, response) => response.json(online.list()));
-  // Each instance sees each difference, and tells its own clients.
+  // Every instance sees every change of presence, so it notifies only its own clients.
   online.watch((diff) => io.local.emit("online", diff));
   io.on("connection", (socket) => {
     socket.emit("online", { joins: online.list(), leaves: [], updates: [] });

@@ -1,5 +1,6 @@
-// Pinned messages for the chat. With a database, they survive a restart of all instances, and no number is given twice.
-/* oxlint-disable no-async-endpoint-handlers -- Express 5 takes the rejection. */
+// Pinned messages for the chat.
+// With a database, the pins survive a restart of all instances, and their numbers are unique.
+/* oxlint-disable no-async-endpoint-handlers -- Express 5 handles rejected promises. */
 import express from "express";
 import { sharedNode } from "hearsay";
 
@@ -28,7 +29,7 @@ export async function addPins(app, io, jobs) {
     await pins.delete(request.params.pin);
     response.sendStatus(204);
   });
-  // Each instance sees each change, and tells its own clients.
+  // Every instance sees every change, so it notifies only its own clients.
   pins.watch(({ key, value }) => io.local.emit("pin", key, value ?? null));
 
   await Promise.all([pins.ready(), numbers.ready()]);

@@ -1,4 +1,4 @@
-// For the type checker: what a session holds, and that socket.io's requests have a session too.
+// Declares the fields of a session, and adds the session to Socket.IO's requests.
 import type { Session, SessionData } from "express-session";
 
 declare module "express-session" {
