@@ -3,7 +3,7 @@
  * queues and speed, and features that involve too many members.
  * @module
  */
-import { oversizeCure } from "./fan-outs.ts";
+import { oversizeRemedy } from "./fan-outs.ts";
 import type { Finding } from "./finding.ts";
 import { namesOf } from "./format.ts";
 import { groupBy } from "./groups.ts";
@@ -103,7 +103,7 @@ function describe(
       return {
         code: "too-many-members",
         sentence: `On ${members}, ${detail}.`,
-        cure: `${oversizeCure(name)}. Nothing is refused, but the load grows with each member.`,
+        cure: `${oversizeRemedy(name)}. Nothing is refused, but the load grows with each member.`,
       };
     default:
       return undefined;

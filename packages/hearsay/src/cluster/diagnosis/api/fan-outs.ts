@@ -40,7 +40,7 @@ export function describeOversize(
 }
 
 /** Returns the remedy for a feature. A member with a later version may name an unknown feature. */
-export function oversizeCure(feature: string): string {
+export function oversizeRemedy(feature: string): string {
   const isKnown = Object.hasOwn(FEATURES, feature);
   return isKnown ? FEATURES[feature as FanOut["feature"]][2] : "See that member's log";
 }
