@@ -33,13 +33,14 @@ export class ClusterClock {
 
   /**
    * Adopts a peer's time if it is later. Returns the number of ticks by which the clock has jumped.
-   * @param askedAt the earliest time at which the peer can have read its clock
+   * @param askedAt the earliest time at which the peer can have read its clock. Without it,
+   * `startStamp` does not change.
    */
-  observe(stamp: number, now: Instant, askedAt: Instant): number {
+  observe(stamp: number, now: Instant, askedAt: Instant | undefined): number {
     // Stamps in the upper half of the range are ignored, so that no peer can make the clock
     // overflow.
     if (stamp === 0 || stamp > GREATEST_STAMP / 2) return 0;
-    this.#placeStart(stamp, now, askedAt);
+    if (askedAt !== undefined) this.#placeStart(stamp, now, askedAt);
     const jump = Math.max(0, stamp - this.stampAt(now));
     this.offsetMs += jump * TICK_MS;
     return jump;

@@ -60,7 +60,7 @@ describe("a node's own message", () => {
     expect(node.seedAnswers(START + 500).spread).toMatchObject([{ stamp: START + 500 }]);
   });
 
-  test("takes the cluster's time from a summary too, but not from a peer's message", () => {
+  test("is released by a summary too, but not by a peer's message", () => {
     const node = new ScriptedNode({ isJoining: true });
     node.publish();
     expect(node.gossip("p", 1, START + 300).spread).toEqual([]);
@@ -126,6 +126,24 @@ describe("a peer's message", () => {
     const node = new ScriptedNode();
     node.gossip("p", 1, START + ahead);
     expect(node.summary().time).toBe(START + jump);
+  });
+
+  test("that is handed over to a restarted seed moves its clock, so that summaries cover it", () => {
+    const node = new ScriptedNode({ isStandalone: true });
+    const stamp = START + 360_000;
+    const { ticket } = node
+      .offer([rowOf("p", [1, 1], stamp)], { closing: "a", fetches: true })
+      .only("fetch");
+    node.fetched([messageOf("p", 1, stamp)], ticket);
+    expect(node.summary()).toMatchObject({ time: stamp, recent: { count: 1 } });
+  });
+
+  test("that precedes a seed's answer postpones held messages, but does not place the start", () => {
+    const node = new ScriptedNode({ isJoining: true });
+    node.publish();
+    expect(node.gossip("p", 1, START + 900).spread).toEqual([]);
+    expect(node.seedAnswers(START + 500).spread).toMatchObject([{ stamp: START + 900 }]);
+    expect(node.summary().startStamp).toBe(START + 500);
   });
 });
 

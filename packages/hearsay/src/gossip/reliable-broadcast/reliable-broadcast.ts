@@ -435,7 +435,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     }
   }
 
-  #observe(time: number, { now }: RepairContext, askedAt: Instant): void {
+  #observe(time: number, { now }: RepairContext, askedAt: Instant | undefined): void {
     const jump = this.clock.observe(time, now, askedAt);
     if (this.isIsolated) this.log.own.postpone(jump);
   }
@@ -511,10 +511,11 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { number, topic, payload, hops, ageMs = 0 } = message;
     const { origin, epoch } = record;
     const stamp = this.#stampOf(message);
-    // Advance the clock to a future stamp. A short-lived job with a fast clock may exit before it
-    // sends a summary, and no comparison covers future stamps.
-    if (!this.isIsolated && stamp > this.clock.stampAt(now + IN_FLIGHT_MS))
-      this.#meet(stamp, context);
+    // Advance the clock to a future stamp. The sender may exit before it sends a summary, and no
+    // comparison covers future stamps. An isolated node still places its start by a seed's answer
+    // or a summary, because the message may be old, or come from a job with a fast clock.
+    if (stamp > this.clock.stampAt(now + IN_FLIGHT_MS))
+      this.#observe(stamp, context, this.isIsolated ? undefined : now);
     const isHistory = this.#isHistory(origin, stamp);
     if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
     else record.firstAfterStart = Math.min(record.firstAfterStart, number);
