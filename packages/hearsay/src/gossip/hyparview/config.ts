@@ -14,7 +14,8 @@ import {
 
 export interface HyParViewConfig {
   /**
-   * The size of the active view, which is the number of links that a node keeps. Use log10(n) + 1
+   * The size of the active view, which is the number of links that a node keeps. Keep at least the
+   * default, because an overlay with smaller views can split. Above 10,000 nodes, use log10(n) + 1
    * for n nodes.
    * @default 5
    */
