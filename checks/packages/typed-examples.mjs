@@ -8,7 +8,15 @@
  * Usage: `node checks/packages/typed-examples.mjs`.
  * @module
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { guidePages } from "./guides.mjs";
@@ -26,6 +34,8 @@ const compilerOptions = {
   target: "es2023",
   types: ["node"],
   skipLibCheck: true,
+  // For NestJS.
+  experimentalDecorators: true,
 };
 
 /**
@@ -77,6 +87,7 @@ export async function checkTypedExamples(pages, assertions) {
 if (runsAs(import.meta.url)) {
   const paths = [
     ...guidePages(),
+    ...readdirSync(join(root, "docs", "recipes")).map((file) => `docs/recipes/${file}`),
     "docs/production.md",
     "docs/monitoring.md",
     "docs/protocols/your-own.md",
