@@ -93,6 +93,13 @@ export class Losses {
     this.#shared = shared;
   }
 
+  /** The earliest stamp of a publisher whose loss waits to be reported, or `Infinity`. */
+  get pendingStamp(): number {
+    let stamp = Infinity;
+    for (const { row } of this.pending.values()) stamp = Math.min(stamp, row.stamp);
+    return stamp;
+  }
+
   /** Records which messages a peer has settled. Returns the numbers that this node still lacks. */
   learn(row: PublisherRow, { now }: RepairContext): Ranges {
     const { log, clock } = this.#shared;

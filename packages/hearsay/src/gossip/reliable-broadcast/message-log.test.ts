@@ -124,6 +124,28 @@ describe("beyond maxOrigins, a node", () => {
     },
   );
 
+  test("keeps its horizon before a changed record that shares its stamp with an older record", () => {
+    const node = new ScriptedNode({ maxOrigins: 1 });
+    for (const origin of "pq") node.gossip(origin);
+    node.runUntil(10_000);
+    node.gossip("q", 2);
+    node.runUntil(69_999);
+    expect(node.summary().horizon).toBe(0);
+    node.runUntil(70_000);
+    expect(node.summary().horizon).toBe(START);
+  });
+
+  test("keeps its horizon before a loss that waits to be reported", () => {
+    const node = new ScriptedNode({ maxOrigins: 1 });
+    for (const [i, origin] of [..."pqr"].entries()) node.gossip(origin, 1, START + i);
+    node.runUntil(56_000);
+    node.offer([rowOf("q", [1, 3], START + 1, markOf(1, 3, START + 1))]);
+    expect(node.runUntil(66_000).missed).toEqual(["2 of q"]);
+    expect(node.summary().horizon).toBe(START);
+    node.runUntil(126_000);
+    expect(node.summary()).toMatchObject({ horizon: START + 1, old: { count: 4 } });
+  });
+
   test("frees the room of forgotten messages", () => {
     const node = agedNode([1, 2], { maxCount: 3 });
     for (const i of [2, 3, 4]) node.gossip("recent", i, HORIZON + 10);

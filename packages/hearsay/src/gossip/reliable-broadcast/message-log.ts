@@ -138,10 +138,19 @@ export class MessageLog {
 
   /**
    * Forgets the publishers beyond `maxOrigins`, once all peers have had time to get their messages.
+   * The horizon stays before every publisher that is still being repaired, because comparisons omit
+   * all publishers up to the horizon, including those that still have a record.
+   * @param pendingStamp The earliest stamp of a publisher whose loss is not yet reported.
    */
-  trim(now: Instant): void {
+  trim(now: Instant, pendingStamp: number): void {
     const excess = this.size - 1 - this.#limits.maxOrigins;
-    if (excess > 0) this.#forgetOldest(excess, now - OUTAGE_MS);
+    if (excess <= 0) return;
+    let beforeStamp = pendingStamp;
+    for (const record of this.records.values()) {
+      const hasChanged = record !== this.own && record.changedAt > now - OUTAGE_MS;
+      if (hasChanged) beforeStamp = Math.min(beforeStamp, record.stamp);
+    }
+    this.#forgetOldest(excess, beforeStamp);
   }
 
   /**
@@ -207,9 +216,9 @@ export class MessageLog {
     return others.sort((a, b) => a.stamp - b.stamp);
   }
 
-  #forgetOldest(count: number, changedBefore: number): void {
+  #forgetOldest(count: number, beforeStamp: number): void {
     for (const record of this.#byStamp().slice(0, count)) {
-      if (record.changedAt > changedBefore) return;
+      if (record.stamp >= beforeStamp) return;
       this.#forget(record);
     }
   }

@@ -391,7 +391,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { now, effects } = context;
     this.sweepAt = later(now, SWEEP_MS);
     this.#losses.reportDue(context);
-    this.log.trim(now);
+    this.log.trim(now, this.#losses.pendingStamp);
     this.#obligations.expire(this.log.horizon);
     this.#comparisons.endAbandoned(context);
     this.#handOver.search(context);
