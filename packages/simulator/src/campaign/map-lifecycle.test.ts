@@ -45,6 +45,8 @@ const JOIN_IN_FLIGHT = 369_554_216;
 const RESTART_AT_END = 5_000_353;
 /** With this seed, a node that serves its snapshot opens the map while a restored write spreads. */
 const RESTORED_WRITE = 442_492_500;
+/** As with `RESTORED_WRITE`, but the write is restored before its replica is ready. */
+const RESTORED_BEFORE_READY = 166_640_956;
 /** With this seed, a clock stays 8 s behind. */
 const SLOW_CLOCK = 43;
 /** With this seed, a fast clock expires a key on one replica, and is then corrected. */
@@ -57,6 +59,7 @@ test.each(
     JOIN_IN_FLIGHT,
     RESTART_AT_END,
     RESTORED_WRITE,
+    RESTORED_BEFORE_READY,
     SLOW_CLOCK,
     EARLY_EXPIRY,
     JOINT_IMPORT,
@@ -158,4 +161,15 @@ test('the checker "complete copy" also demands the keys that came from a snapsho
     if (name === "b") map.ready = async () => {};
   });
   expect(checkLifecycle(history)).toHaveProperty(["complete copy"]);
+});
+
+test.each([
+  ["lets a restored write be in flight for a second", 500, false],
+  ["demands a restored write after a second", 1500, true],
+])('for a node that serves its snapshot, the checker "complete copy" %s', async (_, ms, isDue) => {
+  const script = `1000 a set, 1000 a close map, 0 b close, 15000 b start, ${ms} a open`;
+  const plan = planOf(script, { level: "memory", diskMs: [1, 1], isCareful: false });
+  const history = await runLifecycle(plan);
+  const available = history.readyCopies.at(-1)?.available;
+  expect(available, describeLifecycle(history)).toEqual(isDue ? ["k1"] : []);
 });

@@ -54,6 +54,8 @@ export class LifecycleHistory {
   readonly updates: (Pick<Call, "key" | "f" | "value" | "seen"> & { call: PublicCall })[] = [];
   /** When the watcher of a ready replica last got each key. */
   readonly arrivedMs: Map<string, number> = new Map();
+  /** When the watcher of a replica that was not ready yet last got each key. */
+  readonly loadedMs: Map<string, number> = new Map();
   readonly readyCopies: ReadyCopy[] = [];
   readonly finalCopies: FinalCopy[] = [];
   /** `trouble` events, and exceptions that would end a process. */

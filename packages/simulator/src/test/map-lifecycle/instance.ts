@@ -82,18 +82,21 @@ export class LifecycleInstance {
     plant?.(map, this.node.name);
     const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
     this.#handle = handle;
-    const { writes, arrivedMs } = this.#history;
+    const { writes, arrivedMs, loadedMs } = this.#history;
     map.watch(({ key, value }) => {
-      if (handle.isReady) arrivedMs.set(key, this.#cluster.now());
+      (handle.isReady ? arrivedMs : loadedMs).set(key, this.#cluster.now());
       handle.watched.set(key, value);
     });
     const replicas = sources.map(({ replica }) => replica as Handle);
     // A node that serves its snapshot to others is a ready replica already, with writes in flight.
     // A write that only another snapshot had begins to spread when it is restored, not at its call.
     const beforeMs = this.#cluster.now() - (this.#history.plan.diskMs ? DELIVERY_MS : 0);
-    const keys = writes.flatMap(({ key, call }) =>
-      (arrivedMs.get(key) ?? call.calledMs) <= beforeMs ? key : [],
-    );
+    const isServing = handle.watched.size > 0;
+    const keys = writes.flatMap(({ key, call }) => {
+      // A write can be restored before ready(), and a serving node has made its copy earlier.
+      if (isServing && (loadedMs.get(key) ?? -Infinity) > beforeMs) return [];
+      return (arrivedMs.get(key) ?? call.calledMs) <= beforeMs ? key : [];
+    });
     const common = keys.filter((key) => replicas.every((replica) => replica.map.has(key)));
     // Opening a map that is still closing keeps the replica, so nothing is copied.
     const isCopied = this.#mapClose?.outcome !== "pending";
