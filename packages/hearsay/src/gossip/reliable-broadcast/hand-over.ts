@@ -194,7 +194,7 @@ export class HandOverSearch {
       log.confirm(highestOf(first.numbers));
       context.effects.notify({ type: "publicationsConfirmed" });
     }
-    if (!isConfirmed) obligations.owe(first);
+    if (!isConfirmed) obligations.owe(first, context.now);
     // If the version has changed since the offer, the peer may have handed the same messages back
     // to this node, so the obligation must remain.
     else if (attempt.version === obligations.version) obligations.discharge(attempt.rows);

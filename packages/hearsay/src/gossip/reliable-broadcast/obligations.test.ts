@@ -184,6 +184,38 @@ describe("confirmed messages", () => {
     },
   );
 
+  test.for([
+    { at: 59_999, isEvicted: false, isOwed: true },
+    { at: 59_999, isEvicted: true, isOwed: true },
+    { at: 60_000, isEvicted: false, isOwed: false },
+    { at: 60_000, isEvicted: true, isOwed: false },
+  ])("do not age when the cluster's clock jumps: %j", ({ at, isEvicted, isOwed }) => {
+    const node = new ScriptedNode({ maxCount: 1 });
+    node.gossip("p");
+    if (isEvicted) node.gossip("q");
+    node.offer([rowOf("p")]);
+    node.seedAnswers(START + 360_000);
+    node.runUntil(at);
+    node.receive(node.summary());
+    expect(node.close().eventTypes).toEqual(isOwed ? [] : ["handedOver"]);
+  });
+
+  test.for([
+    { hasLater: false, isOwed: false },
+    { hasLater: true, isOwed: true },
+  ])("are as old as the latest of them, not as their confirmation: %j", ({ hasLater, isOwed }) => {
+    const node = new ScriptedNode();
+    node.runUntil(60_000);
+    if (hasLater) {
+      node.gossip("p", 2, START + 6000);
+      node.offer([rowOf("p", [2, 2], START + 6000)]);
+    }
+    node.fetched([messageOf("p", 1, START, 60_000)]);
+    node.offer([rowOf("p")]);
+    node.receive(node.summary());
+    expect(node.close().eventTypes).toEqual(isOwed ? [] : ["handedOver"]);
+  });
+
   test("extend the period of the summaries to the earliest forgotten message", () => {
     const node = witness({ maxOrigins: 1 });
     for (const stamp of [10, 20]) {

@@ -7,14 +7,23 @@
  * only to higher origin ids, and the node with the highest id must find a peer that keeps running.
  * @module
  */
-import type { PeerId } from "../../core/kernel/index.ts";
+import { OUTAGE_MS } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import { NO_MARKS, numbersOf, withMarksOf } from "./eviction-marks.ts";
 import type { Losses } from "./losses.ts";
-import { without } from "./number-ranges.ts";
+import { highestOf, without } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
 import { mergedRows, rowOf } from "./wire.ts";
 import type { OfferMessage, PublisherRow } from "./wire.ts";
+
+interface OwedRow extends PublisherRow {
+  /**
+   * When the latest message was published, on the monotonic clock. A stamp does not give the age of
+   * a message, because the cluster's clock jumps to the time of any host that is ahead.
+   */
+  readonly since: number;
+}
 
 export class Obligations {
   phase: "open" | "closing" | "closed" = "open";
@@ -25,7 +34,7 @@ export class Obligations {
   readonly #shared: RepairState;
   readonly #losses: Losses;
   /** The messages that this node must hand over, keyed by publisher. */
-  private readonly owed = new Map<string, PublisherRow>();
+  private readonly owed = new Map<string, OwedRow>();
   /** The offers whose missing messages are being fetched, each with the ticket of the fetch. */
   private readonly fetching = new Map<PeerId, { offer: OfferMessage; ticket: number }>();
   /** These tickets are odd numbers, because the fetches of comparisons use even numbers. */
@@ -91,17 +100,21 @@ export class Obligations {
    * Returns whether this node confirms the messages. If so, it becomes responsible for handing them
    * over.
    */
-  #confirm(rows: readonly PublisherRow[], closing: string): boolean {
+  #confirm(rows: readonly PublisherRow[], closing: string, now: Instant): boolean {
     if (!this.#accepts(closing) || !this.#hasAll(rows)) return false;
     this.version++;
-    for (const row of rows) this.owe(row);
+    for (const row of rows) this.owe(row, now);
     return true;
   }
 
-  owe(row: PublisherRow): void {
+  owe(row: PublisherRow, now: Instant): void {
     if (row.numbers.length === 0) return;
     const key = publisherKey(row.origin, row.epoch);
-    this.owed.set(key, mergedRows(this.owed.get(key), row));
+    const owed = this.owed.get(key);
+    // The age of an evicted message is unknown, so the message counts as new.
+    const latest = this.#shared.log.find(row.origin, row.epoch)?.get(highestOf(row.numbers));
+    const since = Math.max(owed?.since ?? -Infinity, latest?.since ?? now);
+    this.owed.set(key, { ...mergedRows(owed, row), since });
   }
 
   /** Removes the obligations for rows that a peer has confirmed. */
@@ -116,15 +129,21 @@ export class Obligations {
     }
   }
 
-  /**
-   * Drops the obligations up to this stamp, whose messages are forgotten or have had time to
-   * spread.
-   */
-  expire(until: number): void {
+  /** Drops the obligations whose messages are forgotten. */
+  expireForgotten(): void {
+    this.#expire(this.#shared.log.horizon, Infinity);
+  }
+
+  /** Drops the obligations that an equal summary covers, if their messages had time to spread. */
+  expireSpread(cutoff: number, now: Instant): void {
+    this.#expire(cutoff, now - OUTAGE_MS);
+  }
+
+  #expire(cutoff: number, publishedBy: number): void {
     const { horizon } = this.#shared.log;
-    for (const [key, { stamp }] of this.owed) {
+    for (const [key, { stamp, since }] of this.owed) {
       if (stamp <= horizon) this.forgottenSince = Math.min(this.forgottenSince, stamp);
-      if (stamp <= until) this.owed.delete(key);
+      if (stamp <= cutoff && since <= publishedBy) this.owed.delete(key);
     }
   }
 
@@ -143,8 +162,9 @@ export class Obligations {
     return closing !== "" && closing < this.#shared.log.own.origin;
   }
 
-  #answer({ ticket, rows, closing }: OfferMessage, peer: PeerId, { effects }: RepairContext): void {
-    const isConfirmed = this.#confirm(rows, closing);
+  #answer({ ticket, rows, closing }: OfferMessage, peer: PeerId, context: RepairContext): void {
+    const { now, effects } = context;
+    const isConfirmed = this.#confirm(rows, closing, now);
     effects.sendLinked(peer, { type: "receipt", ticket, isConfirmed, hasAll: this.#hasAll(rows) });
   }
 }

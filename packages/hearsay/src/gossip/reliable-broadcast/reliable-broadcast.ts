@@ -392,7 +392,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.sweepAt = later(now, SWEEP_MS);
     this.#losses.reportDue(context);
     this.log.trim(now, this.#losses.pendingStamp);
-    this.#obligations.expire(this.log.horizon);
+    this.#obligations.expireForgotten();
     this.#comparisons.endAbandoned(context);
     this.#handOver.search(context);
     const isBusy = (peer: PeerId): boolean =>

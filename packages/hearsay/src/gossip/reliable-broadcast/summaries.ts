@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { CONVERGENCE_MS, OUTAGE_MS } from "../../core/kernel/index.ts";
+import { CONVERGENCE_MS } from "../../core/kernel/index.ts";
 import type { PeerId } from "../../core/kernel/index.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import type { Comparisons, Period } from "./comparison.ts";
@@ -115,7 +115,7 @@ export class SummaryExchange {
       if (isWorthwhile) this.#comparisons.begin(peer, theirs, context);
       return;
     }
-    this.#obligations.expire(Math.min(cutoff, clock.stampAt(context.now - OUTAGE_MS)));
+    this.#obligations.expireSpread(cutoff, context.now);
     const isLegacyDue = context.now - this.legacyAt >= LEGACY_WAIT_MS;
     if (isLegacyDue && horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy())
       return this.begin(peer, context.now - IN_FLIGHT_MS, context);
