@@ -372,6 +372,22 @@ describe("a node with peers", () => {
     expect(Math.abs(node.run(150 * MINUTE_MS).asked.length - 50)).toBeLessThan(15);
   });
 
+  test("that is not listed finds a restarted seed among stale addresses in its next round", () => {
+    const node = new ScriptedFinder("seeds", hosts(200), only(1, {}, "refused")).run(10_000);
+    node.set({ view: [300], behaviour: only(2, {}, "refused") });
+    node.askedBy(1, { departures: [departure(1)] });
+    expect(node.run(1.5 * MINUTE_MS).contacts).toContainEqual(
+      expect.objectContaining({ address: entry(2).address }),
+    );
+  });
+
+  test("that is listed asks only eight stale addresses in a round", () => {
+    const node = new ScriptedFinder("seeds", hosts(200, 0), only(1, {}, "refused")).run(10_000);
+    node.set({ view: [300], behaviour: all("refused"), asked: [], events: [] });
+    node.askedBy(1, { departures: [departure(1)] });
+    expect(node.run(5 * MINUTE_MS).asked).toHaveLength(8 * node.timesOf("lookUp").length);
+  });
+
   test("does not report the silent pages before the page of its peer", () => {
     const node = discovering(hosts(50), only(50, {}, "silent")).set({ pageSize: 5, view: [50] });
     expect(node.run(5 * MINUTE_MS).timesOf("unanswered")).toEqual([]);

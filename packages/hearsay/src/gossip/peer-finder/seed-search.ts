@@ -43,6 +43,8 @@ export interface Round {
   /** The number of addresses per page that are asked if the node already has all its contacts. */
   readonly tries: number;
   readonly listed: Set<Seed>;
+  /** The listed addresses that are asked only if no other address answers. */
+  readonly reserve: Seed[];
   readonly unresolved: SeedFailure[];
   /** The outcomes of the addresses. The set is filled when the round ends. */
   readonly outcomes: Set<Outcome>;
@@ -111,6 +113,7 @@ export class SeedSearch {
       version,
       tries,
       listed: new Set(),
+      reserve: [],
       outcomes: new Set(),
       unresolved: [],
       ...progress,
@@ -140,7 +143,9 @@ export class SeedSearch {
     // A running contact is not asked again, which limits the load on the seeds in a large cluster.
     const live = table.liveContacts.filter((seed) => round.listed.has(seed));
     const count = Math.max(round.tries, MAX_GOSSIP_SEEDS - live.length);
-    this.#due = round.hasFailed ? [] : due.filter((seed) => !live.includes(seed)).slice(0, count);
+    const others = round.hasFailed ? [] : due.filter((seed) => !live.includes(seed));
+    this.#due = others.slice(0, count);
+    for (const seed of others.slice(count)) round.reserve.push(seed);
   }
 
   /** Asks further addresses. Returns the round if this call has ended it. */
@@ -170,6 +175,12 @@ export class SeedSearch {
       ? isSatisfied
       : table.liveContacts.some((one) => round.listed.has(one));
     if (round.next !== undefined && !isEnough) return void this.#lookUp(round.next, context);
+    // A seed that starts cannot find a group without a listed node, so the group must find the seed.
+    const isHidden = !isEnough && ![...round.listed].some(({ outcome }) => outcome === "own");
+    if (isHidden && !needsPeer && round.reserve.length > 0) {
+      this.#due = round.reserve.splice(0, JOINS.max);
+      return this.advance(needsPeer, context);
+    }
     // If the list was not read to its end, keep the live contacts too, because they can be on an
     // unread page.
     table.keep(new Set([...round.listed, ...(round.next === undefined ? [] : table.liveContacts)]));
