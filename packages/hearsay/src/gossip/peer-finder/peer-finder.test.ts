@@ -212,6 +212,43 @@ test("a late reply of a closed run says nothing about the run that a closing nod
   expect(node.answersLate().run(100).isAlone).toBe(false);
 });
 
+describe("a ready node that loses its last peer when a seed closes", () => {
+  const withoutPeer = (behaviour: (host: number) => Behaviour, list = [1]) => {
+    const node = new ScriptedFinder("seeds", list, only(1, {}, "refused")).run(10_000);
+    node.set({ behaviour, events: [] }).askedBy(1, { departures: [departure(1)] });
+    return node;
+  };
+
+  test.for([[[1]], [[1, 2]]])("reports none of the seeds %j if a new process answers", ([list]) => {
+    const node = withoutPeer(only(1, { run: 77 }, "refused"), list).run(MINUTE_MS);
+    expect([node.known.hasPeer(), node.timesOf("unanswered")]).toEqual([true, []]);
+  });
+
+  test.for<Behaviour>(["refused", "silent"])(
+    "does not report an address that is %s during a restart",
+    (behaviour) => {
+      const node = withoutPeer(all(behaviour)).run(5000);
+      node.set({ behaviour: all({ run: 77 }) }).run(MINUTE_MS);
+      expect([node.known.hasPeer(), node.timesOf("unanswered")]).toEqual([true, []]);
+    },
+  );
+
+  test.for<Behaviour>(["refused", "silent"])(
+    "reports an address that stays %s after ten seconds, and then again",
+    (behaviour) => {
+      const times = withoutPeer(all(behaviour)).run(MINUTE_MS).timesOf("unanswered");
+      expect([times[0], times.length > 1]).toEqual([20_000, true]);
+    },
+  );
+
+  test("gives each restart its own ten seconds", () => {
+    const node = withoutPeer(all({ run: 77 })).run(9000);
+    node.set({ behaviour: all("refused") });
+    node.askedBy(1, { run: 77, departures: [{ ...departure(1), run: 77 }] });
+    expect(node.run(MINUTE_MS).timesOf("unanswered")[0]).toBe(29_000);
+  });
+});
+
 test("a closing node that names no map does not answer as ready", () => {
   expect(joined().command({ type: "close" }).askedBy(9).phase).toBe(PHASE.searching);
 });

@@ -43,7 +43,7 @@ import type { SeedFindings } from "./known-peers.ts";
 import { Leave } from "./leave.ts";
 import { Pause } from "./pause.ts";
 import type { Phase } from "./pause.ts";
-import { ENOUGH_INSTANCES, RARE_LOOKUP_MS, SeedSearch } from "./seed-search.ts";
+import { ENOUGH_INSTANCES, RARE_LOOKUP_MS, REPORT_MS, SeedSearch } from "./seed-search.ts";
 import type { Round } from "./seed-search.ts";
 import { MAX_GOSSIP_SEEDS, SeedTable } from "./seed-table.ts";
 import type { Seed, SeedTableOptions } from "./seed-table.ts";
@@ -83,6 +83,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   #openJoins = 0;
   #isReplaced = false;
   #watchAt = 0;
+  /** The time at which failures that involve a closed seed are reported, if they persist. */
+  #delayedReportAt: number = NEVER;
   #deadline: Instant = NEVER;
 
   constructor(options: FinderOptions) {
@@ -208,6 +210,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     else if (search.round && now >= search.round.reportAt) this.#report(search.round, 0, context);
     if (!needsPeer) this.#searches = 0;
     const roundAt = search.round === undefined ? this.#nextRoundAt(phase) : NEVER;
+    this.#reviewDelayedReport(roundAt === NEVER ? 0 : Math.max(0, roundAt - now), context);
     if (now >= roundAt) {
       const isTry = this.#isLarge(this.#pause?.round) || rng.below(MINUTES_PER_TRY) === 0;
       this.#isReplaced = false;
@@ -220,7 +223,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       else if (hasPeer && formation.takeTurnToAsk(now)) this.#askPeer(context);
     }
     if (now >= this.#watchAt) this.#watchContacts(context);
-    const times = [roundAt, this.#watchAt, this.#joinedUntil, ...search.deadlines];
+    const times = [roundAt, this.#watchAt, this.#joinedUntil, this.#delayedReportAt];
+    times.push(...search.deadlines);
     if (hasPeer) times.push(...formation.deadlines);
     this.#deadline = Math.min(...times.filter((at) => at > now)) as Instant;
   }
@@ -278,32 +282,47 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       [...round.listed].some(
         ({ outcome, askedAt }) => outcome !== "own" && askedAt < round.startedAt,
       );
-    if (!formation.isListAbsent && !hasSkipped && !round.hasMetReady)
-      this.#report(round, waitMs, context);
+    if (formation.isListAbsent || hasSkipped || round.hasMetReady) this.#delayedReportAt = NEVER;
+    // A departure is no evidence that an address has failed. The next process may be starting, or
+    // its answer may be in flight, because a ready node does not wait for closed seeds.
+    else if (this.isReady && round.outcomes.has("closed"))
+      this.#delayedReportAt = Math.min(this.#delayedReportAt, now + REPORT_MS);
+    else this.#report(round, waitMs, context);
+  }
+
+  /** Cancels the delayed report as soon as the failures end, and otherwise sends it when due. */
+  #reviewDelayedReport(retryMs: number, context: FinderContext): void {
+    const round = this.#pause?.round;
+    if (round === undefined || this.#delayedReportAt === NEVER) return;
+    if (context.now >= this.#delayedReportAt) this.#report(round, retryMs, context);
+    else if (this.#failuresOf(round).length === 0) this.#delayedReportAt = NEVER;
   }
 
   #report(round: Round, retryMs: number, context: FinderContext): void {
-    const { unresolved, outcomes } = round;
+    round.reportAt = this.#delayedReportAt = NEVER;
+    const failed = this.#failuresOf(round);
+    if (failed.length > 0) notify(context, { type: "unanswered", failed, retryMs });
+  }
+
+  #failuresOf({ unresolved, outcomes }: Round): SeedFailure[] {
     const { known, refusal } = this.#options;
     const table = this.#table;
-    round.reportAt = NEVER;
     // A node that closes after it has joined reports no failures, because its seeds may be closing
     // too.
-    if (refusal.isHalted || (known.isClosing && known.hasHadPeer)) return;
+    if (refusal.isHalted || (known.isClosing && known.hasHadPeer)) return [];
     // A node that other nodes have joined reports a failure only if the entire list is useless.
     const isUseless =
       outcomes.size + unresolved.length > 0 &&
       !outcomes.has("untried") &&
       table.contacts.length === 0;
-    if (table.liveContacts.length > 0 || (known.hasPeer() && !isUseless)) return;
+    if (table.liveContacts.length > 0 || (known.hasPeer() && !isUseless)) return [];
     const seeds = table.all.filter(({ outcome }) => outcome !== "own" && outcome !== "untried");
     // With discovery, instances that refuse connections are not a failure, even if the list has not
     // been read to its end.
     const inDoubt = seeds.filter((seed) => ["silent", "foreign"].includes(table.outcomeOf(seed)));
-    const failed = [...unresolved, ...(this.#options.source === "discovery" ? inDoubt : seeds)]
+    return [...unresolved, ...(this.#options.source === "discovery" ? inDoubt : seeds)]
       .slice(0, MAX_GOSSIP_SEEDS)
       .map(({ address, reason }) => ({ address, reason }));
-    if (failed.length > 0) notify(context, { type: "unanswered", failed, retryMs });
   }
 
   #onAnswer(seed: Seed, reply: InquiryReply, askedAt: Instant, context: FinderContext): void {

@@ -32,8 +32,11 @@ export const ENOUGH_INSTANCES: number = 2 * MAX_GOSSIP_SEEDS;
 /** The mean time between lookups in a large cluster: 10,000 nodes make 17 lookups a second. */
 export const RARE_LOOKUP_MS: number = 10 * MINUTE_MS;
 
-/** A round that is still running after this time reports its failures so far. */
-const REPORT_MS = 10 * RESPONSE_MS;
+/**
+ * The longest delay of a report. A round that is still running after this time reports its failures
+ * so far, and a closed seed has this long to restart.
+ */
+export const REPORT_MS: number = 10 * RESPONSE_MS;
 
 export interface Round {
   readonly startedAt: Instant;
@@ -46,7 +49,10 @@ export interface Round {
   /** The listed addresses that are asked only if no other address answers. */
   readonly reserve: Seed[];
   readonly unresolved: SeedFailure[];
-  /** The outcomes of the addresses. The set is filled when the round ends. */
+  /**
+   * The outcomes of the addresses, complete when the round ends. An address whose answer the round
+   * does not await counts as `closed`.
+   */
   readonly outcomes: Set<Outcome>;
   pages: number;
   next: string | undefined;
@@ -168,6 +174,7 @@ export class SeedSearch {
       this.#pacedUntil = now + ROUND_TRIP_MS;
       const seed = this.#due.pop() as Seed;
       if (this.#awaits(seed)) this.#pending.set(seed, later(now, ATTEMPT_MS));
+      else round.outcomes.add("closed");
       this.ask(seed, !round.hasFailed || table.joined.includes(seed.address), context);
     }
     if (this.#due.length > 0 || this.#pending.size > 0) return undefined;

@@ -39,23 +39,27 @@ function fleetOf(kind: (typeof KINDS)[number], seed: number) {
 }
 
 describe.each(KINDS)("%s", (kind) => {
-  test.each(seeds(1, 20))("a correct rotation raises no alarm (seed %i)", async (seed) => {
-    const { cluster, running, deploy, troubles, dropReasons } = fleetOf(kind, seed);
-    await cluster.run(async () => {
-      await deploy(OLD);
-      // The first node has reported that the second seed did not run yet.
-      troubles.length = 0;
-      await deploy(`${NEW},${OLD}`);
-      await deploy(NEW);
-      const receivers = new Set<string>();
-      for (const [name, node] of running) node.topic("t").subscribe(() => void receivers.add(name));
-      await cluster.sleep("5s");
-      await running.get("h")?.topic("t").publish(1);
-      await cluster.until(() => receivers.size === NAMES.length, { within: "30s" });
-      expect(troubles.map(({ error }) => error.message)).toEqual([]);
-      expect([...dropReasons()].filter((reason) => reason !== "oldSecret")).toEqual([]);
-    });
-  });
+  test.each(seeds(1, 20, [166640073]))(
+    "a correct rotation raises no alarm (seed %i)",
+    async (seed) => {
+      const { cluster, running, deploy, troubles, dropReasons } = fleetOf(kind, seed);
+      await cluster.run(async () => {
+        await deploy(OLD);
+        // The first node has reported that the second seed did not run yet.
+        troubles.length = 0;
+        await deploy(`${NEW},${OLD}`);
+        await deploy(NEW);
+        const receivers = new Set<string>();
+        for (const [name, node] of running)
+          node.topic("t").subscribe(() => void receivers.add(name));
+        await cluster.sleep("5s");
+        await running.get("h")?.topic("t").publish(1);
+        await cluster.until(() => receivers.size === NAMES.length, { within: "30s" });
+        expect(troubles.map(({ error }) => error.message)).toEqual([]);
+        expect([...dropReasons()].filter((reason) => reason !== "oldSecret")).toEqual([]);
+      });
+    },
+  );
 
   test.each([
     ["a wrong secret", WRONG],
