@@ -34,7 +34,7 @@ const FIXED_FULL = [410_025];
 /** These seeds failed with their full plans. */
 const ONCE_FAILED_FULL = [
   410_231, 410_333, 420_103, 420_315, 420_529, 420_696, 420_758, 420_820, 421_058, 430_689, 430_830,
-  440_202, 440_272, 440_328, 440_375, 440_557,
+  440_202, 440_272, 440_328, 440_375, 440_557, 166_640_450, 166_640_480, 166_640_682,
 ];
 
 function traitsOf(plan: GossipPlan): Record<string, boolean> {
