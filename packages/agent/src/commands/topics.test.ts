@@ -42,15 +42,8 @@ async function run(agent: 0 | 1, line: string[], input: readonly (string | Uint8
 }
 
 /** Starts to subscribe at an agent; what it has printed when it has ended by itself. */
-async function subscribe(agent: 0 | 1, topic: string, count: number, ...more: string[]) {
-  const before = nodes[agent]!.topics().find(({ name }) => name === topic)?.subscribers ?? 0;
-  const ended = run(agent, ["subscribe", topic, "--count", String(count), ...more]);
-  await until(() => {
-    const now = nodes[agent]!.topics().find(({ name }) => name === topic)?.subscribers;
-    // Another subscriber may have come at the same moment.
-    expect(now).toBeGreaterThan(before);
-  });
-  return ended;
+function subscribe(agent: 0 | 1, topic: string, count: number, ...more: string[]) {
+  return run(agent, ["subscribe", topic, "--count", String(count), ...more]);
 }
 
 describe("publish and subscribe", () => {
@@ -94,7 +87,9 @@ describe("publish and subscribe", () => {
     const blob = Uint8Array.from({ length: 300_000 }, (_, i) => i);
     await writeFile(join(folder, "blob"), blob);
     const came = subscribe(1, "bytes", 2, "--json");
-    await until(() => expect(nodes[1]!.topics().some(({ name }) => name === "bytes")).toBe(true));
+    await until(() =>
+      expect(nodes[1]!.topics().find(({ name }) => name === "bytes")?.subscribers).toBe(1),
+    );
     expect((await run(0, ["publish", "bytes", "--file", join(folder, "blob")])).status).toBe(0);
     expect((await run(0, ["publish", "bytes"], ["pi", "ped"])).status).toBe(0);
     const [file, piped] = (await came).stdout
