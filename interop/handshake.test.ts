@@ -1,7 +1,8 @@
 /** A wiretap on the sockets of two hearsay nodes, in an encrypted cluster with a real Serf agent. */
 import { randomBytes } from "node:crypto";
 import { nodePorts } from "hearsay/node";
-import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
+import { HearsayNode } from "hearsay";
+import { resolveNodeOptions } from "hearsay/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { hasHandshake, Wiretap } from "../packages/simulator/src/test/wiretap.ts";
 import { LOOPBACK } from "../scripts/gate.mjs";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createNode } from "hearsay";
 import { postgresArbiter } from "hearsay/arbiters";
-import { databaseConformance } from "hearsay/conformance";
+import { databaseConformance } from "../packages/simulator/src/conformance/test/database.ts";
 import { postgresDiscovery } from "hearsay/discovery";
 import { postgres, postgresSchema } from "hearsay/postgres";
 import type { Pool, PoolConfig } from "pg";

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
-import { udpTcp } from "hearsay/node";
+import { udpTcp } from "hearsay/internal";
 import { VirtualCluster } from "hearsay/sim";
 import { milliseconds } from "../harness/children.mjs";
 

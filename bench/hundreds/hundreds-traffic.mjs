@@ -10,7 +10,8 @@
  * @see core/composition/sessions/wire.ts and cluster/directory/wire.ts for the wire formats
  * @module
  */
-import { EXCHANGE_OPENER, LINK_OPENER, NodeMachine } from "hearsay/composition";
+import { EXCHANGE_OPENER, LINK_OPENER } from "hearsay/internal";
+import { NodeMachine } from "hearsay/composition";
 
 const LENGTH_BYTES = 4;
 const [PACKET_FRAME, SESSION_FRAME, RELAY_FRAME] = [0xe3, 0xe4, 0xe5];

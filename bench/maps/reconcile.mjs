@@ -16,10 +16,10 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { encodeUtf8, text } from "hearsay/codec";
-import { converse, KeyedComparison, KeyedStore, STRATEGIES, turnOf } from "hearsay/anti-entropy";
-import { HybridClock, LWWMap } from "hearsay/crdt";
+import { converse, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
+import { HybridClock, mapMaker, STRATEGIES, turnOf } from "hearsay/internal";
+import { LWWMap } from "hearsay/crdt";
 import { Sfc32 } from "hearsay/kernel";
-import { mapMaker } from "hearsay/replication";
 import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 
 const FLAGS = ["--expose-gc", "--max-old-space-size=6000", "--max-semi-space-size=64"];

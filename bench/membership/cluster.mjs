@@ -43,7 +43,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { getHeapCodeStatistics } from "node:v8";
 import { createNode } from "hearsay";
-import { udpTcp } from "hearsay/node";
+import { udpTcp } from "hearsay/internal";
 import { reportGoal } from "../harness/goals.mjs";
 import { median, printMachine, quantile, spread, table } from "../harness/measure.mjs";
 

@@ -14,8 +14,9 @@
  */
 import { fileURLToPath } from "node:url";
 import { NodeMachine, PeerTable } from "hearsay/composition";
-import { encode, Sfc32 } from "hearsay/kernel";
-import { ACK, ALIVE, Membership, PING, resolveMembershipConfig } from "hearsay/membership";
+import { ACK, ALIVE, encode, PING, resolveMembershipConfig } from "hearsay/internal";
+import { Sfc32 } from "hearsay/kernel";
+import { Membership } from "hearsay/membership";
 import { Messaging } from "hearsay/messaging";
 import {
   interleave,

@@ -24,7 +24,7 @@ import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { createNode } from "hearsay";
-import { udpTcp } from "hearsay/node";
+import { udpTcp } from "hearsay/internal";
 import { digits, printMachine, spread, table } from "../harness/measure.mjs";
 
 const PROGRAM = fileURLToPath(new URL("../../packages/agent/bin/hearsay.js", import.meta.url));

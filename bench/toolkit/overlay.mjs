@@ -20,9 +20,10 @@
  */
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { Plumtree, resolvePlumtreeConfig } from "hearsay/broadcast";
+import { Plumtree } from "hearsay/broadcast";
+import { resolveHyParViewConfig, resolvePlumtreeConfig } from "hearsay/internal";
 import { Sfc32 } from "hearsay/kernel";
-import { components, HyParView, resolveHyParViewConfig } from "hearsay/overlay";
+import { components, HyParView } from "hearsay/overlay";
 import { Crowd } from "hearsay/sim";
 import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 

@@ -11,7 +11,8 @@
  */
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { resolveRumorConfig, RumorMongering } from "hearsay/broadcast";
+import { resolveRumorConfig } from "hearsay/internal";
+import { RumorMongering } from "hearsay/broadcast";
 import { Crowd } from "hearsay/sim";
 import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 

@@ -23,12 +23,12 @@ import { fileURLToPath } from "node:url";
 import {
   crc32,
   Keyring,
+  nodeAead,
   NONCE_BYTES,
   PlainEnvelope,
   SealedEnvelope,
   StreamEnvelope,
-} from "hearsay/codec";
-import { nodeAead } from "hearsay/node";
+} from "hearsay/internal";
 import { Cluster } from "hearsay/sim";
 import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 

@@ -4,10 +4,8 @@
  * @see docs/wire/memberlist.md
  * @module
  */
-import { compress } from "hearsay/codec";
-import { encode } from "hearsay/kernel";
+import { ALIVE, compress, encode } from "hearsay/internal";
 import type { Incarnation } from "hearsay/kernel";
-import { ALIVE } from "hearsay/membership";
 import { concat } from "./msgpack-mutations.ts";
 import { checked, compoundOf } from "./packet-mutations.ts";
 import { bytes } from "./vectors.ts";

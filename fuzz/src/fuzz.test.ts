@@ -5,7 +5,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DEFAULT_LAYER_LIMITS, readLayers } from "hearsay/codec";
+import { DEFAULT_LAYER_LIMITS, readLayers } from "hearsay/internal";
 import { describe, expect, test } from "vitest";
 import { PACKET_BOMBS, STREAM_BOMBS } from "./bombs.ts";
 import { attempt, Campaign } from "./campaign.ts";

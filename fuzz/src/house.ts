@@ -11,10 +11,14 @@
 import { Averaging, PushSum } from "hearsay/aggregation";
 import {
   ANTI_ENTROPY_CHANNEL,
-  AntiEntropy,
-  KeyedComparison,
-  KeyedStore,
-} from "hearsay/anti-entropy";
+  Exits,
+  HEARTBEAT_CHANNEL,
+  HYPARVIEW,
+  mapMaker,
+  RANDOM_LINKS,
+  STATE_CHANNEL,
+} from "hearsay/internal";
+import { AntiEntropy, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
 import type { StoreMaker } from "hearsay/anti-entropy";
 import {
   Coordinated,
@@ -29,24 +33,16 @@ import {
 } from "hearsay/broadcast";
 import { text } from "hearsay/codec";
 import { NodeMachine, PeerTable, RecordedNodeEffects } from "hearsay/composition";
-import type { NodeEffect, NodeInput, SavedNode, SavedPeers } from "hearsay/composition";
-import { Exits } from "hearsay/conformance";
-import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "hearsay/detection";
+import type { NodeEffect, NodeInput } from "hearsay/composition";
+import type { SavedNode, SavedPeers } from "hearsay/internal";
+import { HeartbeatDetection } from "hearsay/detection";
 import { NO_PEER, Sfc32 } from "hearsay/kernel";
 import type { Address, Channel, Incarnation, Instant, MessageType, Tenant } from "hearsay/kernel";
 import { Membership } from "hearsay/membership";
 import { Messaging } from "hearsay/messaging";
-import {
-  HYPARVIEW,
-  HyParView,
-  PeerSampling,
-  RANDOM_LINKS,
-  RandomLinks,
-  Speakers,
-} from "hearsay/overlay";
-import { mapMaker } from "hearsay/replication";
+import { HyParView, PeerSampling, RandomLinks, Speakers } from "hearsay/overlay";
 import { Requests } from "hearsay/requests";
-import { STATE_CHANNEL, ThreeWayExchange } from "hearsay/state";
+import { ThreeWayExchange } from "hearsay/state";
 
 /** The start time of each node, in seconds since 1970. */
 const EPOCH = 1_700_000_000;

@@ -8,7 +8,7 @@
  * `fuzz.test.ts` checks that no message type is missing.
  * @module
  */
-import { encode } from "hearsay/kernel";
+import { encode } from "hearsay/internal";
 import type { Instant, Message, MessageType } from "hearsay/kernel";
 import { HOUSE } from "./conversation.ts";
 import { House } from "./house.ts";

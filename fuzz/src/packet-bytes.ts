@@ -1,7 +1,7 @@
 /**
  * @module
  */
-import type { Packet } from "hearsay/composition";
+import type { Packet } from "hearsay/internal";
 
 /** Encodes a packet without checksum, compression or encryption. */
 export function bytesOf(packet: Packet): Uint8Array {

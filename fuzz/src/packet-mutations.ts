@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { compress, crc32, DEFAULT_LAYER_LIMITS, readLayers, TYPE_BYTE } from "hearsay/codec";
+import { compress, crc32, DEFAULT_LAYER_LIMITS, readLayers, TYPE_BYTE } from "hearsay/internal";
 import type { Rng } from "hearsay/kernel";
 import { mutateBytes } from "./byte-mutations.ts";
 import { concat, mutateItems } from "./msgpack-mutations.ts";

@@ -10,8 +10,8 @@
  * @module
  */
 import { PeerTable } from "hearsay/composition";
-import { AgreementProtocol } from "hearsay/conformance";
-import { encode, parseChannels, Sfc32 } from "hearsay/kernel";
+import { AgreementProtocol, encode, parseChannels } from "hearsay/internal";
+import { Sfc32 } from "hearsay/kernel";
 import type { Address, Instant, Message, MessageType, PeerId } from "hearsay/kernel";
 import { WALL_MS } from "./house.ts";
 import { promise, reasonOf } from "./target.ts";

@@ -1,5 +1,5 @@
 /** A quick test, so that a new message without a seed fails early. */
-import { DEFAULT_LAYER_LIMITS, readLayers } from "hearsay/codec";
+import { DEFAULT_LAYER_LIMITS, readLayers } from "hearsay/internal";
 import type { Instant } from "hearsay/kernel";
 import { expect, test } from "vitest";
 import { HOUSE } from "./conversation.ts";

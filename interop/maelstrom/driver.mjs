@@ -9,7 +9,8 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { Sfc32, shuffle } from "hearsay/kernel";
+import { Sfc32 } from "hearsay/kernel";
+import { shuffle } from "hearsay/internal";
 import { CLIENTS, operate } from "./clients.mjs";
 import { Network } from "./network.mjs";
 

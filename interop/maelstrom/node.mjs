@@ -11,7 +11,8 @@
  */
 import { createInterface } from "node:readline";
 import { nodePorts } from "hearsay/node";
-import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
+import { HearsayNode } from "hearsay";
+import { resolveNodeOptions } from "hearsay/internal";
 import { ERROR_CODES, failure, lineOf } from "./protocol.mjs";
 import { MaelstromTransport } from "./transport.mjs";
 import { WORKLOADS } from "./workloads.mjs";

@@ -4,7 +4,7 @@
  * may be stale.
  * @module
  */
-import { HearsayNode } from "hearsay/runtime";
+import { HearsayNode } from "hearsay";
 
 const { map } = HearsayNode.prototype;
 

@@ -11,7 +11,7 @@
  * @module
  */
 
-/** @typedef {import("hearsay").Address} Address */
+/** @typedef {import("hearsay/kernel").Address} Address */
 /** @typedef {import("hearsay/runtime").StreamListener} StreamListener */
 /** @typedef {import("hearsay/runtime").Transport} Transport */
 /** @typedef {import("hearsay/runtime").TransportListener} TransportListener */

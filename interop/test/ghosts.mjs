@@ -9,18 +9,21 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import {
-  DEFAULT_LAYER_LIMITS,
+  ACK,
+  ALIVE,
   crc32,
+  DEFAULT_LAYER_LIMITS,
+  encode,
   Keyring,
   NO_BYTES,
+  nodeAead,
+  PING,
   PlainEnvelope,
+  PooledNonces,
   readLayers,
   SealedEnvelope,
   writeCompoundHeader,
-} from "hearsay/codec";
-import { encode } from "hearsay/kernel";
-import { ACK, ALIVE, PING } from "hearsay/membership";
-import { nodeAead, PooledNonces } from "hearsay/node";
+} from "hearsay/internal";
 
 const { host, count, key, tell, anyPorts, tagBytes, probe } = JSON.parse(process.argv[2] ?? "");
 const FIRST_PORT = 9000;

@@ -61,10 +61,6 @@ export async function library() {
     },
     { codeSplitting: { groups } },
   );
-  // Keep the file paths of 0.1, because web pages load the library by those paths.
-  for (const name of Object.keys(entriesOf("hearsay")).filter((one) => one !== "index")) {
-    write(`hearsay/dist/${name}/index.js`, `export * from "../${name}.js";\n`);
-  }
 }
 
 export async function adapters() {

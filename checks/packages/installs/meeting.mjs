@@ -13,7 +13,7 @@ const MEET = `
 async function meet() {
   const key = new Uint8Array(32).fill(7);
   const [a, b] = ["a", "b"].map((name) => createNode({ name, bind: "127.0.0.1:0", encryption: { keys: [key] } }));
-  if (!(a instanceof HearsayNode)) throw new Error("two classes HearsayNode");
+  if (HearsayError !== KernelError) throw new Error("two classes HearsayError");
   await Promise.all([a.start(), b.start()]);
   const events = b.events();
   await b.join(a.address);
@@ -27,13 +27,13 @@ async function meet() {
 `;
 
 /** The program as an ES module. */
-export const IMPORTED = `import { createNode } from "hearsay";
-import { HearsayNode } from "hearsay/runtime";
+export const IMPORTED = `import { createNode, HearsayError } from "hearsay";
+import { HearsayError as KernelError } from "hearsay/kernel";
 ${MEET}`;
 
 /** The program as a CommonJS module. */
-export const REQUIRED = `const { createNode } = require("hearsay");
-const { HearsayNode } = require("hearsay/runtime");
+export const REQUIRED = `const { createNode, HearsayError } = require("hearsay");
+const { HearsayError: KernelError } = require("hearsay/kernel");
 ${MEET}`;
 
 /** A statement that runs the program and prints the received message. */

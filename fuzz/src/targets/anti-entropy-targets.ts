@@ -3,7 +3,8 @@
  * @module
  */
 import { text } from "hearsay/codec";
-import { converse, KeyedComparison, KeyedStore, STRATEGIES, turnOf } from "hearsay/anti-entropy";
+import { converse, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
+import { STRATEGIES, turnOf } from "hearsay/internal";
 import { Sfc32 } from "hearsay/kernel";
 import { promise, reasonOf } from "../target.ts";
 import type { Target } from "../target.ts";

@@ -5,30 +5,19 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
+import { bool, float64, int, Reader, text, Writer } from "hearsay/codec";
 import {
-  bool,
   DEFAULT_LAYER_LIMITS,
   describePacket,
   describeStream,
-  float64,
-  int,
-  Reader,
-  readLayers,
-  StreamInflater,
-  text,
-  Writer,
-} from "hearsay/codec";
-import type { Field } from "hearsay/codec";
-import {
-  contextField,
-  deltaField,
   HybridClock,
-  ORMap,
-  ORSet,
-  PNCounter,
+  readLayers,
   resolveCrdtLimits,
   siblingField,
-} from "hearsay/crdt";
+  StreamInflater,
+} from "hearsay/internal";
+import type { Field } from "hearsay/codec";
+import { contextField, deltaField, ORMap, ORSet, PNCounter } from "hearsay/crdt";
 import type { Delta, Sibling } from "hearsay/crdt";
 import type { Instant, Message, MessageType } from "hearsay/kernel";
 import { PACKET_BOMBS, STREAM_BOMBS } from "../bombs.ts";

@@ -13,12 +13,12 @@ import {
   labelBytes,
   LabelledEnvelope,
   NO_BYTES,
+  nodeAead,
   PlainEnvelope,
   SealedEnvelope,
   StreamEnvelope,
-} from "hearsay/codec";
+} from "hearsay/internal";
 import type { Envelope, LabelRule, NonceSource, Sealing } from "hearsay/codec";
-import { nodeAead } from "hearsay/node";
 import { PACKET_BOMBS, STREAM_BOMBS } from "../bombs.ts";
 import { conversation } from "../conversation.ts";
 import { promise, reasonOf } from "../target.ts";

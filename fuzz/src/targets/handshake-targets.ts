@@ -6,9 +6,18 @@
  * authentic message.
  * @module
  */
-import { Keyring, labelBytes, NO_BYTES, StreamEnvelope, TYPE_BYTE } from "hearsay/codec";
-import type { Sealing, WrappedStream } from "hearsay/codec";
-import { nodeAead, nodePorts, PooledNonces } from "hearsay/node";
+import {
+  Keyring,
+  labelBytes,
+  NO_BYTES,
+  nodeAead,
+  PooledNonces,
+  StreamEnvelope,
+  TYPE_BYTE,
+} from "hearsay/internal";
+import type { Sealing } from "hearsay/codec";
+import type { WrappedStream } from "hearsay/internal";
+import { nodePorts } from "hearsay/node";
 import { STREAM_BOMBS } from "../bombs.ts";
 import { promise, reasonOf } from "../target.ts";
 import type { Target } from "../target.ts";

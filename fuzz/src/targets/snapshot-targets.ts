@@ -7,18 +7,18 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { createNode } from "hearsay";
-import { crc32 } from "hearsay/codec";
 import {
+  crc32,
   HybridClock,
-  LWWMap,
+  mapValue,
   readSnapshot,
   resolveCrdtLimits,
   snapshotPieces,
   stampMs,
-} from "hearsay/crdt";
-import { mapValue } from "hearsay/replication";
+} from "hearsay/internal";
+import { LWWMap } from "hearsay/crdt";
 import { MemoryNetwork } from "hearsay/runtime";
-import type { SnapshotStore } from "hearsay/replication";
+import type { SnapshotStore } from "hearsay";
 import { MAP_OPTIONS, WALL_MS } from "../house.ts";
 import { promise, reasonOf } from "../target.ts";
 import type { Target } from "../target.ts";

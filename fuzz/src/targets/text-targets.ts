@@ -7,14 +7,23 @@ import { readdirSync, readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { createNode, HearsayError } from "hearsay";
 import type { NodeOptions } from "hearsay";
-import { crc32, decodeBase64, encodeBase64 } from "hearsay/codec";
-import { parseAddress, parseCidr, splitHostPort } from "hearsay/kernel";
-import { decodeTags } from "hearsay/membership";
-import { parseEdgeList } from "hearsay/overlay";
-import { lineOf, readPlain, readRecording } from "hearsay/recording";
+import {
+  crc32,
+  decodeBase64,
+  decodeTags,
+  encodeBase64,
+  lineOf,
+  parseCidr,
+  parseCommand,
+  parseEdgeList,
+  readPlain,
+  splitHostPort,
+} from "hearsay/internal";
+import { parseAddress } from "hearsay/kernel";
+import { readRecording } from "hearsay/recording";
 import type { RecordingSink } from "hearsay/recording";
 import { replayNode } from "hearsay/runtime";
-import { parseCommand, VirtualCluster } from "hearsay/sim";
+import { VirtualCluster } from "hearsay/sim";
 import { promise, reasonOf } from "../target.ts";
 import type { Target } from "../target.ts";
 

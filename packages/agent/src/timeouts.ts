@@ -2,7 +2,8 @@
  * Deadlines for `waitFor` and `within` that use the real timers of the process.
  * @module
  */
-import type { Instant, WaitDeadline } from "hearsay/kernel";
+import type { Instant } from "hearsay/kernel";
+import type { WaitDeadline } from "hearsay/internal";
 
 /**
  * A deadline `ms` from now. Its timer does not keep the process alive: the awaited connection or

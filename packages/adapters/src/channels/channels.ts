@@ -7,8 +7,8 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
-import { optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { stringOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";

@@ -14,7 +14,7 @@
  * ```
  * @module
  */
-import { checkInteger, optionError } from "hearsay/kernel";
+import { checkInteger, optionError } from "hearsay/internal";
 import { Runners } from "../effect-cluster/runners.ts";
 import type { RunnerPlace } from "../effect-cluster/runners.ts";
 import { programNode } from "../node/program-node.ts";

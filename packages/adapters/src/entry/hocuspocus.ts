@@ -12,8 +12,8 @@
  * @module
  */
 import type { RingOptions } from "hearsay";
-import { optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { SharedDocuments } from "../hocuspocus/documents.ts";
 import type { DocumentPayload, HocuspocusInstance } from "../hocuspocus/framework.ts";
 import { expectFrameworkExit } from "../node/framework-exit.ts";

@@ -11,8 +11,8 @@
  * @module
  */
 import type { HearsayNode, NodeOptions } from "hearsay";
-import { optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { HearsayTransporter } from "../moleculer/transporter.ts";
 import { stringOption } from "../node/option-rows.ts";
 import { isNode } from "../node/program-node.ts";

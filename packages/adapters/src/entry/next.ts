@@ -10,8 +10,8 @@
  * ```
  * @module
  */
-import { option, optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { option, optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import type { CacheHandler } from "../next/cache-handler.ts";
 import { earlyRevalidations } from "../next/early-revalidations.ts";
 import { SharedTags } from "../next/shared-tags.ts";

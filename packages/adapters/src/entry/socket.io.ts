@@ -11,8 +11,8 @@
  * ```
  * @module
  */
-import { optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { stringOption } from "../node/option-rows.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";

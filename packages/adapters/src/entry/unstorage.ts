@@ -13,8 +13,8 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReadyOptions } from "hearsay";
-import { option, optionError, optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { option, optionError, optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { expectFrameworkDrain } from "../node/framework-exit.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";

@@ -6,8 +6,8 @@
  * lost events to a subscriber.
  * @module
  */
-import { option, optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { option, optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { programNode } from "../node/program-node.ts";
 import { stringifyChecked } from "./checked-json.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";

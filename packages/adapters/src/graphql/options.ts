@@ -3,7 +3,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import type { OptionRow } from "hearsay/kernel";
+import type { OptionRow } from "hearsay/internal";
 import { topicKeyOption } from "../node/option-rows.ts";
 
 /** The options that both GraphQL adapters have. */

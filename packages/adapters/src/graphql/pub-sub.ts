@@ -2,8 +2,8 @@
  * The `PubSubEngine` of graphql-subscriptions 2 and 3.
  * @module
  */
-import { option, optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { option, optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { stringifyChecked } from "./checked-json.ts";

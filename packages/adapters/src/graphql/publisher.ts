@@ -5,7 +5,7 @@
  */
 import { HearsayError, textEncoding } from "hearsay";
 import type { AbortOptions, HearsayNode, Topic } from "hearsay";
-import { CONVERGENCE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS } from "hearsay/internal";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 

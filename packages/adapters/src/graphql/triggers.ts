@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { AbortOptions, Topic } from "hearsay";
-import { REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { REPORT_INTERVAL_MS } from "hearsay/internal";
 import { callListener } from "../node/calls.ts";
 import { readyWithin } from "../node/ready-wait.ts";
 import { endWithNode } from "../node/program-node.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import { waitFor } from "hearsay/kernel";
+import { waitFor } from "hearsay/internal";
 
 interface Wait {
   readonly member: string;

@@ -12,7 +12,7 @@
  */
 import { createHash, randomUUID } from "node:crypto";
 import type { ReplicatedMap } from "hearsay";
-import { DAY_MS } from "hearsay/kernel";
+import { DAY_MS } from "hearsay/internal";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";

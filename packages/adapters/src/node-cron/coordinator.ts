@@ -6,8 +6,8 @@
  */
 import { HearsayError } from "hearsay";
 import type { HeldLock, Ring, RingOptions } from "hearsay";
-import { DAY_MS, MINUTE_MS, optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { DAY_MS, MINUTE_MS, optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { passedOption, stringOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";

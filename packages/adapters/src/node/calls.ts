@@ -7,8 +7,15 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { describeThrown, REPORT_INTERVAL_MS } from "hearsay/kernel";
-import { asPromise, inLoadContext, NodeClock, realTime, TimeSlice } from "hearsay/node";
+import {
+  asPromise,
+  describeThrown,
+  inLoadContext,
+  NodeClock,
+  realTime,
+  REPORT_INTERVAL_MS,
+  TimeSlice,
+} from "hearsay/internal";
 import { isVirtual, platformOf } from "./platform.ts";
 
 const slice = /* @__PURE__ */ new TimeSlice(/* @__PURE__ */ new NodeClock());

@@ -2,8 +2,8 @@
  * Rows that the option tables of several adapters share.
  * @module
  */
-import { option } from "hearsay/kernel";
-import type { OptionRow } from "hearsay/kernel";
+import { option } from "hearsay/internal";
+import type { OptionRow } from "hearsay/internal";
 
 export function stringOption(byDefault: string): OptionRow<string> {
   return option.rule("a string", (value) => typeof value === "string", byDefault);

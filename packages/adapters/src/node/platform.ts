@@ -2,7 +2,7 @@
  * The clocks and timers of the process in which a node runs.
  * @module
  */
-import { inLoadContext, realTime } from "hearsay/node";
+import { inLoadContext, realTime } from "hearsay/internal";
 
 /** The simulator sets this property on its nodes. */
 const PLATFORM = Symbol.for("hearsay.platform");

@@ -3,8 +3,10 @@
  * @module
  */
 import type { AbortOptions } from "hearsay";
-import { later, within } from "hearsay/kernel";
-import type { Instant, WaitDeadline } from "hearsay/kernel";
+import { later } from "hearsay/kernel";
+import { within } from "hearsay/internal";
+import type { Instant } from "hearsay/kernel";
+import type { WaitDeadline } from "hearsay/internal";
 import type { Platform } from "./platform.ts";
 
 /**

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
-import { REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { REPORT_INTERVAL_MS } from "hearsay/internal";
 import type { ProgramNode } from "./program-node.ts";
 
 /**

@@ -14,7 +14,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { ErrorCode } from "hearsay";
-import { REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { REPORT_INTERVAL_MS } from "hearsay/internal";
 import { pause } from "../node/calls.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";

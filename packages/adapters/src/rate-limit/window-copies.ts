@@ -4,7 +4,7 @@
  * @module
  */
 import type { AbortOptions, ReliableChannel } from "hearsay";
-import { CONVERGENCE_MS, HOUR_MS, RESPONSE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS, HOUR_MS, RESPONSE_MS } from "hearsay/internal";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";

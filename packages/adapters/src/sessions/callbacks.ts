@@ -2,7 +2,7 @@
  * Converts promises to the callbacks that both session frameworks expect.
  * @module
  */
-import { realTime } from "hearsay/node";
+import { realTime } from "hearsay/internal";
 
 /** A callback that receives an error, or `null` and the result. */
 export type Callback<Result = void> = (error: unknown, result?: Result) => void;

@@ -8,7 +8,7 @@
  * @see docs/internals/adapters.md#sessions
  * @module
  */
-import { HOUR_MS } from "hearsay/kernel";
+import { HOUR_MS } from "hearsay/internal";
 import type { StoredSession } from "./stored-session.ts";
 
 /**

@@ -3,7 +3,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import { RESPONSE_MS } from "hearsay/kernel";
+import { RESPONSE_MS } from "hearsay/internal";
 import type { Platform } from "../node/platform.ts";
 import { readyWithin } from "../node/ready-wait.ts";
 

@@ -7,8 +7,8 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReadyOptions, ReplicatedMap, RingPolicy } from "hearsay";
-import { abortable, DAY_MS, HOUR_MS, MINUTE_MS, option, optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { abortable, DAY_MS, HOUR_MS, MINUTE_MS, option, optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 import { pause } from "../node/calls.ts";
 import { passedOption } from "../node/option-rows.ts";
 import { fakeDateOffsetMs } from "../node/platform.ts";

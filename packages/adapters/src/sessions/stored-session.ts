@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { HearsayError } from "hearsay";
-import { jsonText } from "hearsay/node";
+import { jsonText } from "hearsay/internal";
 
 export type Cookie = Readonly<Record<string, unknown>>;
 

@@ -9,7 +9,7 @@
  */
 import type { BroadcastFlags } from "socket.io-adapter";
 import { AsyncResource } from "node:async_hooks";
-import { RESPONSE_MS } from "hearsay/kernel";
+import { RESPONSE_MS } from "hearsay/internal";
 import { callListener } from "../node/calls.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";

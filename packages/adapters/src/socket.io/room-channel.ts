@@ -13,7 +13,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
-import { CONVERGENCE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS } from "hearsay/internal";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
 import { readFrame, withAge, writeFrame } from "./frames.ts";

@@ -9,7 +9,7 @@
  * requests.
  * @module
  */
-import { CONVERGENCE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS } from "hearsay/internal";
 import type { ProgramNode } from "../node/program-node.ts";
 import type { Namespace } from "./adapter.ts";
 import type { Cluster } from "./cluster.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import { CONVERGENCE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS } from "hearsay/internal";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportTrouble } from "../node/troubles.ts";
 import { openRowsOf } from "./shared-store.ts";

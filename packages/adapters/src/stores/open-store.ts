@@ -5,7 +5,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { optionError } from "hearsay/kernel";
+import { optionError } from "hearsay/internal";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { watchMemoryTwin } from "./memory-twin.ts";

@@ -13,7 +13,7 @@
 import { randomInt } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { HearsayNode, ReadyOptions } from "hearsay";
-import { CONVERGENCE_MS, optionError } from "hearsay/kernel";
+import { CONVERGENCE_MS, optionError } from "hearsay/internal";
 import { pause } from "../node/calls.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { readyWithin } from "../node/ready-wait.ts";

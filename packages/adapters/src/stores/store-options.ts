@@ -2,8 +2,8 @@
  * Options of the stores for Keyv, unstorage and bentocache.
  * @module
  */
-import { option, optionError, optionTable } from "hearsay/kernel";
-import type { OptionTable } from "hearsay/kernel";
+import { option, optionError, optionTable } from "hearsay/internal";
+import type { OptionTable } from "hearsay/internal";
 
 /** Options of a store that all instances share. */
 export interface SharedStoreOptions {

@@ -3,7 +3,7 @@
  * @module
  */
 import type { ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
-import { DAY_MS } from "hearsay/kernel";
+import { DAY_MS } from "hearsay/internal";
 import { expiryNowMs } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";

@@ -9,7 +9,7 @@
  */
 import { createNode, HearsayError } from "hearsay";
 import type { HearsayNode, KeyChanges, Logger } from "hearsay";
-import { areSerfs } from "hearsay/membership";
+import { areSerfs } from "hearsay/internal";
 import type { Transport } from "hearsay/runtime";
 import type { RecordingOptions, RecordingSink } from "hearsay/recording";
 import { defineAggregates } from "./aggregates.ts";
@@ -259,7 +259,7 @@ async function demoTransport(
 ): Promise<{ transport?: Transport }> {
   if (env["HEARSAY_DEMO"] !== "1" || process.send === undefined) return {};
   const { CuttableTransport } = await import("./cuttable-transport.ts");
-  const { udpTcp } = await import("hearsay/node");
+  const { udpTcp } = await import("hearsay/internal");
   return { transport: CuttableTransport.underParent(udpTcp({ bind: formatHostPort(bind) })) };
 }
 

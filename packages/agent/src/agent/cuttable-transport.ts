@@ -9,8 +9,8 @@
  * either.
  * @module
  */
-import type { Address } from "hearsay";
-import { INERT_STREAM } from "hearsay/runtime";
+import type { Address } from "hearsay/kernel";
+import { INERT_STREAM } from "hearsay/internal";
 import type {
   StreamListener,
   Transport,

@@ -8,7 +8,7 @@
  * @module
  */
 import type { HearsayNode, Logger } from "hearsay";
-import { REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { REPORT_INTERVAL_MS } from "hearsay/internal";
 
 /**
  * The period that a summary covers. A shorter period would fill the log, and a longer one would

@@ -1,6 +1,6 @@
 import type { HearsayEvent, Reason } from "hearsay";
 import type { Instant } from "hearsay/kernel";
-import { Emitter } from "hearsay/runtime";
+import { Emitter } from "hearsay/internal";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { memberView } from "../test/fake-node.ts";
 import { MemberLog } from "./member-log.ts";

@@ -7,8 +7,7 @@
  * @module
  */
 import type { HearsayEvent, HearsayNode, Logger } from "hearsay";
-import { reasonWords } from "hearsay/membership";
-import { REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { reasonWords, REPORT_INTERVAL_MS } from "hearsay/internal";
 
 /** After its first changes, a flapping member gets one log line per this interval. */
 const REPEAT_MS = REPORT_INTERVAL_MS;

@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { CommandError, UsageError } from "@hearsay/terminal";
-import { parseIp } from "hearsay/kernel";
+import { parseIp } from "hearsay/internal";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { isHostName } from "../configuration/host-names.ts";
 import { formatHostPort, isLoopback } from "../configuration/host-port.ts";

@@ -3,7 +3,7 @@
  * @see docs/serf.md
  * @module
  */
-import { areSerfs } from "hearsay/membership";
+import { areSerfs } from "hearsay/internal";
 import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
 import type { Credentials } from "./credentials.ts";
 

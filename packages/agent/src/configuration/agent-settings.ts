@@ -5,8 +5,7 @@
 import { hostname } from "node:os";
 import { HearsayError } from "hearsay";
 import type { RingPolicy } from "hearsay";
-import { splitHostPort } from "hearsay/kernel";
-import { areSerfs } from "hearsay/membership";
+import { areSerfs, splitHostPort } from "hearsay/internal";
 import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import type { TextReader } from "../files/structured-text.ts";

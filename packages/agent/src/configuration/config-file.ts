@@ -5,7 +5,7 @@
  */
 import { statSync } from "node:fs";
 import { UsageError } from "@hearsay/terminal";
-import { nearestName } from "hearsay/kernel";
+import { nearestName } from "hearsay/internal";
 import { parseJsonText } from "../files/json-text.ts";
 import { parsePasted } from "../files/pasted-text.ts";
 import { readSmallFile } from "../files/small-file.ts";

@@ -5,7 +5,7 @@
  */
 import { isIP } from "node:net";
 import { CommandError } from "@hearsay/terminal";
-import { splitHostPort } from "hearsay/kernel";
+import { splitHostPort } from "hearsay/internal";
 import type { AgentSettings } from "./agent-settings.ts";
 import { formatHostPort } from "./host-port.ts";
 

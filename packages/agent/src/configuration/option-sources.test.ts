@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { agentConfig, agentSettings, optionMessage } from "./agent-settings.ts";
-import { optionError } from "hearsay/kernel";
+import { optionError } from "hearsay/internal";
 import { UsageError } from "@hearsay/terminal";
 
 let folder: string;

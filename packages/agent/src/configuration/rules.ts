@@ -8,7 +8,7 @@
  * @module
  */
 import { isIP } from "node:net";
-import { splitHostPort } from "hearsay/kernel";
+import { splitHostPort } from "hearsay/internal";
 import type { HostPort } from "./host-port.ts";
 
 /** A parser for one string. `read` returns `undefined` if the string breaks the rule. */

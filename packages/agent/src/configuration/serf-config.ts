@@ -15,7 +15,7 @@ import { readdirSync, statSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { UsageError } from "@hearsay/terminal";
-import { splitHostPort } from "hearsay/kernel";
+import { splitHostPort } from "hearsay/internal";
 import { parseJsonText } from "../files/json-text.ts";
 import { parsePasted } from "../files/pasted-text.ts";
 import { readSmallFile } from "../files/small-file.ts";

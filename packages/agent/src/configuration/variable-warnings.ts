@@ -4,7 +4,7 @@
  * @module
  */
 import type { Environment } from "@hearsay/terminal";
-import { nearestName } from "hearsay/kernel";
+import { nearestName } from "hearsay/internal";
 import { AGENT_OPTIONS } from "./agent-options.ts";
 import type { AgentSettings } from "./agent-settings.ts";
 

@@ -2,8 +2,7 @@
  * Parses the options for the encryption and the label of packets.
  * @module
  */
-import { MAX_LABEL_BYTES } from "hearsay/codec";
-import { MAX_CLUSTER_BYTES } from "hearsay/membership";
+import { MAX_CLUSTER_BYTES, MAX_LABEL_BYTES } from "hearsay/internal";
 import { isKey, KEY_RULE } from "../secrets/key-text.ts";
 import { several, textThat } from "./rules.ts";
 import type { Given } from "./rules.ts";

@@ -4,9 +4,8 @@
  */
 import { createReadStream } from "node:fs";
 import { DecodeError } from "hearsay/kernel";
-import { describePacket, describeStream } from "hearsay/codec";
-import type { Description, DescribeOptions } from "hearsay/codec";
-import { decodeTags } from "hearsay/membership";
+import { decodeTags, describePacket, describeStream } from "hearsay/internal";
+import type { DescribeOptions, Description } from "hearsay/internal";
 import type { DecodeSettings } from "../configuration/settings.ts";
 import { readLines } from "@hearsay/terminal/lines";
 import { CommandError, EXIT, written } from "@hearsay/terminal";

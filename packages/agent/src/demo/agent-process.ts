@@ -7,7 +7,7 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { waitFor } from "hearsay/kernel";
+import { waitFor } from "hearsay/internal";
 import type { ReadyLine } from "../agent/agent.ts";
 import { PACKAGE_FOLDER } from "../package-folder.ts";
 import { deadlineIn } from "../timeouts.ts";

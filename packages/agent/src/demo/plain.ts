@@ -10,7 +10,7 @@
  */
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Output } from "@hearsay/terminal";
-import { waitFor, within } from "hearsay/kernel";
+import { waitFor, within } from "hearsay/internal";
 import { deadlineIn } from "../timeouts.ts";
 import { Cluster } from "./cluster.ts";
 import { DEMO_TOPIC, greetingText } from "./greetings.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { parseKey } from "hearsay/codec";
+import { parseKey } from "hearsay/internal";
 import { HearsayError } from "hearsay";
 
 /** The description of a valid key. Error messages show this description, and never the key. */

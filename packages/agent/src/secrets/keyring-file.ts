@@ -10,7 +10,7 @@
  * @module
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
-import { MAX_KEYS } from "hearsay/codec";
+import { MAX_KEYS } from "hearsay/internal";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
 import { parsePasted } from "../files/pasted-text.ts";

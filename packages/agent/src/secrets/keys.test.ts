@@ -11,8 +11,7 @@ import {
 import { mkdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Keyring } from "hearsay/codec";
-import { nodeAead } from "hearsay/node";
+import { Keyring, nodeAead } from "hearsay/internal";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { UsageError } from "@hearsay/terminal";
 import { AgentKeys } from "../http/routes/agent-keys.ts";

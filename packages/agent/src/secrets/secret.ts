@@ -4,7 +4,7 @@
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
-import { fileText } from "hearsay/node";
+import { fileText } from "hearsay/internal";
 import { exposure, readSmallFile } from "../files/small-file.ts";
 
 export interface SecretSettings {

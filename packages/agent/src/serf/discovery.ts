@@ -17,7 +17,7 @@ import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { UsageError } from "@hearsay/terminal";
 import type { HearsayNode, Logger } from "hearsay";
-import { addressHost, addressPort } from "hearsay/kernel";
+import { addressHost, addressPort } from "hearsay/internal";
 import multicastDns from "multicast-dns";
 
 /** Serf's mdnsPollInterval. */

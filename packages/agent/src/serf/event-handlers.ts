@@ -13,7 +13,7 @@
 import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import type { HearsayNode, Logger, MemberView, SerfQuestion } from "hearsay";
-import { addressHost } from "hearsay/kernel";
+import { addressHost } from "hearsay/internal";
 import type { ClusterEvent, ClusterEvents } from "./cluster-events.ts";
 import { EventFilter } from "./event-filter.ts";
 import type { EventKind } from "./event-filter.ts";

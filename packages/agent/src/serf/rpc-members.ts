@@ -4,7 +4,7 @@
  */
 import { Encoder } from "@msgpack/msgpack";
 import type { HearsayNode, MemberView } from "hearsay";
-import { addressBytes, addressPort } from "hearsay/kernel";
+import { addressBytes, addressPort } from "hearsay/internal";
 import { checkPatterns, compileInSteps, wholePattern } from "./match-pattern.ts";
 import { partsOf } from "./pattern-cost.ts";
 import type { RpcCall } from "./rpc-call.ts";

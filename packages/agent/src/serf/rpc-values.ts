@@ -7,20 +7,10 @@
  * interchangeable, 0 and 1 are booleans, and nil is the empty value of any type.
  * @module
  */
-import {
-  bool,
-  bytes,
-  float64,
-  list,
-  named,
-  Reader,
-  skipValue,
-  StreamReader,
-  struct,
-  text,
-  textMap,
-} from "hearsay/codec";
-import type { Field, StructTable } from "hearsay/codec";
+import { bool, bytes, float64, list, Reader, text } from "hearsay/codec";
+import { named, skipValue, StreamReader, struct, textMap } from "hearsay/internal";
+import type { Field } from "hearsay/codec";
+import type { StructTable } from "hearsay/internal";
 import { DecodeError } from "hearsay/kernel";
 import { nextTurn } from "../turns.ts";
 

@@ -14,7 +14,7 @@ import { spawn } from "node:child_process";
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
-import { within } from "hearsay/kernel";
+import { within } from "hearsay/internal";
 import { deadlineIn } from "../timeouts.ts";
 import type { Socket } from "node:net";
 

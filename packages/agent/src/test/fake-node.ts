@@ -3,10 +3,9 @@
  * @module
  */
 import { explainInWords, HearsayError } from "hearsay";
-import { Keyring } from "hearsay/codec";
-import { nodeAead } from "hearsay/node";
+import { Emitter, Keyring, nodeAead } from "hearsay/internal";
+import type { Address, Incarnation, Instant, PeerId } from "hearsay/kernel";
 import type {
-  Address,
   ClusterWork,
   Explanation,
   HearsayEvent,
@@ -17,8 +16,6 @@ import type {
   Reason,
   ReportedHalt,
 } from "hearsay";
-import type { Incarnation, Instant, PeerId } from "hearsay/kernel";
-import { Emitter } from "hearsay/runtime";
 import type { ApiNode } from "../http/api.ts";
 
 /** Its primary key. */

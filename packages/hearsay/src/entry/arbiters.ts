@@ -5,10 +5,8 @@
  * @module
  */
 
-/** @tier stable */
-export type { Arbiter, ArbiterRecord } from "../core/kernel/index.ts";
 export { kubernetesArbiter } from "../coordination/arbiters/platform/kubernetes.ts";
-export type { KubernetesArbiterOptions } from "../runtime/platform/services/kubernetes-options.ts";
+export type { PostgresArbiterOptions } from "../coordination/database/platform/connection-options.ts";
 export { postgresArbiter } from "../coordination/database/platform/postgres-arbiter.ts";
 export type { PostgresQuery } from "../coordination/database/platform/postgres-database.ts";
-export type { PostgresArbiterOptions } from "../coordination/database/platform/connection-options.ts";
+export type { KubernetesArbiterOptions } from "../runtime/platform/services/kubernetes-options.ts";

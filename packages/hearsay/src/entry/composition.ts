@@ -4,14 +4,7 @@
  * @module
  */
 
-/** @tier building-block */
-export {
-  NodeMachine,
-  Packet,
-  PeerTable,
-  RecordedNodeEffects,
-  resolveCompositionConfig,
-} from "../core/composition/index.ts";
+export { NodeMachine, PeerTable, RecordedNodeEffects } from "../core/composition/index.ts";
 export type {
   BrokenLink,
   CompositionConfig,
@@ -23,24 +16,4 @@ export type {
   NodeStats,
   QueueStats,
   StreamInput,
-} from "../core/composition/index.ts";
-
-/** @tier internal */
-export {
-  /** @deprecated Internal. */
-  borrowedLetter,
-  /** @deprecated Internal. */
-  EXCHANGE_OPENER,
-  /** @deprecated Internal. */
-  LINK_OPENER,
-  /** @deprecated Internal. */
-  MAX_PEERS,
-  /** @deprecated Internal. */
-  Outgoing,
-} from "../core/composition/index.ts";
-export type {
-  /** @deprecated Internal. */
-  SavedNode,
-  /** @deprecated Internal. */
-  SavedPeers,
 } from "../core/composition/index.ts";

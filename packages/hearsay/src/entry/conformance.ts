@@ -4,10 +4,8 @@
  * @module
  */
 
-/** @tier stable */
 export {
   arbiterConformance,
-  databaseConformance,
   datagramConformance,
   discoveryConformance,
   latticeConformance,
@@ -20,32 +18,18 @@ export type {
   ArbiterCase,
   ArbiterStage,
   ArbiterSubject,
-  DatabaseCase,
-  DatabaseStage,
-  DatabaseSubject,
   DiscoveryCase,
   DiscoveryStage,
   DiscoverySubject,
-  StagedProcess,
   LatticeCase,
   LatticeReplica,
   LatticeSubject,
   SamplerCase,
   SamplerStage,
   SamplerSubject,
+  StagedProcess,
   TenantCase,
   TenantSubject,
   TransportCase,
   TransportSubject,
 } from "../../../simulator/src/conformance/index.ts";
-
-/** @tier private For the fuzzer. */
-export {
-  /** @deprecated Internal. */
-  AgreementProtocol,
-} from "../coordination/agreement/protocol/index.ts";
-/** @tier private For the fuzzer. */
-export {
-  /** @deprecated Internal. */
-  Exits,
-} from "../gossip/exits/protocol/index.ts";

@@ -7,25 +7,16 @@ import type { GossipNode } from "../gossip/node/api/gossip.ts";
 import type { GossipOptions } from "../gossip/node/api/gossip-options.ts";
 import type { Tenant } from "../core/kernel/index.ts";
 
-/** @tier stable */
-export { bytesEncoding, jsonEncoding, textEncoding } from "../runtime/encoding/topic-encoding.ts";
-/** @tier stable */
-export { defineMap, defineTopic } from "../runtime/schemas/definitions.ts";
-/** @tier stable */
+export { HearsayError } from "../core/kernel/index.ts";
+export type { GossipMapOptions, GossipMapsOptions } from "../gossip/node/api/gossip-map-options.ts";
+export type { GossipMap } from "../gossip/node/api/gossip-map.ts";
+export type { GossipOptions } from "../gossip/node/api/gossip-options.ts";
+export type { GossipTopicOptions } from "../gossip/node/api/gossip-topics.ts";
 export { GossipNode } from "../gossip/node/api/gossip.ts";
 export type { GossipEvent, GossipStats } from "../gossip/node/api/gossip.ts";
-export type { GossipOptions } from "../gossip/node/api/gossip-options.ts";
-export type { GossipMap } from "../gossip/node/api/gossip-map.ts";
-export type { GossipMapOptions, GossipMapsOptions } from "../gossip/node/api/gossip-map-options.ts";
-export type { MapChange, ReplicatedMap } from "../gossip/maps/api/map.ts";
-export type { Aggregate } from "../gossip/aggregation/api/aggregate.ts";
-export type { AggregateOptions, AggregateValue } from "../gossip/aggregation/api/aggregates.ts";
-export type { AggregatesOptions } from "../gossip/aggregation/api/aggregates-options.ts";
-export type { AggregateResult } from "../gossip/aggregation/protocol/index.ts";
-export type { GossipTopicOptions } from "../gossip/node/api/gossip-topics.ts";
+export { bytesEncoding, jsonEncoding, textEncoding } from "../runtime/encoding/topic-encoding.ts";
 export type { TenantContext } from "../runtime/options/tenant-context.ts";
-export type { TopicMessage } from "../gossip/topic/api/topic.ts";
-export { HearsayError } from "../core/kernel/index.ts";
+export { defineMap, defineTopic } from "../runtime/schemas/definitions.ts";
 
 /**
  * Creates a node that gossips with a few peers and keeps no member list; see docs/gossip.md. The

@@ -4,11 +4,9 @@
  * @module
  */
 
-/** @tier stable */
-export { postgres } from "../coordination/database/platform/postgres.ts";
-export { postgresSchema } from "../coordination/database/platform/postgres-schema.ts";
 export type {
   PostgresOptions,
   PostgresSchemaOptions,
 } from "../coordination/database/platform/postgres-options.ts";
-export type { PostgresQuery } from "../coordination/database/platform/postgres-database.ts";
+export { postgresSchema } from "../coordination/database/platform/postgres-schema.ts";
+export { postgres } from "../coordination/database/platform/postgres.ts";

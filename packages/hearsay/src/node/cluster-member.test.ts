@@ -5,7 +5,7 @@ import { VirtualCluster } from "../../../simulator/src/index.ts";
 import { SILENT } from "../runtime/host/clock.ts";
 import { HearsayNode } from "./node.ts";
 import { INERT_STREAM } from "../runtime/host/transport.ts";
-import { resolveNodeOptions } from "./lifecycle/engine.ts";
+import { resolveNodeOptions } from "./options/resolve-options.ts";
 import type { Ports } from "../runtime/host/clock.ts";
 import type { Transport, TransportListener } from "../runtime/host/transport.ts";
 import { buggy, troublesOf } from "./test/troubles.ts";

@@ -41,7 +41,6 @@ import type { ReadyBy } from "../gossip/bootstrap/api/readiness.ts";
 import type { Ports } from "../runtime/host/clock.ts";
 import { inspection, showAs } from "../runtime/calls/inspection.ts";
 import type { LibraryHook } from "./lifecycle/close-hooks.ts";
-import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import { Lifecycle } from "./lifecycle/lifecycle.ts";
 import { SeedPorts } from "./running/seed-ports.ts";
 import { describeFailure, resolveAll } from "../gossip/bootstrap/api/seeds.ts";
@@ -61,7 +60,7 @@ import { checkPayload, copyOf } from "../runtime/encoding/payload.ts";
 import { decodeMetadata, encodeMetadata, METADATA_TAG } from "./options/metadata.ts";
 import { NODE_OPTIONS } from "./options/node-options.ts";
 import { checkEventBuffer, checkTags } from "./options/resolve-options.ts";
-import type { CheckedNodeOptions } from "./options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "./options/resolve-options.ts";
 import type { RingOptions } from "../coordination/agreement/api/ring-options.ts";
 import type { RingView } from "../coordination/rings/api/ring-view.ts";
 import type { Ring } from "../coordination/rings/api/ring.ts";
@@ -115,7 +114,7 @@ export interface SendOptions extends AbortOptions {
 export class HearsayNode<Metadata = unknown> {
   /** The encryption keys of this node. You can change them while the node is running. */
   readonly keys: NodeKeys;
-  readonly #options: CheckedNodeOptions<Metadata>;
+  readonly #options: ResolvedNodeOptions<Metadata>;
   readonly #clock: Ports["clock"];
   readonly #defined = new DefinedCalls((ms, callback) =>
     this.#clock.wake(later(this.#clock.now(), ms), callback),
@@ -125,6 +124,7 @@ export class HearsayNode<Metadata = unknown> {
   readonly #onCall: Ports["onCall"];
   #examining: Promise<NodeReport> | undefined;
 
+  /** @internal */
   constructor(options: ResolvedNodeOptions<Metadata>, ports: Ports) {
     this.#options = options;
     this.#clock = ports.clock;
@@ -277,7 +277,6 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * @internal Like `onClose`, but for hearsay's own packages. The automatic shutdown does not count
    * such a hook as one of the program's hooks.
-   * @deprecated Internal.
    */
   addLibraryHook(name: string, end: () => unknown, hook: LibraryHook = {}): Unsubscribe {
     const { calls, shutdown } = this.#life;
@@ -287,7 +286,6 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * @internal Converts the current time on this machine's clock to the time base in which maps
    * expire values.
-   * @deprecated Internal.
    */
   expiryTime(wallMs: number, isDurable: boolean): number {
     const { running, subsystems } = this.#life;
@@ -296,7 +294,6 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * @internal Counts an adapter's wait as a pending call, until the returned function is called.
-   * @deprecated Internal.
    */
   addPendingCall(): () => void {
     let end!: () => void;
@@ -1060,10 +1057,7 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.need("rings").views();
   }
 
-  /**
-   * @internal Lets the agent keep rings open for as long as its clients are connected.
-   * @deprecated Internal.
-   */
+  /** @internal Lets the agent keep rings open for as long as its clients are connected. */
   get openRings(): Pick<
     Rings,
     "open" | "defaultPolicy" | "find" | "followed" | "lend" | "takeBack"
@@ -1106,7 +1100,6 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * @internal Like `requestTo`, but a failure is not counted as a failed request. It is meant for
    * an adapter that tries another member after a failure.
-   * @deprecated Internal.
    */
   attemptRequest<Answer>(
     member: string,
@@ -1122,7 +1115,6 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * @internal Makes this node its own seed, for the first agent, which has no seeds but is the seed
    * of the other agents. Call this before `start`.
-   * @deprecated Internal.
    */
   assumeOwnSeed(): void {
     this.#life.isOwnSeed = true;
@@ -1131,7 +1123,6 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * @internal Transfers this node's maps, for an agent that exits without leaving. Resolves with
    * the names of the maps that could not be transferred.
-   * @deprecated Internal.
    */
   handOverMaps(limitMs: number): Promise<readonly string[]> {
     return this.#life.calls.run(
@@ -1142,7 +1133,6 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * @internal Lets the agent create the views of maps one at a time, because each view lists all
    * replicas.
-   * @deprecated Internal.
    */
   heldMaps(): { readonly name: string; view(): MapView }[] {
     return this.#life.subsystems.maps?.held() ?? [];

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
-import { headOf, lineOf } from "hearsay/recording";
+import { headOf, lineOf } from "hearsay/internal";
 import type { StateRecord } from "hearsay/recording";
 import { afterAll, expect, test } from "vitest";
 import { runCommand } from "../index.ts";

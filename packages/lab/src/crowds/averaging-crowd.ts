@@ -4,8 +4,9 @@
  * @see Jelasity, Montresor, Babaoglu 2005
  * @module
  */
-import { Averaging, resolveAveragingConfig } from "hearsay/aggregation";
-import { checkNames, HearsayError } from "hearsay/kernel";
+import { Averaging } from "hearsay/aggregation";
+import { checkNames, resolveAveragingConfig } from "hearsay/internal";
+import { HearsayError } from "hearsay/kernel";
 import type { PeerId } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
 import { allNodes, ROUND_MS } from "./crowd-protocol.ts";

@@ -7,8 +7,8 @@
  *
  * @module
  */
-import { ScenarioError } from "hearsay/sim";
-import type { ScenarioLine } from "hearsay/sim";
+import { ScenarioError } from "hearsay/internal";
+import type { ScenarioLine } from "hearsay/internal";
 
 export type CrowdCommand =
   | {

@@ -15,8 +15,8 @@
  */
 import { HearsayError } from "hearsay/kernel";
 import type { PeerId } from "hearsay/kernel";
-import { runScenarioWith, ScenarioError } from "hearsay/sim";
-import type { ScenarioLine } from "hearsay/sim";
+import { runScenarioWith, ScenarioError } from "hearsay/internal";
+import type { ScenarioLine } from "hearsay/internal";
 import { AveragingCrowd } from "./averaging-crowd.ts";
 import { parseCrowdCommand } from "./crowd-command.ts";
 import type { CrowdCommand } from "./crowd-command.ts";

@@ -8,11 +8,16 @@
  * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees
  * @module
  */
-import { Plumtree, PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "hearsay/broadcast";
+import { Plumtree } from "hearsay/broadcast";
+import {
+  checkNames,
+  PLUMTREE_DEFAULTS,
+  randomRegular,
+  resolvePlumtreeConfig,
+} from "hearsay/internal";
 import type { Delivered } from "hearsay/broadcast";
-import { checkNames, HearsayError, Sfc32 } from "hearsay/kernel";
+import { HearsayError, Sfc32 } from "hearsay/kernel";
 import type { PeerId } from "hearsay/kernel";
-import { randomRegular } from "hearsay/overlay";
 import { Crowd } from "hearsay/sim";
 import { FIXED_LINKS, FixedLinks } from "../experiments/crowd/graphs.ts";
 import { CrowdTraffic } from "./crowd-traffic.ts";

@@ -9,7 +9,7 @@
  * @see Demers et al. 1987, section 1.3
  * @module
  */
-import { checkNames } from "hearsay/kernel";
+import { checkNames } from "hearsay/internal";
 import type { PeerId } from "hearsay/kernel";
 import type { KeyedComparisonOptions } from "hearsay/anti-entropy";
 import type { Crowd } from "hearsay/sim";

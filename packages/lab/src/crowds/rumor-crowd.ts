@@ -7,8 +7,9 @@
  * @see Demers et al. 1987, section 1.4
  * @module
  */
-import { resolveRumorConfig, RUMOR_DEFAULTS, RumorMongering } from "hearsay/broadcast";
-import { checkNames, HearsayError } from "hearsay/kernel";
+import { checkNames, resolveRumorConfig, RUMOR_DEFAULTS } from "hearsay/internal";
+import { RumorMongering } from "hearsay/broadcast";
+import { HearsayError } from "hearsay/kernel";
 import type { PeerId } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
 import { CrowdTraffic } from "./crowd-traffic.ts";

@@ -15,7 +15,7 @@
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
-import { resolveMembershipConfig } from "hearsay/membership";
+import { resolveMembershipConfig } from "hearsay/internal";
 import type { MembershipOptions } from "hearsay/membership";
 import { expected, UsageError } from "@hearsay/terminal";
 import { Option } from "@hearsay/terminal/program";

@@ -3,7 +3,7 @@
  * is in docs/results/detection.md.
  * @module
  */
-import { suspicionTimeout } from "hearsay/membership";
+import { suspicionTimeout } from "hearsay/internal";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { CONFIGURATIONS } from "./configurations.ts";

@@ -8,7 +8,8 @@
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
-import type { MembershipEvent, MembershipOptions } from "hearsay/membership";
+import type { MembershipEvent } from "hearsay";
+import type { MembershipOptions } from "hearsay/membership";
 import { Cluster } from "hearsay/sim";
 import type { World, WorldEvent } from "hearsay/sim";
 import { CommandError } from "@hearsay/terminal";

@@ -11,13 +11,13 @@
 import {
   crc32,
   DEFAULT_LAYER_LIMITS,
+  MEMBERSHIP_MESSAGES,
   PlainEnvelope,
   readLayers,
   StreamEnvelope,
-} from "hearsay/codec";
-import type { Envelope, StreamRole, WrappedStream } from "hearsay/codec";
-import { MEMBERSHIP_MESSAGES } from "hearsay/membership";
-import type { NodeEnvelopes } from "hearsay/sim";
+} from "hearsay/internal";
+import type { Envelope } from "hearsay/codec";
+import type { NodeEnvelopes, StreamRole, WrappedStream } from "hearsay/internal";
 
 /**
  * Receives each message of a packet, with the message's type and the position of its body in

@@ -3,9 +3,8 @@
  * and for the other failure detectors.
  * @module
  */
-import type { JudgementEvent } from "hearsay/detection";
+import type { JudgementEvent, MembershipEvent } from "hearsay";
 import type { Sfc32 } from "hearsay/kernel";
-import type { MembershipEvent } from "hearsay/membership";
 import type { World } from "hearsay/sim";
 
 /** An event of a detector other than SWIM, converted to the form of a membership event. */

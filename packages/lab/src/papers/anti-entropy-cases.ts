@@ -3,7 +3,7 @@
  * Merkle trees and range-based reconciliation.
  * @module
  */
-import { STRATEGIES } from "hearsay/anti-entropy";
+import { STRATEGIES } from "hearsay/internal";
 import type { PaperCase, PaperValue } from "./paper-case.ts";
 
 const OWN =

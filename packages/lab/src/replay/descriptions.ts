@@ -7,11 +7,10 @@
  *
  * @module
  */
-import { describePacket } from "hearsay/codec";
-import type { Description } from "hearsay/codec";
+import { describePacket, sentence } from "hearsay/internal";
+import type { Description } from "hearsay/internal";
 import type { Address, Instant, NodeEvent } from "hearsay/kernel";
 import type { RecordedInput, RecordedOutput } from "hearsay/recording";
-import { sentence } from "hearsay/sim";
 import { printable } from "@hearsay/terminal/printable";
 
 /** The width of the time column. It fits a day in milliseconds, including the unit. */

@@ -7,7 +7,8 @@
  *
  * @module
  */
-import { readRecording, RECORDING_VERSION, RecordingError, writePlain } from "hearsay/recording";
+import { readRecording, RecordingError } from "hearsay/recording";
+import { RECORDING_VERSION, writePlain } from "hearsay/internal";
 import type { InputRecord, Recording, ReplayStep } from "hearsay/recording";
 import { replayNode } from "hearsay/runtime";
 import type { ReplayedHearsayNode } from "hearsay/runtime";

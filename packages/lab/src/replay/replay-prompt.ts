@@ -3,8 +3,9 @@
  * @module
  */
 import { explainInWords } from "hearsay";
-import type { Address, MemberView } from "hearsay";
-import { reasonWords } from "hearsay/membership";
+import type { Address } from "hearsay/kernel";
+import type { MemberView } from "hearsay";
+import { reasonWords } from "hearsay/internal";
 import type { ReplayedHearsayNode } from "hearsay/runtime";
 import { printable } from "@hearsay/terminal/printable";
 import { columns, statsTable } from "@hearsay/terminal/tables";

@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { HearsayError } from "hearsay/kernel";
-import { planOf, planSeed } from "hearsay/sim";
+import { planOf, planSeed } from "hearsay/internal";
 import { withProgress } from "../workers/progress.ts";
 import type { Progress } from "../workers/progress.ts";
 import { CommandError, EXIT, expected } from "@hearsay/terminal";

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { CampaignOptions } from "hearsay/sim";
+import type { CampaignOptions } from "hearsay/internal";
 import { expected } from "@hearsay/terminal";
 
 export type Parts = Required<Omit<CampaignOptions, "nodes" | "wire" | "maxTries">>;

@@ -4,8 +4,8 @@
  * @module
  */
 import { existsSync, statSync, writeFileSync } from "node:fs";
-import { checkStory, runScenarioWith, ScenarioError, ScenarioRunner } from "hearsay/sim";
-import type { StoryReport } from "hearsay/sim";
+import { checkStory, runScenarioWith, ScenarioError, ScenarioRunner } from "hearsay/internal";
+import type { StoryReport } from "hearsay/internal";
 import { ScenarioProgress } from "./scenario-progress.ts";
 import { CommandError, EXIT, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";

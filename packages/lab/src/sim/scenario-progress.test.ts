@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { runScenario, runScenarioWith, ScenarioRunner } from "hearsay/sim";
+import { runScenario } from "hearsay/sim";
+import { runScenarioWith, ScenarioRunner } from "hearsay/internal";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { ScenarioProgress } from "./scenario-progress.ts";
 

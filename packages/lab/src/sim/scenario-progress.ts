@@ -7,8 +7,8 @@
  * checkers, covers the same virtual time, so its total length is known in advance.
  * @module
  */
-import { hearPassage, parseCommand } from "hearsay/sim";
-import type { LineRunner } from "hearsay/sim";
+import { hearPassage, parseCommand } from "hearsay/internal";
+import type { LineRunner } from "hearsay/internal";
 import type { Terminal } from "@hearsay/terminal";
 import { parseCrowdCommand } from "../crowds/crowd-command.ts";
 import { ProgressLine } from "../workers/progress-line.ts";

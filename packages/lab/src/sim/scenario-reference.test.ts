@@ -4,7 +4,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { parseCommand } from "hearsay/sim";
+import { parseCommand } from "hearsay/internal";
 import { CLUSTER_USAGE, CROWD_USAGE } from "./scenario-usage.ts";
 import type { ScenarioUsage } from "./scenario-usage.ts";
 

@@ -3,8 +3,8 @@
  * @module
  */
 import type { Instant } from "hearsay/kernel";
-import { planSeed, runCampaignSeed } from "hearsay/sim";
-import type { CampaignOptions, SeedReport, StoryWire } from "hearsay/sim";
+import { planSeed, runCampaignSeed } from "hearsay/internal";
+import type { CampaignOptions, SeedReport, StoryWire } from "hearsay/internal";
 import type { Parts } from "./parts-option.ts";
 
 export interface SeedJob {

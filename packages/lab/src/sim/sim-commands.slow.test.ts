@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkStory } from "hearsay/sim";
+import { checkStory } from "hearsay/internal";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runCommand } from "../index.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";

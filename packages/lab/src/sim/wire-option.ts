@@ -2,7 +2,7 @@
  * Parses `--wire`, which selects whether simulated packets are objects, bytes or encrypted bytes.
  * @module
  */
-import type { StoryWire } from "hearsay/sim";
+import type { StoryWire } from "hearsay/internal";
 import { expected } from "@hearsay/terminal";
 
 /** @throws UsageError */

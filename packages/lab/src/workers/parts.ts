@@ -10,8 +10,8 @@
  * reporting code of its own.
  * @module
  */
-import { hearPassage } from "hearsay/sim";
-import type { Passage } from "hearsay/sim";
+import { hearPassage } from "hearsay/internal";
+import type { Passage } from "hearsay/internal";
 import { parentPort } from "node:worker_threads";
 import { isWorkerThread } from "piscina";
 

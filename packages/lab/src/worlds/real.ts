@@ -7,9 +7,8 @@ import { monitorEventLoopDelay, performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { PlainEnvelope, crc32 } from "hearsay/codec";
+import { crc32, PlainEnvelope, udpTcp } from "hearsay/internal";
 import type { Address } from "hearsay/kernel";
-import { udpTcp } from "hearsay/node";
 import type {
   StreamListener,
   Transport,

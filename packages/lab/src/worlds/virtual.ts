@@ -2,7 +2,7 @@
  * Runs the scenario in the simulator.
  * @module
  */
-import type { MembershipEvent } from "hearsay/membership";
+import type { MembershipEvent } from "hearsay";
 import { Messaging } from "hearsay/messaging";
 import { Cluster } from "hearsay/sim";
 import { Meter } from "../experiments/meter.ts";

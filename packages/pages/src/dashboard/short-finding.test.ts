@@ -1,5 +1,5 @@
 import { diagnose } from "hearsay";
-import type { Address } from "hearsay";
+import type { Address } from "hearsay/kernel";
 import { expect, it } from "vitest";
 import { shortSentence } from "./short-finding.ts";
 

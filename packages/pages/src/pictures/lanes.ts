@@ -2,7 +2,7 @@
  * Pictures of membership. Each node has a lane that shows its view of one member over time.
  * @module
  */
-import type { MemberState } from "hearsay/membership";
+import type { MemberState } from "hearsay";
 import { runCluster } from "../playground/run-cluster.ts";
 import type { ClusterRun } from "../playground/run-cluster.ts";
 import { found, scenarioOf } from "./scenes.ts";

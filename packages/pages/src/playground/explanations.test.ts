@@ -1,5 +1,5 @@
-import { explainInWords } from "hearsay/membership";
-import { ScenarioRunner } from "hearsay/sim";
+import { explainInWords } from "hearsay";
+import { ScenarioRunner } from "hearsay/internal";
 import { expect, it } from "vitest";
 import { runCluster } from "./run-cluster.ts";
 

@@ -9,8 +9,8 @@
  * @module
  */
 import type { Instant } from "hearsay/kernel";
-import { explainInWords } from "hearsay/membership";
-import type { Explanation, HistoryEntry, MembershipEvent } from "hearsay/membership";
+import { explainInWords } from "hearsay";
+import type { Explanation, HistoryEntry, MembershipEvent } from "hearsay";
 import type { Cluster, WorldEvent } from "hearsay/sim";
 
 /** A record of a suspicion, taken when the suspicion changes or ends. */

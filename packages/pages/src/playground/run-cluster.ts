@@ -9,9 +9,10 @@
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
-import type { MemberState } from "hearsay/membership";
-import { parseCommand, runScenarioWith, ScenarioRunner, sentence } from "hearsay/sim";
-import type { ScenarioLine, WorldEvent, WorldSend } from "hearsay/sim";
+import type { MemberState } from "hearsay";
+import { parseCommand, runScenarioWith, ScenarioRunner, sentence } from "hearsay/internal";
+import type { ScenarioLine } from "hearsay/internal";
+import type { WorldEvent, WorldSend } from "hearsay/sim";
 import { Explanations } from "./explanations.ts";
 import { commandLines, tooMuch } from "./scenario-lines.ts";
 import type { RunSpan } from "./scenario-lines.ts";

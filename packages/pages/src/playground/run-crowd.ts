@@ -5,7 +5,7 @@
  */
 import { CrowdScenario } from "@hearsay/lab/crowds";
 import type { CrowdMoment } from "@hearsay/lab/crowds";
-import { runScenarioWith } from "hearsay/sim";
+import { runScenarioWith } from "hearsay/internal";
 import { tooMuch } from "./scenario-lines.ts";
 import type { RunSpan } from "./scenario-lines.ts";
 

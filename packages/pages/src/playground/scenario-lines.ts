@@ -3,7 +3,7 @@
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
-import type { ScenarioLine } from "hearsay/sim";
+import type { ScenarioLine } from "hearsay/internal";
 
 /** The time span of a `run` command, in milliseconds or rounds. */
 export interface RunSpan {

@@ -8,7 +8,7 @@ import type {
   TickClaim,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { VirtualCluster, VirtualDatabase } from "../programs/index.ts";
-import { databaseConformance } from "./database.ts";
+import { databaseConformance } from "./test/database.ts";
 
 /** Makes faulty services of sound ones. */
 type Fault = (sound: DatabaseServices, database: VirtualDatabase) => Partial<DatabaseServices>;

@@ -8,9 +8,6 @@
  */
 export { arbiterConformance } from "./arbiter.ts";
 export type { ArbiterCase, ArbiterStage, ArbiterSubject } from "./arbiter.ts";
-export type { DatabaseStage } from "./database-probe.ts";
-export { databaseConformance } from "./database.ts";
-export type { DatabaseCase, DatabaseSubject } from "./database.ts";
 export { discoveryConformance } from "./discovery.ts";
 export type {
   DiscoveryCase,

@@ -23,11 +23,11 @@ import { GossipNode } from "../../../hearsay/src/gossip/node/api/gossip.ts";
 import { withProvider } from "../../../hearsay/src/gossip/node/api/gossip-discovery.ts";
 import { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { noop } from "../../../hearsay/src/runtime/noop.ts";
-import { resolveNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../hearsay/src/node/options/resolve-options.ts";
 import type { GossipOptions } from "../../../hearsay/src/gossip/node/api/gossip-options.ts";
 import type { NodeOptions } from "../../../hearsay/src/node/options/node-options.ts";
 import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
-import type { ResolvedNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
+import type { ResolvedNodeOptions } from "../../../hearsay/src/node/options/resolve-options.ts";
 import type { SimulatedNodes } from "../../../hearsay/src/node/simulated-nodes.ts";
 import { HostClock } from "../world/host-clock.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
@@ -116,7 +116,7 @@ type Launch =
   | { readonly options: NodeOptions; readonly program?: Program | undefined }
   | { readonly main: () => unknown };
 
-/** A listener that is notified when a machine's process is killed or restarted. @internal */
+/** A listener that is notified when a machine's process is killed or restarted. */
 export interface ProcessWatcher {
   killed(): void;
   restarting(): void;

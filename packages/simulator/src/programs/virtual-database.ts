@@ -129,7 +129,7 @@ export class VirtualDatabase implements Database {
     return { name: this.name, connect: (cluster) => this.#services(cluster, machine) };
   }
 
-  /** @internal The number of rows in all tables, including deletions. @deprecated Internal. */
+  /** @internal The number of rows in all tables, including deletions. */
   get rowCount(): number {
     return [...this.#tables.values()].reduce((sum, tables) => sum + tables.rowCount, 0);
   }

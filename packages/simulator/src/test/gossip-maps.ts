@@ -1,9 +1,6 @@
 /** Gossip nodes that have the map "m" open, for tests in virtual time. */
-import type {
-  GossipNode,
-  GossipOptions,
-  ReplicatedMap,
-} from "../../../hearsay/src/entry/gossip.ts";
+import type { GossipNode, GossipOptions } from "../../../hearsay/src/entry/gossip.ts";
+import type { ReplicatedMap } from "../../../hearsay/src/entry/index.ts";
 import { VirtualCluster } from "../programs/virtual-cluster.ts";
 import type { VirtualClusterOptions } from "../programs/virtual-cluster.ts";
 

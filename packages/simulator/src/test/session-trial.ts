@@ -6,7 +6,7 @@
  */
 import { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { RequestError } from "../../../hearsay/src/cluster/requests/api/request-error.ts";
-import { resolveNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../hearsay/src/node/options/resolve-options.ts";
 import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
 import type {
   StreamListener,

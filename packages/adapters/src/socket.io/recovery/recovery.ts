@@ -12,7 +12,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { HearsayError } from "hearsay";
-import { CONVERGENCE_MS, RESPONSE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS, RESPONSE_MS } from "hearsay/internal";
 import type { ProgramNode } from "../../node/program-node.ts";
 import { reportTrouble } from "../../node/troubles.ts";
 import { Journal } from "./journal.ts";

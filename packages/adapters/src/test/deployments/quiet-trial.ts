@@ -1,7 +1,7 @@
 /** One run of a deployment without a fault, under a busy application. It returns everything that the instances have reported. */
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster, VirtualDatabase, VirtualDeployment } from "hearsay/sim";
-import type { VirtualPlatform } from "hearsay/sim";
+import type { VirtualPlatform } from "hearsay/internal";
 import { rngOfSeed } from "../../../../simulator/src/time/seed.ts";
 import { SESSION_OPTIONS, Sessions } from "../../sessions/sessions.ts";
 import { connect, serverOn } from "../../socket.io/test/servers.ts";

@@ -10,10 +10,10 @@
  * it on any node; a stream keeps the aggregate active while the stream is open.
  * @module
  */
-import { HearsayError, quantileOf } from "hearsay";
+import { HearsayError } from "hearsay";
+import { quantileOf, within } from "hearsay/internal";
 import type { Aggregate, Aggregated, AggregateResult, HearsayNode } from "hearsay";
 import type * as z from "zod";
-import { within } from "hearsay/kernel";
 import {
   aggregateEventSchema,
   aggregateSchema,

@@ -8,7 +8,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { HearsayNode, ReceivedRequest } from "hearsay";
-import { waitFor } from "hearsay/kernel";
+import { waitFor } from "hearsay/internal";
 import type { HandlerEventJson } from "../../answers/requests.ts";
 import { ApiError } from "../server/errors.ts";
 import type { Feed } from "../server/feed.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import type { MemberView, Reason } from "hearsay";
-import { CAPABILITY_TAG, reasonWords } from "hearsay/membership";
+import { CAPABILITY_TAG, reasonWords } from "hearsay/internal";
 import type * as z from "zod";
 import type { MemberJson, reasonSchema } from "../../answers/members.ts";
 

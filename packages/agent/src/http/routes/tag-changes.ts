@@ -3,8 +3,7 @@
  * @module
  */
 import type { HearsayNode, MemberView } from "hearsay";
-import { CAPABILITY_TAG } from "hearsay/membership";
-import { METADATA_TAG } from "hearsay/runtime";
+import { CAPABILITY_TAG, METADATA_TAG } from "hearsay/internal";
 
 /** A node, or a wrapper that also saves its tags. */
 export type Tagged = Pick<HearsayNode, "local" | "setTags">;

@@ -8,7 +8,7 @@
  * in their source's buffer, which is bounded and counts the events that it drops.
  * @module
  */
-import { within } from "hearsay/kernel";
+import { within } from "hearsay/internal";
 import { jsonParts, textOf } from "./json-pieces.ts";
 import type { LongText } from "./json-pieces.ts";
 import { deadlineIn } from "../../timeouts.ts";

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { nearestName } from "hearsay/kernel";
+import { nearestName } from "hearsay/internal";
 import type * as z from "zod";
 import { ApiError } from "./errors.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";

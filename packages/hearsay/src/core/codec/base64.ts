@@ -33,7 +33,6 @@ export function decodeBase64(text: string): Uint8Array | undefined {
 
 /**
  * Like `decodeBase64`, but allocates the result in a slab. Use it for bytes that are not retained.
- * @internal
  */
 export function decodeBase64In(slab: Slab | undefined, text: string): Uint8Array | undefined {
   // Unused trailing bits must be zero, because otherwise two different strings would decode to the

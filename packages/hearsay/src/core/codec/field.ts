@@ -36,10 +36,7 @@ export interface Field<T> {
   isEmpty(value: T): boolean;
 }
 
-/**
- * The common part of fields that are always written, although a reader accepts their absence.
- * @internal
- */
+/** The common part of fields that are always written, although a reader accepts their absence. */
 export const NEVER_EMPTY = { mandatory: false, isEmpty: (): boolean => false };
 
 /** An integer in `[min, max]`. `beyond` is the drop reason for values outside that range. */
@@ -130,7 +127,7 @@ export function bytes(maxBytes: number, slab?: Slab): Field<Uint8Array | undefin
   };
 }
 
-/** Like `bytes`, but a value is a view into the reader's bytes. @internal */
+/** Like `bytes`, but a value is a view into the reader's bytes. */
 export function viewedBytes(maxBytes: number): Field<Uint8Array | undefined> {
   const copied = bytes(maxBytes);
   return {
@@ -143,7 +140,7 @@ export function viewedBytes(maxBytes: number): Field<Uint8Array | undefined> {
   };
 }
 
-/** Like `bytes`, but it checks and skips a value, and decodes only its length. @internal */
+/** Like `bytes`, but it checks and skips a value, and decodes only its length. */
 export function measuredBytes(maxBytes: number): Field<{ readonly length: number } | undefined> {
   const copied = bytes(maxBytes);
   return {
@@ -318,7 +315,6 @@ export const NO_BYTES: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
 /**
  * Reads a string without using the cache of recent strings. Use it for strings that rarely repeat,
  * which would only evict names from the cache.
- * @internal
  */
 export function readKey(reader: Reader, maxBytes: number): string {
   const length = read.readRawHeader(reader, maxBytes);
@@ -437,7 +433,7 @@ function compareUtf8(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** Concatenates `parts`. A single part is not copied. @internal */
+/** Concatenates `parts`. A single part is not copied. */
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
   if (parts.length < 2) return parts[0] ?? NO_BYTES;
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));

@@ -21,7 +21,7 @@ import { TYPE_BYTE } from "./type-byte.ts";
 
 export type { Sealing } from "./envelope-settings.ts";
 
-/** Whether a node offers and advertises the handshake. @internal */
+/** Whether a node offers and advertises the handshake. */
 export function hasHandshake(sealing: Sealing | undefined): boolean {
   return sealing?.noise !== undefined && sealing.verifyOutgoing;
 }

@@ -75,7 +75,6 @@ export function openPayload(
 ): Uint8Array;
 /**
  * Throws `oldSecret` instead of `undecryptable` if the payload's nonce starts with one of `marks`.
- * @internal
  */
 export function openPayload(
   bytes: Uint8Array,

@@ -58,7 +58,6 @@ const FIELDS: readonly string[] = [ALGORITHM_FIELD, BODY_FIELD];
 
 type Phase = "header" | "field" | "body" | "done";
 
-/** @internal */
 export type SavedStreamInflater = Saved;
 
 export class StreamInflater {

@@ -87,7 +87,7 @@ export function namedSlots<T>(table: StructTable<T>): Slot[] {
   });
 }
 
-/** The name of a field with its msgpack header. @internal */
+/** The name of a field with its msgpack header. */
 export function structKey(name: string): Uint8Array {
   const text = encodeUtf8(name);
   invariant(text.length < 32, `the wire name ${name} is too long for a short header`);
@@ -307,7 +307,7 @@ export class RecordField<T extends object> extends SlotField<T> {
   }
 }
 
-/** Consumes `key` if the next bytes equal it. @internal */
+/** Consumes `key` if the next bytes equal it. */
 export function passKey(reader: Reader, key: Uint8Array): boolean {
   if (reader.at + key.length > reader.end || !startsWith(reader.bytes, reader.at, key, 0))
     return false;

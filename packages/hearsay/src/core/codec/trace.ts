@@ -8,7 +8,6 @@ import type { Field } from "./field.ts";
 /**
  * Bytes of the trace headers that are sent with a request or a message on a topic. If the headers
  * are larger, only `traceparent` is sent.
- * @internal
  */
 export const MAX_TRACE_BYTES = 512;
 
@@ -18,7 +17,6 @@ export interface Traced {
   readonly trace?: string | undefined;
 }
 
-/** @internal */
 export function traceField(): Field<string | undefined> {
   return optional(text(MAX_TRACE_BYTES));
 }

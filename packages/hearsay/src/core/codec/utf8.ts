@@ -7,10 +7,7 @@
  */
 import { DecodeError, optionError } from "../kernel/index.ts";
 
-/**
- * The host's `TextEncoder`, and a `TextDecoder` that is fatal and keeps a byte order mark.
- * @internal
- */
+/** The host's `TextEncoder`, and a `TextDecoder` that is fatal and keeps a byte order mark. */
 export interface NativeUtf8 {
   readonly encoder: { encodeInto(text: string, bytes: Uint8Array): { readonly read: number } };
   readonly decoder: { decode(bytes: Uint8Array): string };
@@ -18,10 +15,7 @@ export interface NativeUtf8 {
 
 let native: NativeUtf8 | undefined;
 
-/**
- * Installs native coders, which are faster for long strings and give the same results.
- * @internal
- */
+/** Installs native coders, which are faster for long strings and give the same results. */
 export function useNativeUtf8(coders: NativeUtf8): void {
   native = coders;
 }
@@ -78,7 +72,7 @@ export function writeUtf8(text: string, target: Uint8Array, at: number): number 
   return at;
 }
 
-/** Fills `target`, which is as long as `text`. Returns `false` if `text` is not ASCII. @internal */
+/** Fills `target`, which is as long as `text`. Returns `false` if `text` is not ASCII. */
 export function writeAscii(text: string, target: Uint8Array): boolean {
   if (native !== undefined && text.length >= NATIVE_BYTES) {
     // A non-ASCII character needs more than one byte, so the string would not fit.

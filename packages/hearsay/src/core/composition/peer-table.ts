@@ -42,7 +42,6 @@ const COLUMNS = 6;
 /** When the table grows, it gains a quarter of its size plus this number of rows. */
 const SPARE_ROWS = 8;
 
-/** @internal */
 export type SavedPeers = Saved;
 
 export class PeerTable implements Peers {

@@ -17,24 +17,23 @@ const COUNT = 26;
 const FIRST_CAPITAL = 0x41;
 const CAPITALS = 5;
 
-/** The capability of nodes that have a directory. @internal */
+/** The capability of nodes that have a directory. */
 export const HAS_DIRECTORY = "A" as Channel;
 
-/** Set by a node with discovery until it has found its cluster. @internal */
+/** Set by a node with discovery until it has found its cluster. */
 export const IS_FORMING = "B" as Channel;
 
 /**
  * Advertised by a node of version 0.4 or later that has messaging but no directory. Without this
  * capability, such a node would look like a node of version 0.1 or 0.2. Other nodes omit it,
  * because it uses one byte of the space for tags.
- * @internal
  */
 export const OMITS_DIRECTORY = "C" as Channel;
 
-/** Set by a node with the option `database`. @internal */
+/** Set by a node with the option `database`. */
 export const HAS_DATABASE = "D" as Channel;
 
-/** Set by a node that encrypts, and begins its connections with a handshake. @internal */
+/** Set by a node that encrypts, and begins its connections with a handshake. */
 export const HAS_HANDSHAKE = "E" as Channel;
 
 /** Returns the bit position of a channel letter in a set, or -1 for any other character. */

@@ -105,7 +105,7 @@ export interface RowStore {
   ): Promise<void>;
 }
 
-/** Returns the store with a `changedKeys` that is not enumerable. @internal */
+/** Returns the store with a `changedKeys` that is not enumerable. */
 export function withChangedKeys({ changedKeys, ...rows }: Required<RowStore>): RowStore {
   return Object.defineProperty(rows, "changedKeys", {
     value: changedKeys,

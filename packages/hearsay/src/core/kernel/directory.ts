@@ -14,11 +14,10 @@ import type { PeerId } from "./ids.ts";
  * The kind of a name in the directory. Each kind has its own namespace. A node that broadcasts by
  * flooding declares the empty name with the kind `flood`. The kind `idle` marks an open store as
  * empty and unused.
- * @internal
  */
 export type DirectoryKind = "topic" | "store" | "flood" | "durable" | "idle";
 
-/** The zones and ring positions of members, relative to this node. @internal */
+/** The zones and ring positions of members, relative to this node. */
 export interface MemberPlaces {
   /** The zone of this node, or an empty string. */
   readonly zone: string;
@@ -29,7 +28,7 @@ export interface MemberPlaces {
   isDegraded?(peer: PeerId): boolean;
 }
 
-/** What tenants can read of the directory. @internal */
+/** What tenants can read of the directory. */
 export interface DirectoryView extends MemberPlaces {
   /**
    * @deprecated This field is never set, because nodes exchange no data with members of version
@@ -60,10 +59,7 @@ export interface DirectoryView extends MemberPlaces {
   isSettled(kind: DirectoryKind, name: string): boolean;
 }
 
-/**
- * The inputs of `handleDirectory`. A tenant ignores the inputs that are not meant for it.
- * @internal
- */
+/** The inputs of `handleDirectory`. A tenant ignores the inputs that are not meant for it. */
 export type DirectoryInput =
   /** For the directory: this node has opened or closed a name. */
   | {

@@ -32,7 +32,7 @@ export interface DiscoveryQuery {
   readonly signal: AbortSignalLike;
 }
 
-/** An answer of a provider that lists every instance. @internal */
+/** An answer of a provider that lists every instance. */
 export interface InstanceListing {
   readonly askedAt: Instant;
   /**

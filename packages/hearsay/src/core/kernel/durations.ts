@@ -5,11 +5,8 @@
  */
 
 export const SECOND_MS = 1000;
-/** @internal */
 export const MINUTE_MS: number = 60 * SECOND_MS;
-/** @internal */
 export const HOUR_MS: number = 60 * MINUTE_MS;
-/** @internal */
 export const DAY_MS: number = 24 * HOUR_MS;
 
 /** The time of a round trip between continents. */

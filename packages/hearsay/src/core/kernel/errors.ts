@@ -267,7 +267,6 @@ const CAUSE_DEPTH = 5;
 /**
  * Converts any thrown value to plain data, and never throws. The additional fields of an error from
  * another library are omitted, because database and HTTP clients attach their credentials there.
- * @internal
  */
 export function errorAsJson(error: unknown, hasStack: boolean, depth = 0): Record<string, unknown> {
   const { name, message, code } = describeThrown(error);

@@ -7,7 +7,6 @@
  */
 import { stateClass } from "./saved.ts";
 
-/** @internal */
 export class Fifo<T> implements Iterable<T> {
   static {
     stateClass("Fifo", this);

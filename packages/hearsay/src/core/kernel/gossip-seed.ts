@@ -7,16 +7,13 @@
 /**
  * A gossip node's response to a join. Nodes of other versions match this string, so it must not
  * change.
- * @internal
  */
 export const GOSSIP_SEED =
   "the seed is a node of createGossip, which a node with a member list cannot join";
 
-/** @internal */
 export const OTHER_KIND_REMEDY =
   "The two kinds of node cannot join each other, so use seeds that run createNode, an agent or Serf. To inspect gossip nodes, read their metrics";
 
-/** @internal */
 export function isGossipSeed({ detail }: { readonly detail?: string | undefined }): boolean {
   return detail?.includes(GOSSIP_SEED) === true;
 }

@@ -12,7 +12,6 @@ import { stateClass } from "./saved.ts";
 /** The number of slots that the first `set` allocates. It must be a power of two. */
 const FIRST_SLOTS = 8;
 
-/** @internal */
 export class IdTable<Row> {
   static {
     stateClass("IdTable", this);

@@ -21,7 +21,6 @@ export const MAX_NAME_BYTES = 128;
  * Returns the node name that applications see, without the process suffix. A gossip node without
  * the option `name` is called `address#suffix` on the wire, so that a later process at the same
  * address is a different peer.
- * @internal
  */
 export function nameWithoutProcessId(name: string): string {
   return /^([\d.]+:\d+|\[[\da-f:.]+\]:\d+)#[\da-z]{8}$/.exec(name)?.[1] ?? name;

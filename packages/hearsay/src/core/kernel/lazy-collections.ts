@@ -32,7 +32,6 @@ const RENEWAL = 32;
  */
 const ITERATED = -1;
 
-/** @internal */
 export class LazyMap<K, V> {
   #map: Map<K, V> = NO_ENTRIES;
   #deletions = 0;
@@ -99,7 +98,6 @@ export class LazyMap<K, V> {
   }
 }
 
-/** @internal */
 export class LazySet<T> {
   #set: Set<T> = NO_ITEMS;
   #deletions = 0;

@@ -52,7 +52,7 @@ export class LivingMembers {
   }
 }
 
-/** The error message for an unknown member. @internal */
+/** The error message for an unknown member. */
 export function unknownMemberWords(name: string): string {
   return `no live member is named ${JSON.stringify(name)}`;
 }

@@ -8,7 +8,7 @@
 // oxlint-disable-next-line no-control-regex -- these characters are the subject
 const CONTROLS = /[\u0000-\u001F\u007F-\u009F\u2028-\u202E\u2066-\u2069]/gu;
 
-/** Replaces each control character with a JSON escape sequence, such as `\n`. @internal */
+/** Replaces each control character with a JSON escape sequence, such as `\n`. */
 export function oneLine(text: string): string {
   if (typeof text !== "string") return text;
   return text.replaceAll(CONTROLS, (character) => {

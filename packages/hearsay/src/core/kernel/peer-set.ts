@@ -10,7 +10,6 @@ import { NO_PEER } from "./ids.ts";
 import type { PeerId } from "./ids.ts";
 import type { Peers } from "./peers.ts";
 
-/** @internal */
 export class PeerSet {
   readonly #peers: Peers;
   private readonly order: PeerId[] = [];

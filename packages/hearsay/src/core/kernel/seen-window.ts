@@ -20,7 +20,6 @@ export const SEEN_WINDOW = 1024;
 
 const WORDS = SEEN_WINDOW / 32;
 
-/** @internal */
 export type SavedSeenWindow = Saved;
 
 export class SeenWindow {
@@ -100,7 +99,6 @@ export const ORIGIN_SILENT_MS = 60_000;
 /** Whether a message has been seen before. */
 export type Sighting = "new" | "repeated" | "tooManyOrigins";
 
-/** @internal */
 export type SavedSeenOrigins = Saved;
 
 interface OriginRow {

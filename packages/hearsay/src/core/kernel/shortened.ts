@@ -21,7 +21,7 @@ const MAX_ERROR_CHARS = 8192;
  */
 const QUOTED = /(?<![^\s([])"(.*?(?<!\\)(?:\\\\)*)"/gs;
 
-/** Returns the value, or only its beginning if the value is long. @internal */
+/** Returns the value, or only its beginning if the value is long. */
 export function shortenedValue(value: string): string {
   if (typeof value !== "string" || value.length <= MAX_QUOTED_CHARS) return value;
   // Truncation may split a secret, which the agent's redaction would then not recognize. A final

@@ -12,7 +12,7 @@ const SLAB_BYTES = 16_384;
 const PARTS = 16;
 
 // This value equals the size of one session frame.
-/** The buffer size for slabs that hold a burst of messages. @internal */
+/** The buffer size for slabs that hold a burst of messages. */
 export const BURST_SLAB_BYTES: number = 64 << 10;
 
 export class Slab {

@@ -154,16 +154,12 @@ export interface TenantWire<M extends Message = Message> {
   readonly queue?: QueueLimits | undefined;
 }
 
-/**
- * The maximum size, in bytes, of the id of a process. Longer ids are invalid (`tooLarge`).
- * @internal
- */
+/** The maximum size, in bytes, of the id of a process. Longer ids are invalid (`tooLarge`). */
 export const MAX_PROCESS_ID_BYTES = 256;
 
 /**
  * The ID of a process, and the highest incarnation for which claims in the membership protocol
  * refer to that process. The ID is empty until it is known.
- * @internal
  */
 export interface ProcessIdentity {
   readonly process: string;
@@ -359,7 +355,7 @@ export interface SessionEffects<
   expect(peer: PeerId, isExpected: boolean): void;
 }
 
-/** The effects of a tenant that uses the directory. @internal */
+/** The effects of a tenant that uses the directory. */
 export interface DirectoryEffects<M extends Message = Message> extends SessionEffects<M> {
   /** Sends an input to `handleDirectory` of the other tenants, after this `handle`. */
   signalDirectory(input: DirectoryInput): void;
@@ -368,7 +364,6 @@ export interface DirectoryEffects<M extends Message = Message> extends SessionEf
 /**
  * Additional effects for a tenant that is aware of relays and packets. Only a real node provides
  * them.
- * @internal
  */
 export interface RouteEffects {
   /**
@@ -405,7 +400,6 @@ export interface RouteEffects {
 /**
  * `NodeSignal` plus the internal signals. Application-defined tenants never receive the internal
  * signals, because they may have an exhaustive `switch` over `NodeSignal`.
- * @internal
  */
 export type InternalSignal =
   | NodeSignal

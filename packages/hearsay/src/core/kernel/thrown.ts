@@ -4,14 +4,13 @@
  * @module
  */
 
-/** @internal */
 export interface Thrown {
   readonly message: string;
   readonly name: string | undefined;
   readonly code: string | number | undefined;
 }
 
-/** Returns the message, name and code of a thrown value. This function never throws. @internal */
+/** Returns the message, name and code of a thrown value. This function never throws. */
 export function describeThrown(value: unknown): Thrown {
   const [message, name, code] = [read(value, "message"), read(value, "name"), read(value, "code")];
   return {

@@ -8,7 +8,6 @@
 import { LazyMap } from "./lazy-collections.ts";
 import { stateClass } from "./saved.ts";
 
-/** @internal */
 export class TransientMap<K extends string | number, V extends object> {
   static {
     stateClass("TransientMap", this);

@@ -9,7 +9,7 @@ import type { Message } from "./message.ts";
 import type { Command, NodeEvent, Tenant, TenantEffects } from "./tenant.ts";
 import type { Instant } from "./time.ts";
 
-/** A tenant that builds on other tenants. A node has at most one such tenant. @internal */
+/** A tenant that builds on other tenants. A node has at most one such tenant. */
 export interface UpperTenant<C extends Command = Command> extends Tenant<Message, C> {
   /**
    * Returns whether another tenant's event goes only to `handleEvent` (`alone`), also to the
@@ -24,7 +24,6 @@ export interface UpperTenant<C extends Command = Command> extends Tenant<Message
   handleEvent(event: NodeEvent, now: Instant, effects: UpperEffects): void;
 }
 
-/** @internal */
 export interface UpperEffects extends Pick<TenantEffects, "notify"> {
   /** Sends a command to another tenant, after the current input has been handled. */
   command<C extends Command>(tenant: string, command: C): void;

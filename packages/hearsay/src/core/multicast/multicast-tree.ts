@@ -237,7 +237,6 @@ function indexAt(ring: readonly Place[], distance: number): number {
 /**
  * A directory that maintains the trees of large groups incrementally, so that a change does not
  * require sorting the group again.
- * @internal
  */
 export interface GroupDirectory extends DirectoryView {
   treeOf?(kind: DirectoryKind, name: string): MulticastTree;
@@ -246,7 +245,6 @@ export interface GroupDirectory extends DirectoryView {
 /**
  * The tree over the other members that have a name open. It is valid until those members or their
  * zones change.
- * @internal
  */
 export function groupTree(
   directory: GroupDirectory,

@@ -340,7 +340,7 @@ export class RangeAnswer<E> {
   }
 }
 
-/** A question about one range that a received message has raised. @internal */
+/** A question about one range that a received message has raised. */
 export interface RangeQuestion extends RangeVersions {
   /**
    * The kind of question. `split` means that the sums of the range differ. `ask` and `have` come
@@ -357,7 +357,6 @@ export interface RangeQuestion extends RangeVersions {
  *
  * The questions of the newest message are answered first. The comparison thus descends depth first,
  * which keeps the backlog small.
- * @internal
  */
 export class RangeBacklog {
   static {

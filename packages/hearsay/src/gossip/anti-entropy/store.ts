@@ -264,7 +264,7 @@ export interface StoreSearch {
   waits?(turn: StoreTurn, members: readonly string[]): void;
 }
 
-/** Tracks whether a store may have the only copy of some writes. @internal */
+/** Tracks whether a store may have the only copy of some writes. */
 export interface StoreUnreplicatedWrites {
   /** Increases whenever the store becomes responsible for more contents, for example by a write. */
   readonly version: number;
@@ -283,7 +283,6 @@ export interface StoreUnreplicatedWrites {
 /**
  * The interface of a store that hands its contents over before it closes, and takes over the
  * contents of other closing replicas.
- * @internal
  */
 export interface StoreSuccession {
   readonly unreplicated: StoreUnreplicatedWrites;

@@ -20,7 +20,6 @@ import type { Range, RangeVersions } from "./range-wire.ts";
 /**
  * A cursor in the insertion order. Unlike a slot, it stays valid when the table changes or is
  * restored.
- * @internal
  */
 export interface TablePlace {
   readonly key: string;
@@ -28,10 +27,7 @@ export interface TablePlace {
   readonly serial: number;
 }
 
-/**
- * The slots of a store in insertion order. An item either keeps its place or moves to the end.
- * @internal
- */
+/** The slots of a store in insertion order. An item either keeps its place or moves to the end. */
 export interface TableOrder {
   /**
    * Visits slots until `visit` returns false, and returns the cursor of that slot. Returns
@@ -40,15 +36,11 @@ export interface TableOrder {
   walk(from: TablePlace | undefined, visit: (slot: number) => boolean): TablePlace | undefined;
 }
 
-/**
- * A store with up to this many items fits the CPU cache, so the order does not matter.
- * @internal
- */
+/** A store with up to this many items fits the CPU cache, so the order does not matter. */
 export const LARGE_STORE_ITEMS = 16_384;
 /**
  * A peer with at most this many items counts as nearly empty. The versions of that many items fit
  * in one message.
- * @internal
  */
 export const FEW_ITEMS = 768;
 /**
@@ -56,7 +48,6 @@ export const FEW_ITEMS = 768;
  */
 const LEAST_WIDTH = (15 / 16) * POSITIONS;
 
-/** @internal */
 export class TableCopy {
   static {
     stateClass("TableCopy", this);

@@ -103,7 +103,6 @@ export const MAX_BYTES: number = 16 << 20;
 /**
  * Unacknowledged bytes that one side of a comparison has sent. Further messages wait. The limit
  * equals the window of a session, and allows 13 MB/s at a round trip of 80 ms.
- * @internal
  */
 export const MAX_IN_FLIGHT_BYTES: number = 1 << 20;
 /**
@@ -122,7 +121,6 @@ export const NO_TICKET = 0;
 export const ENVELOPE_BYTES = 16;
 
 const NAME = text(MAX_STORE_NAME);
-/** @internal */
 export const TALK_PART: Field<TalkPart> = record<TalkPart>({
   store: NAME,
   step: int(0, 65_535),

@@ -28,7 +28,7 @@ export interface Publication extends PublicationId {
   readonly payload: Uint8Array | undefined;
 }
 
-/** A publication of a gossip node, or a message that carries one. @internal */
+/** A publication of a gossip node, or a message that carries one. */
 export interface Stamped {
   /** The time of publication on the cluster clock. Only gossip nodes set it. */
   readonly stamp?: number | undefined;
@@ -102,7 +102,7 @@ export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: numb
   payload: bytes(MAX_PAYLOAD_BYTES, PAYLOADS),
 };
 
-/** The publication fields with a trace, which comes last so that it can be omitted. @internal */
+/** The publication fields with a trace, which comes last so that it can be omitted. */
 export const TRACED_PUBLICATION_FIELDS: RecordTable<
   Publication & Traced & { readonly hops: number }
 > = {
@@ -142,7 +142,6 @@ export function delivered(
 /**
  * Adds the trace to a copy of `target`. Without a trace, returns `target` itself, which keeps its
  * object shape and takes no extra memory.
- * @internal
  */
 export function withTraceOf<T extends object>({ trace }: Traced, target: T): T & Traced {
   return trace === undefined ? target : { trace, ...target };

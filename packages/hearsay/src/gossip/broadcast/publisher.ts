@@ -18,7 +18,7 @@ export interface PublisherOptions {
   readonly maxOrigins: number;
 }
 
-/** Numbers publications and detects duplicates in place of the protocol. @internal */
+/** Numbers publications and detects duplicates in place of the protocol. */
 export interface Sequencer {
   /** Returns the id and the stamp of the next publication that will be passed to the protocol. */
   next(): PublicationId & Stamped;

@@ -10,7 +10,6 @@
  */
 import { stateClass } from "../../core/kernel/index.ts";
 
-/** @internal */
 export interface Chunk {
   readonly bytes: Uint8Array;
   used: number;
@@ -24,7 +23,6 @@ const [SMALLEST_CHUNK, LARGEST_CHUNK] = [256, 64 << 10];
 /**
  * Compaction starts when the garbage exceeds this fraction of the live bytes. The memory estimates
  * of rows include this overhead.
- * @internal
  */
 export const GARBAGE_SHARE: number = 1 / 4;
 /**
@@ -39,7 +37,6 @@ const TOLERATED_GARBAGE = 2048;
  */
 const SCRATCH_CODES: readonly number[][] = /* @__PURE__ */ Array.from({ length: 65 }, () => []);
 
-/** @internal */
 export class KeyArena {
   static {
     stateClass("KeyArena", this);
@@ -146,7 +143,6 @@ export class KeyArena {
   }
 }
 
-/** @internal */
 export function keyLengthAt(bytes: Uint8Array, start: number): number {
   return read16(bytes, start + 4);
 }
@@ -157,7 +153,7 @@ function codeAt(bytes: Uint8Array, start: number, index: number): number {
   return bytes[start + 6] === 1 ? (bytes[at + index] as number) : read16(bytes, at + 2 * index);
 }
 
-/** The length of the common prefix of a record's key and a string. @internal */
+/** The length of the common prefix of a record's key and a string. */
 export function commonLengthAt(bytes: Uint8Array, start: number, text: string): number {
   const end = Math.min(text.length, keyLengthAt(bytes, start));
   const at = start + HEADER_BYTES;
@@ -167,7 +163,6 @@ export function commonLengthAt(bytes: Uint8Array, start: number, text: string): 
   return i;
 }
 
-/** @internal */
 export function keyAt(bytes: Uint8Array, start: number, most: number = 0xffff): string {
   const length = Math.min(most, keyLengthAt(bytes, start));
   const codes = SCRATCH_CODES[length] ?? [];
@@ -175,18 +170,16 @@ export function keyAt(bytes: Uint8Array, start: number, most: number = 0xffff): 
   return String.fromCharCode.apply(undefined, codes);
 }
 
-/** @internal */
 export function hasValueAt(bytes: Uint8Array, start: number): boolean {
   return read16(bytes, start + 7) !== NO_VALUE;
 }
 
-/** @internal */
 export function valueLengthAt(bytes: Uint8Array, start: number): number | undefined {
   const length = read16(bytes, start + 7);
   return length === NO_VALUE ? undefined : length;
 }
 
-/** A view of a record's value. @internal */
+/** A view of a record's value. */
 export function valueAt(bytes: Uint8Array, start: number): Uint8Array | undefined {
   const length = read16(bytes, start + 7);
   if (length === NO_VALUE) return undefined;

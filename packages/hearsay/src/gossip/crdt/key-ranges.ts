@@ -14,7 +14,7 @@
  * @module
  */
 
-/** Gives access to the key in each slot. @internal */
+/** Gives access to the key in each slot. */
 export interface SlotKeys {
   /** Returns the key in a slot, or only its first `length` characters. */
   keyAt(slot: number, length?: number): string;
@@ -27,7 +27,7 @@ interface Leaf {
   count: number;
 }
 
-/** A leaf is split when it has this many keys. @internal */
+/** A leaf is split when it has this many keys. */
 export const LEAF_KEYS = 512;
 
 /** A code has four digits of seven bits, and so is a small integer in V8. */
@@ -40,7 +40,6 @@ const INEXACT = 0x7f;
 /** The codes of keys that do not start with the stem. */
 const [BEFORE_STEM, AFTER_STEM] = [-1, 0x0fff_ffff];
 
-/** @internal */
 export class KeyRanges {
   readonly #keys: SlotKeys;
   readonly #bounds: string[] = [""];

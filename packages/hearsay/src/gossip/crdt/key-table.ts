@@ -45,7 +45,6 @@ const PAGE_MASK = (1 << PAGE_BITS) - 1;
 /**
  * A value larger than this is stored in its own array, because the array's overhead is then less
  * than the garbage that compaction tolerates.
- * @internal
  */
 export const PACKED_VALUE_BYTES = 1024;
 
@@ -61,7 +60,6 @@ interface ReadAids {
 /**
  * A position in the insertion order. As long as one of the two keys stays in place, the position is
  * found without scanning for the serial number.
- * @internal
  */
 export interface KeyPlace {
   readonly key: string;
@@ -69,7 +67,6 @@ export interface KeyPlace {
   readonly serial: number;
 }
 
-/** @internal */
 export class KeyTable {
   static {
     stateClass("KeyTable", this);
@@ -503,10 +500,7 @@ function ownArray(value: Uint8Array): Uint8Array {
   return value.length === value.buffer.byteLength ? value : new Uint8Array(value);
 }
 
-/**
- * Hashes a string. It is also used to derive a seed from a string that attackers do not know.
- * @internal
- */
+/** Hashes a string. It is also used to derive a seed from a string that attackers do not know. */
 export function seededHash(text: string, seed = 0): number {
   let hash = seed;
   for (let i = 0; i < text.length; i++) {

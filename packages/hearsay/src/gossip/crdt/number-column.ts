@@ -8,7 +8,6 @@ import { stateClass } from "../../core/kernel/index.ts";
 const PAGE_BITS = 10;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
 
-/** @internal */
 export class NumberColumn {
   static {
     stateClass("NumberColumn", this);

@@ -6,7 +6,6 @@ import { LWWMap } from "./lww-map.ts";
 import { PackedRows } from "./packed-rows.ts";
 import type { RowTable } from "./row-table.ts";
 
-/** @internal */
 export class PackedMap extends LWWMap<Uint8Array> {
   protected override createTable(): RowTable<Uint8Array> {
     return new PackedRows(this.replica);

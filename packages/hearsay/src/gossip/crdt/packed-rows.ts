@@ -15,7 +15,6 @@ interface Writer {
   rows: number;
 }
 
-/** @internal */
 export class PackedRows implements RowTable<Uint8Array> {
   readonly table: KeyTable;
   readonly deleted: SlotQueue;

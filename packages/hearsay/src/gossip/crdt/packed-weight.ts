@@ -17,7 +17,6 @@ const ARRAY_BYTES = 256;
 /**
  * Returns the estimated bytes of a key and of a value with the given `length`. A character of the
  * key takes up to two bytes.
- * @internal
  */
 export function packedWeight(key: string, length: number): number {
   const isLarge = length > PACKED_VALUE_BYTES;

@@ -93,7 +93,7 @@ export class RunList {
   }
 }
 
-/** Whether one of the runs has this number. @internal */
+/** Whether one of the runs has this number. */
 export function isInRuns(runs: readonly number[], number: number): boolean {
   const index = firstEndingFrom(runs, number);
   return index < runs.length && at(runs, index) <= number;

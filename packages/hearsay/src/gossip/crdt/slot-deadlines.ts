@@ -6,7 +6,6 @@
 import { stateClass } from "../../core/kernel/index.ts";
 import { NumberColumn } from "./number-column.ts";
 
-/** @internal */
 export class SlotDeadlines {
   static {
     stateClass("SlotDeadlines", this);

@@ -8,10 +8,7 @@ import type { KeyTable } from "./key-table.ts";
 import { NumberColumn } from "./number-column.ts";
 import type { DeletedKeys } from "./row-table.ts";
 
-/**
- * A key must be in the table when it is added to this queue, and when it is deleted from it.
- * @internal
- */
+/** A key must be in the table when it is added to this queue, and when it is deleted from it. */
 export class SlotQueue implements DeletedKeys {
   size = 0;
   readonly #table: KeyTable;

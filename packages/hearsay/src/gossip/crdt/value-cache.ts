@@ -29,7 +29,6 @@ const filled = new Set<Map<string, Uint8Array>>();
 let usedBytes = 0;
 let misses = 0;
 
-/** @internal */
 export class ValueCache {
   readonly #values = new Map<string, Uint8Array>();
 

@@ -139,7 +139,6 @@ const LAST_FIXINT = 0x7f;
 /**
  * Like `rowsField`, but each replica's name is written only once. Later rows refer to the name by
  * its index.
- * @internal
  */
 export function compactRowsField<V>(
   value: ValueField<V>,

@@ -100,6 +100,5 @@ export const HYPARVIEW = "hyparview";
 /**
  * The options that `createGossip` uses, because a gossip node has no membership protocol to detect
  * failures.
- * @internal
  */
 export const GOSSIP_HYPARVIEW: Partial<HyParViewConfig> = { keepAliveMs: 2000, swapMs: 600_000 };

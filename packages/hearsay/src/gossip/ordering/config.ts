@@ -40,10 +40,7 @@ export const ORDER_OPTIONS: OptionTable<Required<OrderOptions>> = optionTable<
   topics: option.unchecked<"all" | "named">("all or named", "all"),
 });
 
-/**
- * @throws HearsayError `ERR_OPTION`
- * @internal
- */
+/** @throws HearsayError `ERR_OPTION` */
 export function resolveOrderOptions(partial: OrderOptions): Required<OrderOptions> {
   return ORDER_OPTIONS.resolve(partial);
 }

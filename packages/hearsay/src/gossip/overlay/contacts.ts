@@ -24,7 +24,7 @@ export interface Contact {
   readonly isBridge?: boolean;
 }
 
-/** A contact or a lost peer. @internal */
+/** A contact or a lost peer. */
 export interface RememberedPeer extends PeerEntry {
   readonly isSeed?: boolean;
   /** Whether the peer has missed several probes, or has lost its link. */

@@ -29,7 +29,6 @@ export interface ContactAnswered extends NodeEvent {
 /**
  * A node with a different name than `expects` has answered at a contact's address, so the overlay
  * has dropped the contact.
- * @internal
  */
 export interface ContactReplaced extends NodeEvent {
   readonly type: "contactReplaced";

@@ -136,7 +136,6 @@ export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
 
 /**
  * The options that `createGossip` uses. With them, views fill and drop dead peers within seconds.
- * @internal
  */
 export const GOSSIP_SAMPLING: PeerSamplingOptions = { intervalMs: 1000, maxAge: 40 };
 

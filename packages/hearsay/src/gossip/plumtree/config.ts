@@ -100,7 +100,7 @@ export function resolvePlumtreeConfig(partial?: Partial<PlumtreeConfig>): Plumtr
   return PLUMTREE_OPTIONS.resolve(partial);
 }
 
-/** The options that `createGossip` uses, which are tuned for concurrent publishers. @internal */
+/** The options that `createGossip` uses, which are tuned for concurrent publishers. */
 export const GOSSIP_PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   graftAfterMs: 500,

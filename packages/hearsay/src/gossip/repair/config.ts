@@ -30,7 +30,6 @@ export interface RepairOptions {
   readonly packetBytes?: number;
 }
 
-/** @internal */
 export type RepairConfig = Required<Omit<RepairOptions, "sampler" | "overlay">>;
 
 export const REPAIR_OPTIONS: OptionTable<RepairConfig> = optionTable<RepairConfig>({
@@ -42,10 +41,7 @@ export const REPAIR_OPTIONS: OptionTable<RepairConfig> = optionTable<RepairConfi
   packetBytes: option.integer(128, 65_000, 1200),
 });
 
-/**
- * @throws HearsayError `ERR_OPTION`
- * @internal
- */
+/** @throws HearsayError `ERR_OPTION` */
 export function resolveRepairConfig(partial: Partial<RepairConfig>): RepairConfig {
   return REPAIR_OPTIONS.resolve(partial);
 }

@@ -137,10 +137,7 @@ export function resolveRumorConfig(partial?: Partial<RumorConfig>): RumorConfig 
   return RUMOR_OPTIONS.resolve(partial);
 }
 
-/**
- * The rumor options that `createGossip` uses. Repair delivers the rumors that expire too early.
- * @internal
- */
+/** The rumor options that `createGossip` uses. Repair delivers the rumors that expire too early. */
 export const GOSSIP_RUMOR: Partial<RumorConfig> = {
   fanout: 2,
   maxHot: 4096,

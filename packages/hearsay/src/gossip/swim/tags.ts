@@ -42,7 +42,6 @@ export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 
 /**
  * Whether a member will exit soon. A member that announces neither state does not support draining.
- * @internal
  */
 export type DrainState = "serving" | "draining";
 
@@ -133,7 +132,6 @@ export function channelsIn(meta: Uint8Array | undefined): ChannelSet {
   return letters === undefined ? NO_CHANNELS : parseChannels(letters);
 }
 
-/** @internal */
 export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefined {
   const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
   if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
@@ -160,7 +158,7 @@ function predatesDirectory(channels: ChannelSet): boolean {
   return has(registeredChannel("messaging")) && !has(HAS_DIRECTORY) && !has(OMITS_DIRECTORY);
 }
 
-/** The upgrade instructions for a cluster with peers that run hearsay before 0.5. @internal */
+/** The upgrade instructions for a cluster with peers that run hearsay before 0.5. */
 export const UPGRADE_PATH =
   "Upgrade the whole cluster to 0.3 if it is older, then to 0.5, then to 0.6, then to 0.7";
 

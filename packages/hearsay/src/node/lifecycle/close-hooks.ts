@@ -11,7 +11,6 @@ import type { Work } from "../../runtime/calls/work.ts";
 /**
  * Marks a hook as registered by hearsay or an adapter, and describes the hook's component to the
  * automatic shutdown.
- * @internal
  */
 export interface LibraryHook {
   /** Whether the component serves the program's requests. */

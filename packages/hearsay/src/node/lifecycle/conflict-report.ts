@@ -6,7 +6,6 @@ import { HearsayError } from "../../core/kernel/index.ts";
 import type { ConflictEvent } from "../../gossip/swim/index.ts";
 import type { Troubles } from "../../runtime/events/troubles.ts";
 
-/** @internal */
 export function reportConflict(troubles: Troubles, { member, claimed }: ConflictEvent): void {
   const { name, address } = member;
   troubles.reportThrottled(`conflict ${name}`, () => {

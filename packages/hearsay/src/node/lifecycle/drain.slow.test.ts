@@ -6,7 +6,7 @@ import type { Discovery } from "../../core/kernel/index.ts";
 import type { ManagedNode } from "../../runtime/host/managed-node.ts";
 import { HearsayNode } from "../node.ts";
 import { troublesOf } from "../test/troubles.ts";
-import { resolveNodeOptions } from "./engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 
 const policy = "majority";
 const KEYS = Array.from({ length: 40 }, (_, i) => `key-${i}`);

@@ -4,7 +4,7 @@ import { STOP_WITHIN_MS } from "../../coordination/locks/api/single-options.ts";
 import type { SingleRun } from "../../coordination/locks/api/single-options.ts";
 import { HearsayNode } from "../node.ts";
 import { troublesOf } from "../test/troubles.ts";
-import { resolveNodeOptions } from "./engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 
 test("a process that exits without closing its node tells the others at once", async () => {
   const exits = new Map<string, () => void>();

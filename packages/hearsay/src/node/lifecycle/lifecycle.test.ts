@@ -7,7 +7,7 @@ import type { Ports } from "../../runtime/host/clock.ts";
 import type { ManagedNode } from "../../runtime/host/managed-node.ts";
 import { HearsayNode } from "../node.ts";
 import type { NodeOptions } from "../options/node-options.ts";
-import { resolveNodeOptions } from "./engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import { Lifecycle } from "./lifecycle.ts";
 
 const STATE = { code: "ERR_STATE" };

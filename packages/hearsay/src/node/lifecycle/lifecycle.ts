@@ -30,7 +30,7 @@ import { settle } from "../events/outcomes.ts";
 import type { Outcome } from "../events/outcomes.ts";
 import { blueprintOf } from "../machine/blueprint.ts";
 import { configsOf } from "../machine/configs.ts";
-import type { ResolvedNodeOptions } from "./engine.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { makeDriver } from "../../runtime/driver/make-driver.ts";
 import { reportStart } from "../../runtime/driver/reports.ts";
 import type { OldPeersChanged } from "../../gossip/swim/index.ts";

@@ -8,7 +8,8 @@ import { LINK_OPENER } from "../../core/composition/streams.ts";
 import { encode, NEVER } from "../../core/kernel/index.ts";
 import type { Incarnation, Tenant } from "../../core/kernel/index.ts";
 import { nodePorts } from "../../entry/node.ts";
-import { HearsayNode, resolveNodeOptions } from "../../entry/runtime.ts";
+import { HearsayNode } from "../node.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import { DIRECT } from "../../gossip/messaging/wire.ts";
 import type { RemoteState } from "../../gossip/swim/exchange/state-stream.ts";
 import {

@@ -3,7 +3,8 @@ import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import type { Incarnation } from "../../core/kernel/index.ts";
 import { StateWriter } from "../../gossip/swim/exchange/state-stream.ts";
-import { HearsayNode, resolveNodeOptions } from "../../entry/runtime.ts";
+import { HearsayNode } from "../node.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import { ReplayingPeer } from "../test/replaying-peer.ts";
 
 /** The state of a seed at 10.0.0.1 that knows this many members. */

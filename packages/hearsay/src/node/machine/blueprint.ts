@@ -21,7 +21,7 @@ import type { AggregatesOptions } from "../../gossip/aggregation/api/aggregates-
 import type { TopicsOptions } from "../../cluster/topics/api/delivery-options.ts";
 import type { MapsConfig } from "../../gossip/maps/protocol/index.ts";
 import { configOf } from "../../gossip/scuttlebutt/api/state-options.ts";
-import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import type { NodeWire } from "../../runtime/driver/node-wire.ts";
 
 /**
@@ -84,7 +84,7 @@ export interface NodeHooks extends MembershipHooks {
 export type Boot = Pick<Blueprint, "address" | "epoch" | "now">;
 
 export function blueprintOf(
-  options: Omit<CheckedNodeOptions, "metadataCodec">,
+  options: Omit<ResolvedNodeOptions, "metadataCodec">,
   wire: NodeWire,
 ): Omit<Blueprint, keyof Boot> {
   return {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Membership } from "../../gossip/swim/index.ts";
-import { checkNodeOptions } from "../options/resolve-options.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import { zonesOf } from "./zones.ts";
 
 const tags = new Map(Object.entries({ region: "eu", az: "eu-1", rack: "r7" }));
@@ -15,11 +15,11 @@ test.each([
 });
 
 test.each(["rack", false] as const)("zoneTag may be %j", (zoneTag) => {
-  expect(checkNodeOptions({ name: "a", zoneTag }).zoneTag).toBe(zoneTag);
+  expect(resolveNodeOptions({ name: "a", zoneTag }).zoneTag).toBe(zoneTag);
 });
 
 test.each(["", true, 1])("zoneTag may not be %j", (zoneTag) => {
-  expect(() => checkNodeOptions({ name: "a", zoneTag: zoneTag as string })).toThrow(
+  expect(() => resolveNodeOptions({ name: "a", zoneTag: zoneTag as string })).toThrow(
     expect.objectContaining({ code: "ERR_OPTION", option: "zoneTag" }),
   );
 });

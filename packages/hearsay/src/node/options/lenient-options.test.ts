@@ -10,7 +10,7 @@ import { resolvePhiConfig } from "../../gossip/detection/phi-config.ts";
 import { resolvePeerSamplingConfig } from "../../gossip/peer-sampling/config.ts";
 import { CLOSE_OPTIONS, UPDATE_OPTIONS } from "../../gossip/maps/api/write-options.ts";
 import { checkTopics } from "../../cluster/topics/api/delivery-options.ts";
-import { checkNodeOptions } from "./resolve-options.ts";
+import { resolveNodeOptions } from "./resolve-options.ts";
 
 const CASES: [name: string, resolve: (given: never) => unknown, given: unknown, result: object][] =
   [
@@ -40,7 +40,7 @@ test("an undefined option of peer sampling gets the value of the preset", () => 
 });
 
 test.each(["recording", "topics", "maps"])("an unknown option of %s is refused", (group) => {
-  expect(() => checkNodeOptions({ name: "a", [group]: { other: 1 } })).toThrow(
+  expect(() => resolveNodeOptions({ name: "a", [group]: { other: 1 } })).toThrow(
     expect.objectContaining({ code: "ERR_OPTION", option: `${group}.other` }),
   );
 });
@@ -52,7 +52,7 @@ test.each([
   { applicationVersions: null },
   { maps: { limits: null } },
 ])("%j is refused with ERR_OPTION", (options) => {
-  expect(() => checkNodeOptions({ name: "a", ...options } as never)).toThrow(
+  expect(() => resolveNodeOptions({ name: "a", ...options } as never)).toThrow(
     expect.objectContaining({ code: "ERR_OPTION" }),
   );
 });

@@ -265,7 +265,6 @@ type Defaulted =
 
 const GROUP = "an object, or false for none";
 
-/** @internal */
 export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionTable<
   Filled<NodeOptions, Defaulted>
 >(
@@ -325,7 +324,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
 );
 
 /**
- * Creates the row for an option that has a table of its own, or that `checkNodeOptions` validates
+ * Creates the row for an option that has a table of its own, or that `resolveNodeOptions` validates
  * while it converts the value.
  */
 function checkedLater(expected: string): OptionRow<undefined> {

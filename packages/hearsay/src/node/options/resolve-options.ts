@@ -56,11 +56,8 @@ import type { ResolvedSerfOptions } from "../../gossip/serf/api/serf-options.ts"
 import type { TenantContext } from "../../runtime/options/tenant-context.ts";
 import type { CheckedNetworkOptions } from "../../runtime/options/network-options.ts";
 
-/**
- * The validated options of a node, with all defaults filled in.
- * @internal
- */
-export interface CheckedNodeOptions<Metadata = unknown> extends CheckedNetworkOptions {
+/** The validated options of a node, with all defaults filled in. */
+export interface ResolvedNodeOptions<Metadata = unknown> extends CheckedNetworkOptions {
   readonly database: DatabaseServices | undefined;
   readonly tags: ReadonlyMap<string, string>;
   readonly metadataCodec: MetadataCodec<Metadata>;
@@ -96,11 +93,10 @@ export const DEFAULT_EVENT_BUFFER: EventBuffer = EVENT_BUFFER_OPTIONS.defaults;
 /**
  * Fills in the defaults and validates the options, without opening anything.
  * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
- * @internal
  */
-export function checkNodeOptions<Metadata = unknown>(
+export function resolveNodeOptions<Metadata = unknown>(
   given: NodeOptions<Metadata>,
-): CheckedNodeOptions<Metadata> {
+): ResolvedNodeOptions<Metadata> {
   const options = NODE_OPTIONS.resolve(given ?? null);
   const { cluster, transport, discovery, detection, aggregates, requests } = options;
   const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };

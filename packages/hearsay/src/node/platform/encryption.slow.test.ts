@@ -6,7 +6,7 @@ import { createNode } from "../../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../../entry/index.ts";
 import { addressPort } from "../../core/kernel/index.ts";
 import { HearsayNode as Node } from "../node.ts";
-import { resolveNodeOptions } from "../lifecycle/engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import { nodeAead } from "../../runtime/platform/aead.ts";
 import { nodePorts } from "./node-ports.ts";

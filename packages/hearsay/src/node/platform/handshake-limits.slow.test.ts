@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { LOOPBACK } from "../../../../../scripts/gate.mjs";
 import { Wiretap } from "../../../../simulator/src/test/wiretap.ts";
 import { HearsayNode } from "../node.ts";
-import { resolveNodeOptions } from "../lifecycle/engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { MAX_UNFINISHED_HANDSHAKES } from "../../core/codec/handshake-budget.ts";
 import { nodePorts } from "./node-ports.ts";

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { LOOPBACK } from "../../../../../scripts/gate.mjs";
 import { HearsayNode } from "../node.ts";
-import { resolveNodeOptions } from "../lifecycle/engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { Transport } from "../../runtime/host/transport.ts";

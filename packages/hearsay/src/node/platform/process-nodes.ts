@@ -6,7 +6,7 @@
  */
 import { checkOptions, HearsayError } from "../../core/kernel/index.ts";
 import { HearsayNode } from "../node.ts";
-import { resolveNodeOptions } from "../lifecycle/engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { SimulatedNodes } from "../simulated-nodes.ts";
@@ -39,7 +39,6 @@ const globals = globalThis as {
   [SIMULATED]?: SimulatedNodes;
 };
 
-/** @internal */
 export function makeProcessNode<Metadata>(
   given: Partial<NodeOptions<Metadata>>,
 ): HearsayNode<Metadata> {
@@ -63,7 +62,6 @@ export function makeProcessNode<Metadata>(
 /**
  * If the new node cannot start, the rejection is left unhandled on purpose: it terminates the
  * process.
- * @internal
  */
 export function sharedProcessNode(given: Partial<NodeOptions> | undefined): HearsayNode {
   if (given !== undefined) checkOptions(given);
@@ -113,7 +111,6 @@ function startSharedNode(given: Partial<NodeOptions>): HearsayNode {
 /**
  * @param replaced a node that is about to close. If it is the default node, the new node takes its
  * place.
- * @internal
  */
 export function newNode(
   given: Partial<NodeOptions>,

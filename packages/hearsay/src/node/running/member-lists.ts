@@ -45,7 +45,6 @@ import type { MachineDriver } from "../../runtime/driver/driver.ts";
  */
 const MAX_MEMBER_LISTS = 32;
 
-/** @internal */
 export class MemberLists {
   readonly #pacer: Pacer;
   readonly #io: HostIo;

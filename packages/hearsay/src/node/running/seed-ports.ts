@@ -8,7 +8,7 @@ import { addressHost, splitHostPort } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import type { Ports, Resolver } from "../../runtime/host/clock.ts";
 import { DEFAULT_PORT } from "../../runtime/options/network-options.ts";
-import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { isLoopbackAddress } from "../../runtime/discovery/address-guard.ts";
 import type { JoinResult } from "../../gossip/bootstrap/api/seeds.ts";
 
@@ -28,7 +28,7 @@ export class SeedPorts implements Resolver {
 
   /** Returns `undefined` if the node has only one port to try. */
   static of(
-    { bind, serf }: Pick<CheckedNodeOptions, "bind" | "serf">,
+    { bind, serf }: Pick<ResolvedNodeOptions, "bind" | "serf">,
     ports: HostDependencies,
     self: Address,
   ): SeedPorts | undefined {
@@ -37,7 +37,7 @@ export class SeedPorts implements Resolver {
   }
 
   private constructor(
-    bind: CheckedNodeOptions["bind"],
+    bind: ResolvedNodeOptions["bind"],
     { resolver, ownHosts }: HostDependencies,
     self: Address,
   ) {

@@ -15,11 +15,11 @@ import type { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
 import { Locks } from "../../coordination/locks/api/locks.ts";
 import { Singles } from "../../coordination/locks/api/singles.ts";
 import { WorkSurvey } from "../../coordination/locks/api/work-survey.ts";
-import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 type Options = Pick<
-  CheckedNodeOptions,
+  ResolvedNodeOptions,
   "name" | "seeds" | "discovery" | "database" | "aloneAfterMs" | "eventBuffer" | "membership"
 >;
 

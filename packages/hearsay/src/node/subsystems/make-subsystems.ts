@@ -21,7 +21,7 @@ import { UPDATE_REQUESTS } from "../../cluster/requests/protocol/index.ts";
 import { makeMapHost } from "./make-map-host.ts";
 import { NodeState } from "../../gossip/scuttlebutt/api/node-state.ts";
 import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
-import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { NodePresence } from "../../cluster/presence/api/node-presence.ts";
 import { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
 import type { Locks } from "../../coordination/locks/api/locks.ts";
@@ -41,7 +41,7 @@ import type { UpdatingNode } from "../../coordination/updates/api/own-updates.ts
 import { SizeLimits } from "./size-limits.ts";
 import { ZoneSpellings } from "./zone-spellings.ts";
 
-export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
+export type SubsystemOptions = Omit<ResolvedNodeOptions, "metadataCodec">;
 
 /** A subsystem that the options disable is `undefined`. */
 export interface MadeSubsystems {

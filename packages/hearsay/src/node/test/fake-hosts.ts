@@ -4,7 +4,7 @@ import { parseIp, Sfc32 } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import type { Clock, Ports, Resolver } from "../../runtime/host/clock.ts";
 import { MemoryNetwork } from "../../runtime/host/memory-network.ts";
-import { resolveNodeOptions } from "../lifecycle/engine.ts";
+import { resolveNodeOptions } from "../options/resolve-options.ts";
 import { HearsayNode } from "../node.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { troublesOf } from "./troubles.ts";

@@ -21,7 +21,7 @@ const { WHOLE_RING } = await import("../../core/multicast/index.ts");
 const { ALIVE, DEAD } = await import("../../gossip/swim/wire.ts");
 const { blueprintOf } = await import("../machine/blueprint.ts");
 const { makeNode } = await import("../machine/make-node.ts");
-const { checkNodeOptions } = await import("../options/resolve-options.ts");
+const { resolveNodeOptions } = await import("../options/resolve-options.ts");
 
 const CHANGES = 50;
 const EPOCH = 1_700_000_000;
@@ -30,7 +30,7 @@ const FROM = "10.1.0.0:7946" as Address;
 function nodeAmong(size: number): Record<"join" | "leave", (index: number) => void> {
   const wire = { envelope: { overheadBytes: 0 } } as never;
   const boot = { address: "10.0.0.1:7946" as Address, epoch: EPOCH, now: 0 as Instant };
-  const blueprint = { ...boot, ...blueprintOf(checkNodeOptions({ name: "self" }), wire) };
+  const blueprint = { ...boot, ...blueprintOf(resolveNodeOptions({ name: "self" }), wire) };
   let [now, reach] = [boot.now, 0];
   // Synthetic members have no sessions, so this tenant hands their rows to the directory.
   const feeder: Tenant = {

@@ -18,7 +18,6 @@ type CallsClock = Pick<Clock, "now" | "afterIo" | "isEnded" | "detached">;
 
 const DONE = /* @__PURE__ */ Promise.resolve();
 
-/** @internal */
 export class Calls {
   /** Called when `pending` goes from 0 to 1, or from 1 to 0. */
   onPendingChange: () => void = noop;

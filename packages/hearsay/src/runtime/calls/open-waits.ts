@@ -6,7 +6,6 @@
  */
 import type { WaitPeriod } from "../host/managed-node.ts";
 
-/** @internal */
 export class OpenWaits {
   #period = 0;
   #open = 0;

@@ -37,7 +37,6 @@ type PacerClock = Pick<Clock, "now" | "afterIo">;
 /** A step returns true if it has more work to do and must run again. */
 type Step = () => boolean | void;
 
-/** @internal */
 export class Pacer {
   readonly #clock: PacerClock;
   /** The waiting steps of each stream. The first stream in the map runs next. */

@@ -38,7 +38,6 @@ export function reportStart(
 /**
  * Logs an automatically chosen address, because it may be the wrong one, in which case the other
  * members lose contact with this node repeatedly.
- * @internal
  */
 export function logChosenAddress(
   logger: Logger,
@@ -54,7 +53,6 @@ export function logChosenAddress(
 /**
  * Reports a sender with a different key or label, because it may be a misconfigured member, and it
  * gets no response.
- * @internal
  */
 export function reportRefusal(troubles: Troubles, reason: string, from: Address): void {
   const described = describeRefusal(reason);
@@ -66,7 +64,6 @@ export function reportRefusal(troubles: Troubles, reason: string, from: Address)
   });
 }
 
-/** @internal */
 export function reportDropped(
   troubles: Troubles,
   { tenant, from, path, why }: OwnMessageDropped,

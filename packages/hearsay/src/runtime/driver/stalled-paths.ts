@@ -43,7 +43,6 @@ const TEST_TIMEOUT_MS = 20 * RESPONSE_MS;
  */
 const MAX_SUSPECTED_PATHS = 8;
 
-/** @internal */
 export class StalledPaths {
   readonly #io: Required<HostIo>;
   readonly #report: (error: Error) => void;

@@ -34,7 +34,7 @@ function jsonOf(value: unknown): string | undefined {
   }
 }
 
-/** @throws TypeError if JSON would lose part of the value @internal */
+/** @throws TypeError if JSON would lose part of the value */
 export function jsonText(value: unknown): string {
   const text = jsonOf(value);
   const lost = lostInJson(value);

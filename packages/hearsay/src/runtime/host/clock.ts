@@ -86,7 +86,7 @@ export interface Logger {
 /** A logger that writes nothing. */
 export const SILENT: Logger = { debug: noop, info: noop, warn: noop, error: noop };
 
-/** A node that has started, and sends its traffic without encryption. @internal */
+/** A node that has started, and sends its traffic without encryption. */
 export interface UnencryptedNode {
   readonly name: string;
   readonly bound: Address;
@@ -103,7 +103,6 @@ export interface UnencryptedNode {
 /**
  * What the host knows about the process of a node, and about other processes. None of the strings
  * contains `/`.
- * @internal
  */
 export interface HostProcess {
   /** A token that is unique among all nodes, past and present. @default 64 random bits */

@@ -4,7 +4,6 @@
  * @module
  */
 
-/** @internal */
 export interface WaitPeriod {
   /** Whether any wait began in the period. */
   readonly hasNewWait: boolean;
@@ -12,7 +11,6 @@ export interface WaitPeriod {
   readonly hasLastingWait: boolean;
 }
 
-/** @internal */
 export interface ManagedNode {
   readonly closeTimeoutMs: number;
   readonly hasDatabase: boolean;
@@ -36,10 +34,7 @@ export interface ManagedNode {
   close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void;
 }
 
-/**
- * The sockets and timers of a node, after they have stopped keeping the process alive.
- * @internal
- */
+/** The sockets and timers of a node, after they have stopped keeping the process alive. */
 export interface UnreferencedHandles {
   /** Sets whether the process must stay alive nevertheless. */
   hold(isHeld: boolean): void;

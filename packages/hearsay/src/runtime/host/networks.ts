@@ -4,7 +4,7 @@
  */
 import type { Address } from "../../core/kernel/index.ts";
 
-/** The host's addresses in this interface all have port 0. @internal */
+/** The host's addresses in this interface all have port 0. */
 export interface HostNetworks {
   /** The addresses at which the node's sockets can be reached, the most likely one first. */
   readonly addresses: readonly [Address, ...Address[]];

@@ -105,7 +105,7 @@ export interface TransportStream {
   sealWith?(records: RecordSealer): void;
 }
 
-/** Encrypts one direction of a stream. @internal */
+/** Encrypts one direction of a stream. */
 export interface RecordSealer {
   /**
    * Returns the encrypted records for `plain`. If `plain` is empty, returns the record that ends

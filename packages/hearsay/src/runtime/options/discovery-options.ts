@@ -11,7 +11,7 @@ import type { Discovery } from "../../core/kernel/index.ts";
  */
 export type DiscoveryOption = string | readonly string[] | Discovery["find"] | Discovery;
 
-/** Whether the entry names a single node: a host, with or without a port. @internal */
+/** Whether the entry names a single node: a host, with or without a port. */
 export function isHostPort(entry: unknown): entry is string {
   // A DNS name has at most 253 characters, and the rest of the limit allows for a port.
   const split = typeof entry === "string" && entry.length <= 300 ? splitHostPort(entry) : undefined;
@@ -21,7 +21,6 @@ export function isHostPort(entry: unknown): entry is string {
 /**
  * @param option the name of the option in error messages
  * @throws HearsayError `ERR_OPTION`
- * @internal
  */
 export function providerOf(given: DiscoveryOption, option = "discovery"): Discovery {
   if (typeof given === "function") return { name: "the program's function", find: given };

@@ -53,7 +53,7 @@ export const NETWORK_ROWS: {
   closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
 };
 
-/** The checked options that determine a node's sockets, its address and its peers. @internal */
+/** The checked options that determine a node's sockets, its address and its peers. */
 export interface CheckedNetworkOptions {
   readonly name: string;
   readonly bind: { readonly host: string; readonly port: number };

@@ -8,13 +8,12 @@ import type { AbortOptions, OptionRow } from "../../core/kernel/index.ts";
 /**
  * The options after their option table has resolved them. An omitted option without a default is
  * `undefined`.
- * @internal
  */
 export type Resolved<T, Defaulted extends keyof T = never> = {
   readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
 
-/** The option table row for `signal`. @internal */
+/** The option table row for `signal`. */
 export const SIGNAL_OPTION: OptionRow<AbortOptions["signal"]> = option.rule(
   "an AbortSignal",
   (signal) => typeof (signal as AbortOptions["signal"])?.addEventListener === "function",

@@ -42,7 +42,7 @@ const MAX_QUORUM = 65_536;
 
 const EXPECTED_POLICY = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;
 
-/** The option table row for `policy`, which rings, jobs, locks and maps share. @internal */
+/** The option table row for `policy`, which rings, jobs, locks and maps share. */
 export const POLICY_OPTION: OptionRow<RingPolicy | undefined> = option.parsed<
   RingPolicy | undefined
 >(EXPECTED_POLICY, (_, policy) => checkPolicy(policy as RingPolicy), undefined);

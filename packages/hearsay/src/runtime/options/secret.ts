@@ -16,7 +16,6 @@ const MIN_SECRET_LENGTH = 24;
  */
 const MAX_SECRETS = 4;
 
-/** @internal */
 export const MAKE_SECRET = "Generate a secret with `openssl rand -base64 32`";
 
 /**
@@ -24,7 +23,6 @@ export const MAKE_SECRET = "Generate a secret with `openssl rand -base64 32`";
  * secret.
  * @param option the name of the option in error messages
  * @throws HearsayError `ERR_KEY`
- * @internal
  */
 export function secretsIn(text: unknown, option = "secret"): string[] {
   if (typeof text !== "string") throw secretError(option, `a value of the type ${typeof text}`);

@@ -4,7 +4,7 @@
  * @module
  */
 
-/** Returns the text without a byte-order mark, and with `\n` line endings. @internal */
+/** Returns the text without a byte-order mark, and with `\n` line endings. */
 export function fileText(bytes: Uint8Array): string {
   try {
     const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);

@@ -11,7 +11,6 @@ interface Handle {
   unref(): unknown;
 }
 
-/** @internal */
 export class ProcessHandles {
   readonly #referenced = new LazySet<Handle>();
   #isReferenced = true;

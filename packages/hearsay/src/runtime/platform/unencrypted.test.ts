@@ -5,7 +5,7 @@ import { createNode } from "../../entry/index.ts";
 import { VirtualCluster } from "../../entry/sim.ts";
 import { HearsayNode } from "../../node/node.ts";
 import { MemoryNetwork } from "../host/memory-network.ts";
-import { resolveNodeOptions } from "../../node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../node/options/resolve-options.ts";
 import type { NodeOptions } from "../../node/options/node-options.ts";
 import { nodePorts } from "../../node/platform/node-ports.ts";
 

@@ -11,10 +11,12 @@
  * @see Jelasity, Montresor, Babaoglu 2005, sections 3 and 7
  * @module
  */
-import { NO_PEER, Sfc32, shuffle } from "hearsay/kernel";
+import { NO_PEER, Sfc32 } from "hearsay/kernel";
+import { resolveAveragingConfig, shuffle } from "hearsay/internal";
 import type { PeerId, PeerSampler, Rng } from "hearsay/kernel";
-import { Averaging, resolveAveragingConfig } from "hearsay/aggregation";
-import type { AggregateResult, AveragingConfig, AveragingOptions } from "hearsay/aggregation";
+import { Averaging } from "hearsay/aggregation";
+import type { AggregateResult } from "hearsay";
+import type { AveragingConfig, AveragingOptions } from "hearsay/aggregation";
 import { Crowd } from "hearsay/sim";
 import { NETWORK_OPTIONS, networkOf } from "../crowd/crowd-options.ts";
 import { experiment } from "../experiment.ts";

@@ -5,7 +5,8 @@
  * @module
  */
 import { Sfc32 } from "hearsay/kernel";
-import { PushSum, resolvePushSumConfig } from "hearsay/aggregation";
+import { PushSum } from "hearsay/aggregation";
+import { resolvePushSumConfig } from "hearsay/internal";
 import { Crowd } from "hearsay/sim";
 import { NETWORK_OPTIONS, networkOf } from "../crowd/crowd-options.ts";
 import { experiment } from "../experiment.ts";

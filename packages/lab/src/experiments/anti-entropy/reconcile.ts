@@ -5,9 +5,10 @@
  * @module
  */
 import { text } from "hearsay/codec";
-import { converse, KeyedComparison, KeyedStore, turnOf } from "hearsay/anti-entropy";
+import { converse, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
+import { shuffle, turnOf } from "hearsay/internal";
 import type { ConversationOptions } from "hearsay/anti-entropy";
-import { Sfc32, shuffle } from "hearsay/kernel";
+import { Sfc32 } from "hearsay/kernel";
 import { experiment } from "../experiment.ts";
 import type { Experiment, Sample } from "../experiment.ts";
 import { whole, word } from "../option-table.ts";

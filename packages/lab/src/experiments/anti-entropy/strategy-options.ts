@@ -2,7 +2,7 @@
  * The experiment options that control how two keyed stores are compared.
  * @module
  */
-import { STRATEGIES } from "hearsay/anti-entropy";
+import { STRATEGIES } from "hearsay/internal";
 import type { KeyedComparisonOptions } from "hearsay/anti-entropy";
 import { whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";

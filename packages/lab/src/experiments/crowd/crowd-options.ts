@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { shuffle } from "hearsay/kernel";
+import { shuffle } from "hearsay/internal";
 import type { PeerId, Rng } from "hearsay/kernel";
 import type { Crowd, CrowdNetworkOptions } from "hearsay/sim";
 import { number, share, span, whole, word } from "../option-table.ts";

@@ -11,7 +11,8 @@
  */
 import { NEVER } from "hearsay/kernel";
 import type { Instant, PeerId, Rng, Tenant, TenantEffects, TenantInput } from "hearsay/kernel";
-import { grid, line, randomRegular, ring, smallWorld } from "hearsay/overlay";
+import { grid, randomRegular } from "hearsay/internal";
+import { line, ring, smallWorld } from "hearsay/overlay";
 import type { Graph } from "hearsay/overlay";
 
 export type TopologyName = "line" | "ring" | "grid" | "regular" | "smallWorld";

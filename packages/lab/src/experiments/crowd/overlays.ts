@@ -12,12 +12,11 @@ import type { PeerId, Rng, Tenant } from "hearsay/kernel";
 import {
   HYPARVIEW,
   HYPARVIEW_DEFAULTS,
-  HyParView,
   RANDOM_LINKS,
   RANDOM_LINKS_DEFAULTS,
-  RandomLinks,
   resolveHyParViewConfig,
-} from "hearsay/overlay";
+} from "hearsay/internal";
+import { HyParView, RandomLinks } from "hearsay/overlay";
 import type { Graph, HyParViewConfig, RandomLinksConfig } from "hearsay/overlay";
 import type { Crowd, CrowdContext } from "hearsay/sim";
 import { number, share, whole, word } from "../option-table.ts";

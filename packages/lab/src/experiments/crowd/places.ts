@@ -11,9 +11,9 @@
  * @see Demers et al. 1987, section 3
  * @module
  */
-import { optionError } from "hearsay/kernel";
+import { optionError, sitesByHops } from "hearsay/internal";
 import type { PeerId, PeerSampler, Rng } from "hearsay/kernel";
-import { NeighbourSampler, sitesByHops, SpatialSampler } from "hearsay/overlay";
+import { NeighbourSampler, SpatialSampler } from "hearsay/overlay";
 import type { Graph } from "hearsay/overlay";
 import { number, share, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";

@@ -9,11 +9,12 @@
  * the detector's traffic is counted.
  * @module
  */
-import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "hearsay/detection";
-import type { DetectionOptions, JudgementEvent } from "hearsay/detection";
-import { channelBit, parseAddress, Sfc32 } from "hearsay/kernel";
+import { channelBit, HEARTBEAT_CHANNEL, Roster } from "hearsay/internal";
+import { HeartbeatDetection } from "hearsay/detection";
+import type { DetectionOptions, JudgementEvent } from "hearsay";
+import { parseAddress, Sfc32 } from "hearsay/kernel";
 import type { Address, Tenant } from "hearsay/kernel";
-import { Roster, World } from "hearsay/sim";
+import { World } from "hearsay/sim";
 import type { NodeContext, WorldEvent } from "hearsay/sim";
 import { CommandError } from "@hearsay/terminal";
 import type { DetectorVerdict, ClusterVerdict, WatchedCluster } from "../watched-cluster.ts";

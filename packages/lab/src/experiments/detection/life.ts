@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { resolveDetectionConfig } from "hearsay/detection";
+import { resolveDetectionConfig } from "hearsay/internal";
 import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { Meter } from "../meter.ts";

@@ -9,8 +9,9 @@
  * @see Hayashibara et al. 2004, sections 3 and 4
  * @module
  */
-import { exponentialSilence, normalSilence, PHI_DEFAULTS, PhiDetector } from "hearsay/detection";
-import type { PhiConfig } from "hearsay/detection";
+import { exponentialSilence, normalSilence, PHI_DEFAULTS } from "hearsay/internal";
+import { PhiDetector } from "hearsay/detection";
+import type { PhiConfig } from "hearsay";
 import { later, Sfc32 } from "hearsay/kernel";
 import type { Instant } from "hearsay/kernel";
 import { experiment } from "../experiment.ts";

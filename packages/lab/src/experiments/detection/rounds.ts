@@ -9,10 +9,12 @@
  * @see van Renesse, Minsky, Hayden 1998, section 4
  * @module
  */
-import { HeartbeatDetection, resolveDetectionConfig } from "hearsay/detection";
-import type { DetectionConfig, DetectionOptions, JudgementEvent } from "hearsay/detection";
+import { HeartbeatDetection } from "hearsay/detection";
+import { resolveDetectionConfig, Roster } from "hearsay/internal";
+import type { DetectionConfig } from "hearsay/detection";
+import type { DetectionOptions, JudgementEvent } from "hearsay";
 import type { PeerId } from "hearsay/kernel";
-import { Crowd, Roster } from "hearsay/sim";
+import { Crowd } from "hearsay/sim";
 import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { flag, share, whole, word } from "../option-table.ts";

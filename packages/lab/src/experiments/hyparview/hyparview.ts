@@ -4,7 +4,8 @@
  */
 import { Sfc32 } from "hearsay/kernel";
 import type { Tenant } from "hearsay/kernel";
-import { asymmetry, clustering, components, inDegrees, paths } from "hearsay/overlay";
+import { asymmetry, clustering, inDegrees, paths } from "hearsay/internal";
+import { components } from "hearsay/overlay";
 import { Crowd } from "hearsay/sim";
 import type { CrowdContext } from "hearsay/sim";
 import { anyOf, killSome, NETWORK_OPTIONS, networkOf } from "../crowd/crowd-options.ts";

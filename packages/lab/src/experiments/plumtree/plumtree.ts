@@ -2,7 +2,8 @@
  * Experiments with Plumtree over HyParView and other overlays.
  * @module
  */
-import { Plumtree, PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "hearsay/broadcast";
+import { Plumtree } from "hearsay/broadcast";
+import { PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "hearsay/internal";
 import type { PlumtreeConfig } from "hearsay/broadcast";
 import { broadcastExperiment } from "../crowd/broadcast.ts";
 import type { Experiment } from "../experiment.ts";

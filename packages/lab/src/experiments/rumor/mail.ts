@@ -3,17 +3,13 @@
  * and a spanning tree.
  * @module
  */
+import { branchesOf, Coordinated, DirectMail, Repaired, SpanningTree } from "hearsay/broadcast";
 import {
-  branchesOf,
-  Coordinated,
-  DirectMail,
   MAIL_DEFAULTS,
-  Repaired,
   resolveMailConfig,
   resolveTreeConfig,
-  SpanningTree,
   TREE_DEFAULTS,
-} from "hearsay/broadcast";
+} from "hearsay/internal";
 import type { Broadcaster, MailConfig, TreeConfig } from "hearsay/broadcast";
 import { NO_PEER } from "hearsay/kernel";
 import type { Message, PeerId, PeerSampler } from "hearsay/kernel";

@@ -2,7 +2,8 @@
  * Experiments with rumor mongering.
  * @module
  */
-import { Repaired, resolveRumorConfig, RUMOR_DEFAULTS, RumorMongering } from "hearsay/broadcast";
+import { Repaired, RumorMongering } from "hearsay/broadcast";
+import { resolveRumorConfig, RUMOR_DEFAULTS } from "hearsay/internal";
 import type { RumorConfig, RumorExpiry } from "hearsay/broadcast";
 import type { Tenant } from "hearsay/kernel";
 import { experiment } from "../experiment.ts";

@@ -3,7 +3,8 @@
  * preset.
  * @module
  */
-import { resolvePeerSamplingConfig, SAMPLING_PRESETS } from "hearsay/overlay";
+import { resolvePeerSamplingConfig } from "hearsay/internal";
+import { SAMPLING_PRESETS } from "hearsay/overlay";
 import type { PeerSamplingConfig } from "hearsay/overlay";
 import { number, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";

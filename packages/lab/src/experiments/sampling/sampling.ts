@@ -14,17 +14,15 @@ import { Sfc32 } from "hearsay/kernel";
 import type { PeerId, Tenant } from "hearsay/kernel";
 import {
   clustering,
-  components,
   deadLinks,
   inDegrees,
   paths,
   PEER_SAMPLING,
-  PeerSampling,
-  ring,
   spread,
   strongComponents,
   undirected,
-} from "hearsay/overlay";
+} from "hearsay/internal";
+import { components, PeerSampling, ring } from "hearsay/overlay";
 import type { Graph } from "hearsay/overlay";
 import { Crowd } from "hearsay/sim";
 import type { CrowdContext } from "hearsay/sim";

@@ -12,7 +12,8 @@
  * @see van Renesse, Dumitriu, Gough, Thomas 2008, sections 3 and 5
  * @module
  */
-import { RecordedEffects, Sfc32 } from "hearsay/kernel";
+import { RecordedEffects, resolveStateConfig } from "hearsay/internal";
+import { Sfc32 } from "hearsay/kernel";
 import type {
   Instant,
   PeerId,
@@ -22,8 +23,9 @@ import type {
   TenantEffects,
   TenantInput,
 } from "hearsay/kernel";
-import { resolveStateConfig, ThreeWayExchange } from "hearsay/state";
-import type { StateCommand, StateConfig, StateMessage } from "hearsay/state";
+import { ThreeWayExchange } from "hearsay/state";
+import type { StateCommand, StateConfig } from "hearsay/state";
+import type { StateMessage } from "hearsay/internal";
 import { Crowd } from "hearsay/sim";
 import { NETWORK_OPTIONS, networkOf } from "../crowd/crowd-options.ts";
 import { experiment } from "../experiment.ts";

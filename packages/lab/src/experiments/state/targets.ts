@@ -6,7 +6,7 @@
  */
 import { NO_PEER, Sfc32 } from "hearsay/kernel";
 import type { Address, PeerId, Peers } from "hearsay/kernel";
-import { GossipTargets } from "hearsay/state";
+import { GossipTargets } from "hearsay/internal";
 import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { whole } from "../option-table.ts";

@@ -8,7 +8,7 @@
  * @see SWIM §3.1, §5; Lifeguard §V
  * @module
  */
-import { resolveMembershipConfig } from "hearsay/membership";
+import { resolveMembershipConfig } from "hearsay/internal";
 import type { World } from "hearsay/sim";
 import type { Experiment } from "../experiment.ts";
 import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";

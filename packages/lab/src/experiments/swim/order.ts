@@ -8,7 +8,7 @@
  * @see SWIM §4.3, §3.1
  * @module
  */
-import { resolveMembershipConfig } from "hearsay/membership";
+import { resolveMembershipConfig } from "hearsay/internal";
 import type { Experiment } from "../experiment.ts";
 import { CLUSTER_DEFAULTS, CLUSTER_DOCS } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";

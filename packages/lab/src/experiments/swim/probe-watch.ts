@@ -7,7 +7,7 @@
  * only once two of its pings are a whole number of intervals apart.
  * @module
  */
-import { PING } from "hearsay/membership";
+import { PING } from "hearsay/internal";
 import { LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import { Meter } from "../meter.ts";

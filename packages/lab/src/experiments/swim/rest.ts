@@ -6,7 +6,7 @@
  * @see SWIM §5, message load
  * @module
  */
-import { resolveMembershipConfig } from "hearsay/membership";
+import { resolveMembershipConfig } from "hearsay/internal";
 import type { Experiment, Sample } from "../experiment.ts";
 import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";

@@ -8,17 +8,13 @@
  * @module
  */
 import { PeerTable } from "hearsay/composition";
-import {
-  addressBytes,
-  addressPort,
-  NO_PEER,
-  parseAddress,
-  RecordedEffects,
-  Sfc32,
-} from "hearsay/kernel";
+import { addressBytes, addressPort, RecordedEffects } from "hearsay/internal";
+import { NO_PEER, parseAddress, Sfc32 } from "hearsay/kernel";
 import type { Address, ChannelSet, Incarnation, Instant } from "hearsay/kernel";
 import { Membership } from "hearsay/membership";
-import type { MemberEvent, MembershipMessage, MembershipOptions } from "hearsay/membership";
+import type { MemberEvent } from "hearsay";
+import type { MembershipMessage } from "hearsay/internal";
+import type { MembershipOptions } from "hearsay/membership";
 import type { Experiment } from "../experiment.ts";
 
 export interface SuspicionParameters {

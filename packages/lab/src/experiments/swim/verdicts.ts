@@ -10,8 +10,9 @@
  * @see SWIM §3.1, expected rate of false positives
  * @module
  */
-import { resolveMembershipConfig } from "hearsay/membership";
-import type { MembershipOptions, MemberView } from "hearsay/membership";
+import { resolveMembershipConfig } from "hearsay/internal";
+import type { MembershipOptions } from "hearsay/membership";
+import type { MemberView } from "hearsay";
 import type { Cluster } from "hearsay/sim";
 import type { Experiment } from "../experiment.ts";
 import { CLUSTER_DEFAULTS, CLUSTER_DOCS } from "../lab-cluster.ts";

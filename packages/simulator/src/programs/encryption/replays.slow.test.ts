@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { HostEffects } from "../../../../hearsay/src/runtime/driver/host-effects.ts";
 import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/options/resolve-options.ts";
 import type { Transport } from "../../../../hearsay/src/runtime/host/transport.ts";
 import type { Address, StreamId } from "../../../../hearsay/src/core/kernel/index.ts";
 import { bytesOf, hasHandshake, replay, Wiretap } from "../../test/wiretap.ts";

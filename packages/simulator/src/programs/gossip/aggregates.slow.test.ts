@@ -2,7 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { Averaging } from "../../../../hearsay/src/entry/aggregation.ts";
-import type { Aggregate, GossipNode, GossipOptions } from "../../../../hearsay/src/entry/gossip.ts";
+import type { Aggregate } from "../../../../hearsay/src/entry/index.ts";
+import type { GossipNode, GossipOptions } from "../../../../hearsay/src/entry/gossip.ts";
 import { simulated } from "../../test/gossip-maps.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { GossipNode } from "../../../../hearsay/src/gossip/node/api/gossip.ts";
 import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/options/resolve-options.ts";
 import type { Capacity } from "../../../../hearsay/src/runtime/subsystem/capacity.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -1,10 +1,7 @@
 /** A second opinion on members, as an application uses it. */
 import { expect, test } from "vitest";
-import type {
-  DetectionEvent,
-  DetectionOptions,
-  JudgementEvent,
-} from "../../../../hearsay/src/entry/index.ts";
+import type { DetectionOptions, JudgementEvent } from "../../../../hearsay/src/entry/index.ts";
+import type { DetectionEvent } from "../../../../hearsay/src/gossip/detection/index.ts";
 import { holds } from "../../test/holds.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
 import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/options/resolve-options.ts";
 import type { Transport, TransportStream } from "../../../../hearsay/src/runtime/host/transport.ts";
 import { between } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/options/resolve-options.ts";
 import type { Logger } from "../../../../hearsay/src/runtime/host/clock.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

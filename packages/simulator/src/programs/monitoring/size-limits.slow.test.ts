@@ -1,7 +1,7 @@
 /** Features that contact each of their members report a cluster beyond their limit, which these tests lower. */
 import { expect, test } from "vitest";
 import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
-import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/options/resolve-options.ts";
 import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import { VirtualDatabase } from "../virtual-database.ts";

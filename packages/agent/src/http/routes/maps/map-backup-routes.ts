@@ -9,8 +9,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode, ReplicatedMap } from "hearsay";
-import { DAY_MS } from "hearsay/kernel";
-import { clusterIn } from "hearsay/membership";
+import { clusterIn, DAY_MS } from "hearsay/internal";
 import * as z from "zod";
 import { importedSchema } from "../../../answers/maps.ts";
 import {

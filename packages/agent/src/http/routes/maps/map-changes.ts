@@ -5,7 +5,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { MapChange, ReplicatedMap } from "hearsay";
-import { Waiters } from "hearsay/kernel";
+import { Waiters } from "hearsay/internal";
 import type { EntryJson, MapChangeJson } from "../../../answers/maps.ts";
 import { frame, longFrame } from "../../server/event-stream.ts";
 import { Listing } from "../../server/json-pieces.ts";

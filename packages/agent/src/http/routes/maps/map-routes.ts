@@ -11,7 +11,7 @@
  *
  * @module
  */
-import { checkStoreName, kindOf } from "hearsay/replication";
+import { checkStoreName, kindOf } from "hearsay/internal";
 import * as z from "zod";
 import { entriesSchema, mapChangeSchema, mapsSchema } from "../../../answers/maps.ts";
 import type { MapJson } from "../../../answers/maps.ts";

@@ -8,7 +8,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode, MapOptions, MapView, ReplicatedMap } from "hearsay";
-import { checkStoreName, kindOf } from "hearsay/replication";
+import { checkStoreName, kindOf } from "hearsay/internal";
 import { policyOf } from "../coordination/held-rings.ts";
 
 export type OpenedNode = Pick<HearsayNode, "maps" | "hasMap" | "local">;

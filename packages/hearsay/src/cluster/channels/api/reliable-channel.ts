@@ -18,7 +18,7 @@ import { encodeArgument } from "../../requests/api/request-value.ts";
 import { ListenerCalls } from "./listener-calls.ts";
 import type { ChannelListener, ListenerDependencies } from "./listener-calls.ts";
 
-/** What a channel needs from its node. @internal */
+/** What a channel needs from its node. */
 export interface ChannelPorts extends ListenerDependencies {
   /** `self` and `machine` return `undefined` unless the node is running. */
   self(): string | undefined;
@@ -116,7 +116,6 @@ export class ReliableChannel<T = unknown> {
   /**
    * Like `ready`, but for hearsay's own use: it is not tracked as a call of the application.
    * @internal
-   * @deprecated Internal.
    */
   async whenReady(): Promise<void> {
     await this.#until(() => this.#isNodeReady());
@@ -175,7 +174,7 @@ export class ReliableChannel<T = unknown> {
     return this.#ports.calls.run(() => (this.#closing ??= this.#close()));
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   deliver(event: Exclude<ChannelsEvent, { type: "memberFlushed" }>): void {
     if (event.type === "channelValue") return this.#calls.add(event);
     if (event.type === "channelUp") {
@@ -189,7 +188,6 @@ export class ReliableChannel<T = unknown> {
   /**
    * Returns whether the member closed the channel itself. It is valid only during a call of `down`.
    * @internal
-   * @deprecated Internal.
    */
   wasClosedBy(member: string): boolean {
     return this.#latestDown?.member === member && this.#latestDown.reason === "closed";
@@ -199,7 +197,6 @@ export class ReliableChannel<T = unknown> {
    * Resolves when, in each conversation, the member has handled all values sent so far or the
    * conversation has ended.
    * @internal
-   * @deprecated Internal.
    */
   async handled(member?: string): Promise<void> {
     if (this.#error !== undefined) throw this.#error;
@@ -218,7 +215,6 @@ export class ReliableChannel<T = unknown> {
    * Checks the conditions of the waiting calls again, and sends the buffered values if the node is
    * ready.
    * @internal
-   * @deprecated Internal.
    */
   wake(): void {
     if (this.#buffered !== undefined && this.#isNodeReady())
@@ -226,7 +222,7 @@ export class ReliableChannel<T = unknown> {
     for (const [waiter, isFinished] of this.#waits) if (isFinished()) waiter.resolve();
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   end(error: Error): void {
     this.#error ??= error;
     this.#calls.close();
@@ -243,7 +239,6 @@ export class ReliableChannel<T = unknown> {
    * Like `send` or `publish`, but for hearsay's own use: it is not tracked as a call of the
    * application.
    * @internal
-   * @deprecated Internal.
    */
   async post(to: string | undefined, value: T): Promise<void> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();

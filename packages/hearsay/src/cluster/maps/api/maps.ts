@@ -72,7 +72,6 @@ export interface MapsPorts<Services>
 /**
  * Whether a shutdown only begins the hand-overs (`begin`) or waits for them (`await`). `last` also
  * waits, and refuses further writes.
- * @internal
  */
 export type MapFlush = "begin" | "await" | "last";
 

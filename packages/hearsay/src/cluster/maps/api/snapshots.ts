@@ -55,7 +55,7 @@ export interface SnapshotStats {
   readonly failing: number;
 }
 
-/** The statistics of a node that keeps no snapshots. @internal */
+/** The statistics of a node that keeps no snapshots. */
 export const NO_SNAPSHOTS: SnapshotStats = { written: 0, failures: 0, damaged: 0, failing: 0 };
 
 export class Snapshots implements MapSnapshots {

@@ -48,10 +48,8 @@ const MAX_TRACKED_BYTES: number = 32 << 20;
  */
 const MESSAGE_BYTES: number = 256 << 10;
 
-/** @internal */
 export const PRESENCE_CHANNEL = "hearsay.presence";
 
-/** @internal */
 export class NodePresence implements Subsystem {
   readonly table: PresenceTable = new PresenceTable((room) => this.#watchers.has(room));
   readonly calls: Calls;

@@ -113,7 +113,6 @@ export class Presence<Meta = unknown> {
   /**
    * Returns the keys in no particular order. The agent uses it to list a large room in parts.
    * @internal
-   * @deprecated Internal.
    */
   keys(): string[] {
     return this.#node.table.keys(this.room);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
-import { resolveNodeOptions } from "../../../node/lifecycle/engine.ts";
+import { resolveNodeOptions } from "../../../node/options/resolve-options.ts";
 import { HearsayNode } from "../../../node/node.ts";
 
 test("without a listener for troubles, the platform warns that ready() waits", async () => {

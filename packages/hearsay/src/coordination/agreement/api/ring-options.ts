@@ -41,7 +41,6 @@ export interface RingOptions {
   readonly policy?: RingPolicy;
 }
 
-/** @internal */
 export interface ResolvedRingOptions extends OwnerRules {
   readonly policy: RingPolicy;
   readonly rule: QuorumRule;
@@ -59,7 +58,7 @@ export interface ResolvedRingOptions extends OwnerRules {
  */
 const MAX_RING_BYTES = 128;
 
-/** The definition of the `tags` option, which jobs and locks also have. @internal */
+/** The definition of the `tags` option, which jobs and locks also have. */
 export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOptions["tags"]>(
   "an object of strings",
   (name, tags) => {
@@ -72,7 +71,7 @@ export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOpt
   undefined,
 );
 
-/** The definition of the `ring` option of jobs and locks. @internal */
+/** The definition of the `ring` option of jobs and locks. */
 export const RING_NAME_OPTION: OptionRow<string | undefined> = option.parsed<string | undefined>(
   `a string of 1 to ${MAX_RING_BYTES} bytes`,
   (_, name) => (checkRingName(name), name as string),
@@ -107,7 +106,6 @@ export function resolveRingOptions(
   return { tags: new Map(sorted), weightTag, policy: own, rule, fingerprint };
 }
 
-/** @internal */
 export function arbiterOf(policy: RingPolicy): Arbiter | undefined {
   return typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
 }

@@ -145,7 +145,7 @@ export class SingleJob {
     return this.stop();
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   get view(): JobView {
     const { name, runner } = this;
     const failure = this.#failures.last;
@@ -157,7 +157,7 @@ export class SingleJob {
     };
   }
 
-  /** @internal The job's row for `node.work`. @deprecated Internal. */
+  /** @internal The job's row for `node.work`. */
   get report(): JobView & { readonly ring: string; readonly heldMs: number | undefined } {
     const { group, rings } = this.#ports;
     const view = { ...this.view, ring: group.name };
@@ -167,29 +167,25 @@ export class SingleJob {
     return { ...view, runner: rings.self, halt: undefined, heldMs };
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   get isFailing(): boolean {
     return this.#failures.last?.isFailing === true;
   }
 
-  /** @internal Whether the job has been reported to have no runner. @deprecated Internal. */
+  /** @internal Whether the job has been reported to have no runner. */
   get isHalted(): boolean {
     return this.#idle.isReported;
   }
 
   /**
    * @internal Why the job has no runner, unless the cause is that its whole ring is unavailable.
-   * @deprecated Internal.
    */
   get ownHalt(): OwnHalt | undefined {
     const halt = this.isHalted && !this.#ports.group.isHalted ? this.view.halt : undefined;
     return halt && { kind: "job", name: this.name, ...halt };
   }
 
-  /**
-   * @internal Stops the job, and returns the work that a closing node waits for.
-   * @deprecated Internal.
-   */
+  /** @internal Stops the job, and returns the work that a closing node waits for. */
   endAsWork(): Work {
     this.#isFinished = true;
     this.#attempt?.controller.abort(

@@ -53,7 +53,6 @@ export interface SingleRun {
  */
 export type SingleFunction = (run: SingleRun) => unknown;
 
-/** @internal */
 export type ResolvedSingleOptions = Resolved<SingleOptions, "stopWithinMs" | "rebalance">;
 
 /**

@@ -41,7 +41,6 @@ export interface RingView {
   readonly halt: RingHalt | undefined;
 }
 
-/** @internal */
 export function ringViewOf(group: Group, forMs: number): RingView {
   const { name, options, state } = group;
   const voters = state?.replicated?.members.filter(({ isVoter }) => isVoter) ?? [];

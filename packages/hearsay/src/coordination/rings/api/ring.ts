@@ -83,16 +83,15 @@ const MAX_OWNERS = 65_536;
 export class Ring {
   /** The name of the ring. */
   readonly name: string;
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly options: ResolvedRingOptions;
   /**
    * Whether locks are allowed under the policy `all`, where each side of a partition can grant the
    * same lock. The node-cron adapter sets this.
    * @internal
-   * @deprecated Internal.
    */
   allowsLocks = false;
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly use: RingUse = {
     asksIsMine: false,
     namesOwners: false,
@@ -179,7 +178,7 @@ export class Ring {
     return this.#isMine(key);
   }
 
-  /** @internal The variant of `isMine` for incoming requests. @deprecated Internal. */
+  /** @internal The variant of `isMine` for incoming requests. */
   servesKey(key: string): boolean {
     if (!this.use.servesKeys) this.#rings.idleOwners.noteUse(this, "servesKeys");
     return this.#isMine(key);
@@ -277,7 +276,7 @@ export class Ring {
     return rank === -1 ? most : rank;
   }
 
-  /** @internal The agreement group of the ring's members. @deprecated Internal. */
+  /** @internal The agreement group of the ring's members. */
   get group(): Group {
     return this.#group as Group;
   }
@@ -285,41 +284,34 @@ export class Ring {
   /**
    * @internal The minimum time in ms for which this node may still act. The agent passes this value
    * to its clients.
-   * @deprecated Internal.
    */
   get leaseMs(): number {
     return this.group.leaseMs;
   }
 
-  /** @internal The reason why this node cannot assign an owner to any key. @deprecated Internal. */
+  /** @internal The reason why this node cannot assign an owner to any key. */
   get refusal(): Refused<NoOwnerReason> | undefined {
     return this.#current().view.refusal;
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   get view(): RingView {
     return ringViewOf(this.group, this.#watch.forMs);
   }
 
-  /**
-   * @internal The ring's halt, once it has been reported in a `trouble` event.
-   * @deprecated Internal.
-   */
+  /** @internal The ring's halt, once it has been reported in a `trouble` event. */
   get lastingHalt(): OwnHalt | undefined {
     const halt = this.#watch.isReported ? this.#halt : undefined;
     return halt && { kind: "ring", name: this.name, ...halt, forMs: this.#watch.forMs };
   }
 
-  /**
-   * @internal Invalidates the cached owners, because the members may have changed.
-   * @deprecated Internal.
-   */
+  /** @internal Invalidates the cached owners, because the members may have changed. */
   expire(): void {
     this.#isSeenStale = true;
     this.#leased?.expire();
   }
 
-  /** @internal Notifies the watchers if the owners have changed. @deprecated Internal. */
+  /** @internal Notifies the watchers if the owners have changed. */
   refresh(): void {
     if (this.#isEnded || this.#rings.host.running === undefined) return;
     const { rule } = this.options;
@@ -334,7 +326,7 @@ export class Ring {
     if (change !== undefined) this.#emitter.emit(change);
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   end(error: Error): void {
     this.#isEnded = true;
     this.#watch.set(false);

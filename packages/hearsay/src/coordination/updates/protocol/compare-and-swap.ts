@@ -15,7 +15,7 @@ interface OfKey {
   readonly rule?: string | undefined;
 }
 
-/** @internal A request to replace the values of a key, provided that they still equal `before`. */
+/** A request to replace the values of a key, provided that they still equal `before`. */
 export interface CompareAndSwap extends OfKey {
   readonly before: readonly string[];
   /** The new value, or `undefined` to delete the key. */
@@ -38,11 +38,10 @@ export interface ValueAddition extends OfKey {
   readonly amount: number;
 }
 
-/** @internal */
 export type AskedUpdate = CompareAndSwap | ValueAddition;
 
 /**
- * @internal The answer to a compare-and-swap. If `isDone` is false, the caller now has the turn on
+ * The answer to a compare-and-swap. If `isDone` is false, the caller now has the turn on
  * the key.
  */
 export interface SwapResult {
@@ -50,7 +49,6 @@ export interface SwapResult {
   readonly values: readonly string[];
 }
 
-/** @internal */
 export interface UpdateOutcome {
   readonly answer: SwapResult | number;
   /**
@@ -62,7 +60,6 @@ export interface UpdateOutcome {
 }
 
 /**
- * @internal
  * @param known the values of the key, latest first
  * @throws Error if the value to add to is not an integer, or the request is invalid
  */
@@ -82,10 +79,7 @@ export function decideUpdate(asked: AskedUpdate, known: readonly Uint8Array[]): 
   return { answer, isWrite: value !== undefined || known.length > 0, value };
 }
 
-/**
- * @internal
- * @throws Error
- */
+/** @throws Error */
 export function updatedBytes(text: string, slab?: Slab): Uint8Array {
   const bytes = decodeBase64In(slab, text);
   if (bytes === undefined) throw new Error("the value of an update is not base64");

@@ -19,7 +19,7 @@ import type { Calls } from "../../../runtime/calls/calls.ts";
 
 /** The dependencies that an aggregate requires of its node. */
 export interface AggregateDependencies {
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly calls: Calls;
   /** Returns the protocol's result, or `undefined` while the node is not running. */
   result(inProgress: boolean): AggregateResult | undefined;
@@ -152,17 +152,14 @@ export class Aggregate {
     this.#dependencies.withdraw();
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   deliver(event: Aggregated): void {
     this.#waiting.resolve(event.result);
     this.#emitter.emit(event);
     this.renew();
   }
 
-  /**
-   * @internal Repeats the request for results, which expires after some epochs.
-   * @deprecated Internal.
-   */
+  /** @internal Repeats the request for results, which expires after some epochs. */
   renew(): void {
     if (this.#readers > 0 || this.#waiting.size > 0) this.#dependencies.want();
   }
@@ -172,7 +169,7 @@ export class Aggregate {
     this.#dependencies.want();
   }
 
-  /** @internal Ends every iterator. @deprecated Internal. */
+  /** @internal Ends every iterator. */
   end(error: Error): void {
     this.#ended ??= error;
     this.#waiting.reject(error);

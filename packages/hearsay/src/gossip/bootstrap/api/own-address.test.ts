@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import type { Address, Discovery, Instant } from "../../../core/kernel/index.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import type { NodeOptions } from "../../../node/options/node-options.ts";
-import { checkNodeOptions } from "../../../node/options/resolve-options.ts";
+import { resolveNodeOptions } from "../../../node/options/resolve-options.ts";
 import { chooseOwnAddress } from "./own-address.ts";
 
 const [GATEWAY, OVERLAY, IPV6] = ["172.18.0.2:0", "10.0.1.2:0", "[fd00::2]:0"] as const;
@@ -26,7 +26,7 @@ function choose(options: Partial<NodeOptions>, isAmbiguous = true) {
   const troubles: string[] = [];
   const reportThrottled = (_: string, describe: () => Error) => troubles.push(describe().message);
   const stop = new AbortController();
-  const checked = checkNodeOptions({ name: "a", ...options });
+  const checked = resolveNodeOptions({ name: "a", ...options });
   const own = chooseOwnAddress(
     checked,
     ports as never,

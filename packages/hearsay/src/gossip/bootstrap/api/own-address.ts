@@ -28,7 +28,7 @@ type Options = Pick<
   "name" | "cluster" | "bind" | "advertise" | "transport" | "discovery" | "seeds" | "logger"
 > & { readonly composition: Partial<CompositionConfig>; readonly aloneAfterMs: number };
 
-/** The values that override the node's options of the same names. @internal */
+/** The values that override the node's options of the same names. */
 export interface OwnAddress extends Pick<Options, "advertise" | "composition"> {
   /** Set if the address is a guess. It reports a later list that contradicts the guess. */
   readonly checkList?: (listed: readonly Address[]) => void;
@@ -49,7 +49,6 @@ const MAX_ROUTED = 32;
  * Chooses the address to advertise. Returns `undefined` immediately if the node has no choice, or
  * has neither discovery nor seeds to base a choice on.
  * @param signal The signal that aborts when the node stops.
- * @internal
  */
 export function chooseOwnAddress(
   options: Options,

@@ -217,7 +217,7 @@ export class Seeds implements SeedSource {
 }
 
 // The count is checked first, because `livingPeers` decodes the tags of all members.
-/** Whether another member is alive or suspect. @internal */
+/** Whether another member is alive or suspect. */
 export function knowsOthers(membership: Membership): boolean {
   return membership.aliveCount > 1 || membership.livingPeers().length > 0;
 }

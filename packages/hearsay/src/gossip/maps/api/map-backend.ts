@@ -93,7 +93,7 @@ export interface KeyUpdates {
   update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
 }
 
-/** The checks with which backups and session stores verify that a replica is complete. @internal */
+/** The checks with which backups and session stores verify that a replica is complete. */
 export interface ReplicaChecks {
   /** Waits like `ready`, but rejects if an oversized value blocks the initial copy. */
   loaded(options?: AbortOptions): Promise<void>;

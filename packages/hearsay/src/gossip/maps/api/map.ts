@@ -401,7 +401,6 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   /**
    * @internal Returns one page of entries from the database, or all local entries if the map is not
    * durable. Session stores use this method.
-   * @deprecated Internal.
    */
   scan(after: string | undefined): Promise<ScannedPage<V>> {
     return this.ports.calls.run(async () => {
@@ -418,7 +417,6 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   /**
    * @internal Returns the stored JSON of a key if the schema is asynchronous, and otherwise
    * `undefined`. The dashboard uses this method.
-   * @deprecated Internal.
    */
   unvalidated(key: string): unknown[] | undefined {
     const schema = this.#schema;
@@ -427,17 +425,13 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return stored.map(parseJson).flatMap((json) => (json.error === undefined ? [json.value] : []));
   }
 
-  /**
-   * @internal The completeness checks that backups use. Every map of a cluster node has them.
-   * @deprecated Internal.
-   */
+  /** @internal The completeness checks that backups use. Every map of a cluster node has them. */
   get checks(): ReplicaChecks {
     return this.#checks as ReplicaChecks;
   }
 
   /**
    * @internal Returns the encoded value of a last-writer-wins key and its expiry time, for backups.
-   * @deprecated Internal.
    */
   getStored(key: string): { bytes: Uint8Array; expiresAt: number | undefined } | undefined {
     this.checkOpen();
@@ -448,20 +442,14 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return { bytes, expiresAt };
   }
 
-  /**
-   * @internal Throws if the arguments of `setStored` are invalid. Backups use this method.
-   * @deprecated Internal.
-   */
+  /** @internal Throws if the arguments of `setStored` are invalid. Backups use this method. */
   checkStored(key: string, bytes: Uint8Array, options: SetOptions): void {
     this.ports.checkKey(key);
     this.ports.checkValue(bytes);
     SET_OPTIONS.resolve(options);
   }
 
-  /**
-   * @internal Works like `set`, but takes an encoded value. Backups use this method.
-   * @deprecated Internal.
-   */
+  /** @internal Works like `set`, but takes an encoded value. Backups use this method. */
   setStored(key: string, bytes: Uint8Array, asked: SetOptions): Promise<WriteResult | void> {
     return this.ports.calls.run(() => {
       this.ports.checkKey(key);
@@ -474,7 +462,6 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   /**
    * @internal Resolves when the calls that are waiting for an asynchronous schema have been
    * executed.
-   * @deprecated Internal.
    */
   get validating(): Promise<void> | undefined {
     return this.#calls.pending;
@@ -485,7 +472,6 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * has opened it without an encoding. `configure` applies the other options; if it throws, the map
    * is unchanged.
    * @throws HearsayError `ERR_OPTION`
-   * @deprecated Internal.
    */
   form(
     { encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>,

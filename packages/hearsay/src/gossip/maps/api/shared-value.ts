@@ -72,7 +72,7 @@ const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
 
 /** What a map, set or counter needs from its node. */
 export interface SharedPorts {
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly calls: Calls;
   readonly kind: KindLabel;
   /** @throws HearsayError `ERR_OPTION` */
@@ -118,7 +118,7 @@ export interface SharedPorts {
    * few seconds.
    */
   tooLarge?(): HearsayError | undefined;
-  /** @internal @deprecated Internal. */
+  /** @internal */
   isLoading?(): boolean;
   /** @internal */
   useAsCache?(maxBytes: number): void;
@@ -181,10 +181,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     }, options);
   }
 
-  /**
-   * @internal Whether only the database has all rows, as for durable sessions.
-   * @deprecated Internal.
-   */
+  /** @internal Whether only the database has all rows, as for durable sessions. */
   get isPartial(): boolean {
     return this.#ended === undefined && this.ports.isPartial?.() === true;
   }
@@ -192,7 +189,6 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   /**
    * @internal Limits the memory for tombstones in a last-writer-wins map that is ready. The map may
    * then lose old values.
-   * @deprecated Internal.
    */
   useAsCache(maxBytes: number): void {
     if (this.#ended === undefined) this.ports.useAsCache?.(maxBytes);
@@ -266,7 +262,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return inspection(`Replicated${type}`, { name, state, size });
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   deliver({ changes, isLocal }: Pick<Changed, "changes" | "isLocal">): void {
     this.#changes += changes.length;
     for (const written of this.#clearings) {
@@ -286,7 +282,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.ports.calls.run(() => this.closeNow(options));
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   protected async closeNow(options: CloseOptions): Promise<void> {
     CLOSE_OPTIONS.resolve(options);
     if (this.#ended !== undefined) return;
@@ -296,7 +292,6 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /**
    * @internal Ends every iterator. Later writes are refused with the `reason` of the first call.
-   * @deprecated Internal.
    */
   end(reason: string): void {
     this.#ended ??= reason;
@@ -332,7 +327,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   protected readonly countWrite = (): void => void this.#writes++;
 
   /** Returns `undefined` if the write has already completed. */

@@ -4,10 +4,7 @@
  */
 import { decodeUtf8 } from "../../../core/codec/index.ts";
 
-/**
- * @internal
- * @throws Error if the value or the sum is not a safe integer
- */
+/** @throws Error if the value or the sum is not a safe integer */
 export function sumOf(key: string, value: Uint8Array | undefined, amount: number): number {
   const text = value === undefined ? "0" : decodeUtf8(value);
   const before = Number(text);

@@ -18,7 +18,6 @@ import type { MapHost } from "./map-host.ts";
 import { isReplicaDetached } from "./replica.ts";
 import type { ReplicaReference } from "./replica.ts";
 
-/** @internal */
 export interface HostedMapsOptions extends HostedMapOptions {
   /** The interval between snapshots of a map that is changing, in milliseconds. */
   readonly everyMs: number;

@@ -53,7 +53,6 @@ export interface MapHost {
   ): RecordedReplica | undefined;
 }
 
-/** @internal */
 export interface RecordedReplica {
   readonly state: ReplicaState;
   /** Returns false if the node has stopped. */

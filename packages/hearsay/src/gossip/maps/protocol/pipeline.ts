@@ -36,7 +36,6 @@ interface SentMessage {
   readonly inFlightBytes: number;
 }
 
-/** @internal */
 export class Pipeline {
   static {
     stateClass("Pipeline", this);

@@ -93,10 +93,9 @@ interface RowHead {
   readonly hasWithheld?: boolean | undefined;
 }
 
-/** @internal */
 export type SizeLimits = Pick<CrdtLimits, "maxKeyBytes" | "maxValueBytes">;
 
-/** The position of a message in a `Pipeline`. @internal */
+/** The position of a message in a `Pipeline`. */
 export interface PipelineHead {
   /** A random id, chosen by the side that starts the pipeline. */
   readonly id: number;

@@ -13,7 +13,6 @@ import { socketPorts } from "../../../runtime/platform/ports.ts";
 import { warnOfWeakSecret } from "../../../runtime/platform/weak-secret.ts";
 import type { SimulatedGossip } from "../api/simulated-gossip.ts";
 
-/** @internal */
 export function makeProcessGossip<Tenants extends readonly Tenant[]>(
   options: GossipOptions<Tenants>,
 ): GossipNode<Tenants> {

@@ -76,7 +76,7 @@ export interface StateView {
 
 /** The dependencies that `NodeState` gets from its node. */
 export interface NodeStateDependencies {
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly calls: Calls;
   /** Returns the protocol that stores the state. @throws HearsayError `ERR_STATE` */
   machine(): ThreeWayExchange;
@@ -201,10 +201,7 @@ export class NodeState implements Subsystem {
     return [...this.eachMember()];
   }
 
-  /**
-   * @internal Like `members`, but lazy, because each item reads all keys of its member.
-   * @deprecated Internal.
-   */
+  /** @internal Like `members`, but lazy, because each item reads all keys of its member. */
   *eachMember(): IterableIterator<StateView> {
     const exchange = this.#dependencies.machine();
     for (const { owner: member, generation, version } of exchange.digests()) {
@@ -214,7 +211,7 @@ export class NodeState implements Subsystem {
     }
   }
 
-  /** @internal Returns the keys of a member without decoding their values. @deprecated Internal. */
+  /** @internal Returns the keys of a member without decoding their values. */
   keysOf(member: string): string[] {
     return this.#dependencies
       .machine()
@@ -262,10 +259,10 @@ export class NodeState implements Subsystem {
     return this.changes();
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   start(): void {}
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   deliver(event: NodeEvent): boolean {
     if (event.type === "stateDefended") {
       this.#dependencies.defended((event as StateDefended).generation);
@@ -286,7 +283,7 @@ export class NodeState implements Subsystem {
     if (decoded !== undefined) this.#emitter.emit({ type: "set", member, key, ...decoded });
   }
 
-  /** @internal Ends every iterator. @deprecated Internal. */
+  /** @internal Ends every iterator. */
   close(): void {
     this.#emitter.close();
   }

@@ -22,7 +22,6 @@ import type {
   Saved,
 } from "../../../core/kernel/index.ts";
 
-/** @internal */
 export interface TargetPorts {
   readonly peers: Peers;
   /** Samples the live members that run this protocol. */

@@ -313,7 +313,7 @@ export class NodeSerf implements Subsystem {
 
   start(): void {}
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   deliver(event: NodeEvent): boolean {
     const serfEvent = event as SerfLayerEvent;
     switch (serfEvent.type) {
@@ -336,7 +336,7 @@ export class NodeSerf implements Subsystem {
     }
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   close(): void {
     this.#emitter.close();
   }

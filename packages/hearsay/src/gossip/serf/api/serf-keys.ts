@@ -53,7 +53,7 @@ export interface KeyChanges {
 export interface KeyRules {
   readonly verifyIncoming: boolean;
   readonly verifyOutgoing: boolean;
-  /** The secrets from which the keys are derived, if any. @internal @deprecated Internal. */
+  /** The secrets from which the keys are derived, if any. @internal */
   readonly secrets?: readonly string[];
 }
 
@@ -142,7 +142,7 @@ export class SerfKeys {
     if (this.#keyring !== undefined) this.#changes = changes;
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   answer(query: string, payload: Uint8Array): Uint8Array | undefined {
     const action = ACTIONS.get(query);
     if (action === undefined) return undefined;

@@ -114,26 +114,26 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
     for (const from of this.#acks) this.#onAck(from);
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   handleAck(from: string): void {
     this.#acks.push(from);
     this.#onAck(from);
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   handleAnswer(answer: SerfAnswer): void {
     this.#answers.push(answer);
     this.#readers.resolve();
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   end(unanswered: readonly string[]): void {
     this.#unanswered = unanswered;
     this.#outcome = {};
     this.#readers.resolve();
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   fail(error: unknown): void {
     this.#outcome = { error };
     this.#readers.resolve();

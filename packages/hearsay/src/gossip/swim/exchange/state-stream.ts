@@ -106,7 +106,7 @@ export class StatePart implements StreamPart {
   }
 }
 
-/** Encodes this node's state in parts. @internal */
+/** Encodes this node's state in parts. */
 export class StateWriter {
   static {
     stateClass("StateWriter", this);
@@ -181,7 +181,7 @@ export type StateLimits = Pick<
   "maxStateRows" | "maxUserStateBytes" | "maxStateBytes"
 >;
 
-/** Decodes the peer's message as its bytes arrive. @internal */
+/** Decodes the peer's message as its bytes arrive. */
 export class StreamMessageReader {
   static {
     stateClass("StreamMessageReader", this);

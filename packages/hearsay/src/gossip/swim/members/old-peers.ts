@@ -33,7 +33,7 @@ type Rows = RemoteState["rows"];
 export const START_HALTED =
   "has met a hearsay version before 0.5 at its start, and must be restarted";
 
-/** Reports that the set of live peers with a hearsay version before 0.5 has changed. @internal */
+/** Reports that the set of live peers with a hearsay version before 0.5 has changed. */
 export interface OldPeersChanged {
   readonly type: "oldPeersChanged";
   readonly names: readonly string[];

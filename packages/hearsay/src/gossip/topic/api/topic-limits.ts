@@ -20,7 +20,7 @@ const MAX_WAITING_BYTES: number = 64 << 20;
  * allows one topic for each user of a large server.
  */
 export const MAX_TOPICS = 131_072;
-/** @throws HearsayError `ERR_QUEUE_FULL` if no further topic can be opened @internal */
+/** @throws HearsayError `ERR_QUEUE_FULL` if no further topic can be opened */
 export function checkTopicCount(open: number, calls: Calls): void {
   if (open >= MAX_TOPICS) {
     const message = `${MAX_TOPICS} topics are already open: close those that are no longer used`;

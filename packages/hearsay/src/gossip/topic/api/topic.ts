@@ -88,9 +88,9 @@ export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<Subs
 
 /** The node that has opened a topic. */
 export interface TopicOwner {
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly calls: Calls;
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly tracing?: Tracing | undefined;
   readonly publications: {
     /**
@@ -162,7 +162,7 @@ interface TopicSchema<T> {
 /** A publish/subscribe topic, returned by `node.topic`. See docs/topics.md. */
 export class Topic<T = unknown, Input = any> {
   readonly name: string;
-  /** @internal @deprecated Internal. */
+  /** @internal */
   readonly options: ResolvedTopicOptions<T>;
   readonly #owner: TopicOwner;
   readonly #schema: TopicSchema<T> | undefined;
@@ -327,20 +327,19 @@ export class Topic<T = unknown, Input = any> {
 
   /**
    * @internal Resolves when the publications that wait for an asynchronous schema have been sent.
-   * @deprecated Internal.
    */
   get validating(): Promise<void> | undefined {
     return this.#schema?.outgoing.pending;
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   deliver(message: Delivered, origin: string = message.origin): void {
     const { number, hops, payload, ageMs = 0, trace } = message;
     if (!this.#isBefore(this.#since, ageMs))
       this.#emit(payload, origin, number, hops, ageMs, trace);
   }
 
-  /** @internal @deprecated Internal. */
+  /** @internal */
   deliverRun({ origin, number, hops, payloads, ageMs, trace }: ReceivedBatch): void {
     if (this.#isBefore(this.#since, ageMs)) return;
     const { buffer, byteOffset } = payloads;
@@ -360,7 +359,6 @@ export class Topic<T = unknown, Input = any> {
   /**
    * @internal Reports that messages from this publisher are lost. If `count` is undefined, the loss
    * is possible but not certain.
-   * @deprecated Internal.
    */
   miss(origin: string, count: number | undefined): void {
     this.#lost += count ?? 1;
@@ -391,17 +389,14 @@ export class Topic<T = unknown, Input = any> {
     this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
 
-  /** @internal Marks the time from which messages can arrive. @deprecated Internal. */
+  /** @internal Marks the time from which messages can arrive. */
   begin(): void {
     this.#openedAt = this.#owner.clock.now();
     this.#since = this.options.history ? -Infinity : this.#openedAt;
     if (this.options.history && !this.#isUsed) this.#early ??= new EarlyMessages(this.#owner);
   }
 
-  /**
-   * @internal Returns whether peers should send the topic's messages to this node.
-   * @deprecated Internal.
-   */
+  /** @internal Returns whether peers should send the topic's messages to this node. */
   decide(): boolean {
     this.#wantsMessages = this.#subscribers > 0 || !this.#isUsed;
     return this.#wantsMessages;
@@ -410,7 +405,6 @@ export class Topic<T = unknown, Input = any> {
   /**
    * @internal Ends every iterator. Later publications are refused with the `reason` of the first
    * call.
-   * @deprecated Internal.
    */
   end(reason: string): void {
     this.#ended ??= reason;

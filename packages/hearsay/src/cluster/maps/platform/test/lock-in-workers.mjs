@@ -1,7 +1,7 @@
 /** Two workers write a snapshot to one directory, one after the other. Prints what became of each. It needs a build. */
 import cluster from "node:cluster";
 import { once } from "node:events";
-import { SnapshotFiles } from "hearsay/node";
+import { SnapshotFiles } from "hearsay/internal";
 
 if (cluster.isPrimary) {
   for (let i = 0; i < 2; i++) {

@@ -1,5 +1,5 @@
 /** Writes a snapshot without root's right to open any socket, and prints the outcome. It needs a build. */
-import { SnapshotFiles } from "hearsay/node";
+import { SnapshotFiles } from "hearsay/internal";
 
 const NOBODY = 65_534;
 

@@ -19,10 +19,10 @@
  * for (const { name, run } of databaseConformance(subject)) test(name, run);
  * @module
  */
-import { arbiterConformance } from "./arbiter.ts";
+import { arbiterConformance } from "../arbiter.ts";
 import type { DatabaseStage } from "./database-probe.ts";
 import { DATABASE_RULES } from "./database-rules.ts";
-import { discoveryConformance } from "./discovery.ts";
+import { discoveryConformance } from "../discovery.ts";
 
 /** Creates the databases under test. */
 export interface DatabaseSubject {

@@ -9,8 +9,8 @@ import type {
   DiscoveryQuery,
   RowWrite,
   TickClaim,
-} from "../../../hearsay/src/core/kernel/index.ts";
-import { NAMES } from "./arbiter-rules.ts";
+} from "../../../../hearsay/src/core/kernel/index.ts";
+import { NAMES } from "../arbiter-rules.ts";
 import {
   expectAtMost,
   expectEqual,

@@ -11,7 +11,7 @@ import type {
   RowStore,
   RowWrite,
   WriteOutcome,
-} from "../../../hearsay/src/core/kernel/index.ts";
+} from "../../../../hearsay/src/core/kernel/index.ts";
 
 /**
  * An empty database for one test case. A case that needs an optional method passes if the method is
