@@ -2,11 +2,10 @@
 import { createGossip } from "hearsay/gossip";
 import type { GossipOptions } from "hearsay/gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { PREVIOUS } from "../checks/promises/baseline.mjs";
-import { gossipOf } from "../checks/promises/simulated.mjs";
+import { previousGossip } from "../checks/promises/simulated.mjs";
 import { isNightly, promptly, sized } from "../scripts/gate.mjs";
 
-const old = await gossipOf(PREVIOUS);
+const old = await previousGossip();
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** On 127.0.0.1, other tests send to ports that were once theirs. Only Linux has more loopback addresses. */
 const HOST = process.platform === "linux" ? "127.0.86.1" : "127.0.0.1";

@@ -4,8 +4,7 @@ import { createNode } from "hearsay";
 import { postgres, postgresSchema } from "hearsay/postgres";
 import type { Pool, PoolConfig } from "pg";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { PREVIOUS } from "../checks/promises/baseline.mjs";
-import { postgresOf } from "../checks/promises/simulated.mjs";
+import { previousPostgres } from "../checks/promises/simulated.mjs";
 import { LOOPBACK } from "../scripts/gate.mjs";
 import type { Services } from "./test/database-calls.ts";
 import { MANUAL_POOL } from "./test/manual-pool.ts";
@@ -14,7 +13,7 @@ import { PostgresServer } from "./test/postgres-server.mjs";
 
 type Arbiter = Services["arbiter"];
 
-const old = await postgresOf(PREVIOUS);
+const old = await previousPostgres();
 const PATIENCE = { timeout: 60_000 };
 
 let prefixes = 0;

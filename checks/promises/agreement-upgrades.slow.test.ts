@@ -5,10 +5,9 @@ import { upgradePlanOf } from "../../packages/simulator/src/test/agreement/plan.
 import { setupOf } from "../../packages/simulator/src/test/agreement/setup.ts";
 import { AgreementTrial } from "../../packages/simulator/src/test/agreement/trial.ts";
 import { seeds } from "../../scripts/gate.mjs";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 
 test.each(seeds(1, 60))("a rolling upgrade never has two leaders, seed %i", async (seed) => {
   const setup = setupOf(seed, [3, 4]);

@@ -4,10 +4,9 @@ import { resolveNodeOptions } from "hearsay/runtime";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { afflict } from "../../packages/simulator/src/test/half-broken.ts";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 const KEYS = Array.from({ length: 30 }, (_, i) => `key-${i}`);
 
 test.each(["all", "majority"] as const)("both avoid a draining node under %s", async (policy) => {

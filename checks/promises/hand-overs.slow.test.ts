@@ -4,11 +4,10 @@
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
 const KEYS = 1000;
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 const makeNode: MakeNode = (options, ports) => {
   return options.name?.startsWith("old") === true ? makeOld(options, ports) : undefined;
 };

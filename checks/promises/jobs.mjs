@@ -1,7 +1,7 @@
 /**
  * Promise: nodes of the previous version and of the current version agree on which node runs a job
  * or a cron task, or holds a lock. Nothing runs twice, and the new nodes take over with greater
- * tokens. `old-jobs.slow.test.ts` covers crashes and partitions in virtual time.
+ * tokens. `jobs.slow.test.ts` covers crashes and partitions in virtual time.
  * @module
  */
 import { Story, eventually, same } from "./member.mjs";

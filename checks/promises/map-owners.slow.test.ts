@@ -5,11 +5,10 @@ import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 const makeNode: MakeNode = (options, ports) => {
   return options.name === "old" ? makeOld(options, ports) : undefined;
 };

@@ -5,11 +5,10 @@
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
 const ROUND_TRIP_MS = 80;
-const makers: Record<string, MakeNode> = { [PREVIOUS]: await nodesOf(PREVIOUS) };
+const makers: Record<string, MakeNode> = { previous: await previousNodes() };
 /** Only comparisons transfer rows. */
 const maps = { antiEntropy: { newsFanout: 0, maxWordsRows: 64 } };
 
@@ -51,8 +50,8 @@ function transfer(from: string, to: string, keys: number): Promise<number[]> {
 }
 
 const PAIRS = [
-  ["today", PREVIOUS],
-  [PREVIOUS, "today"],
+  ["today", "previous"],
+  ["previous", "today"],
   ["today", "today"],
 ] as const;
 

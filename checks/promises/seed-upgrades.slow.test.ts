@@ -3,10 +3,9 @@ import { HearsayNode } from "hearsay";
 import { resolveNodeOptions } from "hearsay/runtime";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 const numbers = (node: HearsayNode) => node.map<number>("numbers", { policy: "majority" });
 
 test.for([

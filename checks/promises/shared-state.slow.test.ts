@@ -1,7 +1,6 @@
 /**
- * Proves that the checkers of `hearsay sim trials` find the symptoms of the bugs that shared maps,
- * counters and state had in 0.1, and that nodes of the previous version share them with today's.
- * All run in today's simulator.
+ * The checkers of `hearsay sim trials` find planted faults in shared maps, counters and state, and
+ * find none in a simulated cluster with nodes of the previous release.
  */
 import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
 import { runTrial, VirtualCluster } from "hearsay/sim";
@@ -10,10 +9,9 @@ import { expect, test } from "vitest";
 import { sharedState } from "../../packages/lab/src/sim/shared-state.ts";
 import type { SharedStateCheck } from "../../packages/lab/src/sim/shared-state.ts";
 import { isNightly } from "../../scripts/gate.mjs";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makePrevious = await nodesOf(PREVIOUS);
+const makePrevious = await previousNodes();
 
 interface Fault {
   readonly fault: string;
@@ -125,7 +123,7 @@ test("old and new nodes share maps and counters", { timeout: 600_000 }, async ()
 });
 
 test.runIf(isNightly)(
-  "earlier nodes count right while today's fold the sums of 1,400 processes",
+  "old nodes count right while today's fold the sums of 1,400 processes",
   async () => {
     const cluster = new VirtualCluster({
       seed: 1,

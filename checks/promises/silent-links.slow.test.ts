@@ -7,11 +7,10 @@ import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
 import { Firewall } from "../../packages/simulator/src/test/firewall.ts";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
 const today: MakeNode = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
-const VERSIONS = { today, "the previous release": await nodesOf(PREVIOUS) };
+const VERSIONS = { today, "the previous release": await previousNodes() };
 const SECRET = "c2VjcmV0LW9mLXRoZS11cGdyYWRlLTAxMjM0NTY3ODk";
 
 /** The node "a" runs today's code, and the other nodes run `version`. */

@@ -2,56 +2,58 @@
  * Loads the real code of the previous release, for tests that run it in this process.
  * @module
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { afterAll } from "vitest";
-import { installOld, PREVIOUS } from "./baseline.mjs";
+import { place } from "../packages/packages.mjs";
+import { root } from "../rules/sources.mjs";
+import { packagesFolder } from "./baseline.mjs";
 
 /**
- * Installs the previous release, and removes it after the tests of the calling file have run.
- * @param {string} version
- * @returns {Promise<string>} The `dist` folder of the installed library.
+ * Unpacks the library once for all test files, so that a process also compiles it only once.
+ * @returns {Promise<string>} The `dist` folder of the library.
  */
-async function distOf(version) {
-  if (version !== PREVIOUS) {
-    throw new Error(
-      `only the packages of ${PREVIOUS} are kept; use a captured sample of ${version}`,
-    );
+async function unpack() {
+  const tarball = join(packagesFolder, "hearsay.tgz");
+  const hash = createHash("sha256").update(readFileSync(tarball)).digest("hex");
+  const folder = join(root, "build", `previous-${hash.slice(0, 12)}`);
+  if (!existsSync(folder)) {
+    mkdirSync(join(root, "build"), { recursive: true });
+    const draft = mkdtempSync(`${folder}-`);
+    try {
+      await place(tarball, draft);
+      renameSync(draft, folder);
+    } catch (error) {
+      // Another process may have been faster.
+      if (!existsSync(folder)) throw error;
+    } finally {
+      rmSync(draft, { recursive: true, force: true });
+    }
   }
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-simulated-"));
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
-  await installOld(folder);
   return join(folder, "node_modules", "hearsay", "dist");
 }
 
-/**
- * @param {string} version
- * @returns {Promise<import("hearsay/sim").MakeNode>}
- */
-export async function nodesOf(version) {
-  const dist = await distOf(version);
-  const load = (/** @type {string} */ file) => import(pathToFileURL(join(dist, file)).href);
+/** @param {string} file */
+async function load(file) {
+  return import(pathToFileURL(join(await unpack(), file)).href);
+}
+
+/** @returns {Promise<import("hearsay/sim").MakeNode>} */
+export async function previousNodes() {
   // `sim.js` loads all protocols up front. Otherwise a node would load them on demand, outside
   // virtual time.
   await load("sim.js");
-  const { HearsayNode, resolveNodeOptions } = await load("runtime/index.js");
+  const { HearsayNode, resolveNodeOptions } = await load("runtime.js");
   return (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
 }
 
-/**
- * @param {string} version
- * @returns {Promise<typeof import("hearsay/gossip")>}
- */
-export async function gossipOf(version) {
-  return import(pathToFileURL(join(await distOf(version), "gossip.js")).href);
+/** @returns {Promise<typeof import("hearsay/gossip")>} */
+export function previousGossip() {
+  return load("gossip.js");
 }
 
-/**
- * @param {string} version
- * @returns {Promise<typeof import("hearsay/postgres")>}
- */
-export async function postgresOf(version) {
-  return import(pathToFileURL(join(await distOf(version), "postgres.js")).href);
+/** @returns {Promise<typeof import("hearsay/postgres")>} */
+export function previousPostgres() {
+  return load("postgres.js");
 }

@@ -3,10 +3,9 @@ import { diagnose, HearsayNode } from "hearsay";
 import { resolveNodeOptions } from "hearsay/runtime";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 
 test("an old member counts towards the limit, and its report carries the condition", async () => {
   const lowered = { maxFanOut: 1 };

@@ -27,8 +27,8 @@ const ONCE_FAILED_WIDE = [
   138, 272, 273, 351, 485, 547, 10_905, 20_524, 30_045, 400_135, 117_998_142, 117_998_203,
 ];
 const ONCE_FAILED_WITH_WRONG_CLOCKS = [13, 512, 580, 117_998_635];
-/** With these full plans, the checkers find that `close()` of 0.7 loses data beside a restarted seed. */
-const FAILED_ON_0_7 = [410_001, 410_093];
+/** These full plans fail if `close()` loses data beside a restarted seed. */
+const RESTARTED_SEED = [410_001, 410_093];
 /** These full plans reach their own scenes, and fail if the tree of a map drops writes. */
 const FIXED_FULL = [410_025];
 /** These seeds failed with their full plans. */
@@ -75,7 +75,7 @@ const PLANS = [
   ...seeds(0, 0, [...FIXED_WIDE, ...ONCE_FAILED_WIDE, ...ONCE_FAILED_WITH_WRONG_CLOCKS]).map(
     (seed) => planWideGossip(seed),
   ),
-  ...seeds(35, 1000, [...FIXED_FULL, ...FAILED_ON_0_7, ...ONCE_FAILED_FULL])
+  ...seeds(35, 1000, [...FIXED_FULL, ...RESTARTED_SEED, ...ONCE_FAILED_FULL])
     .toReversed()
     .map(planFullGossip),
 ];

@@ -1,10 +1,9 @@
 /** Today's code beside the real code of the previous version, with another cluster name. */
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 
 /** Runs the node "app" in the cluster "shop", and then the unnamed node "tool". */
 async function start(old: "app" | "tool") {
@@ -29,25 +28,18 @@ async function start(old: "app" | "tool") {
   return { cluster, app, tool, troubles };
 }
 
-test("an unnamed node refuses the map of an old named member", async () => {
-  const { cluster, app, tool, troubles } = await start("app");
-  await cluster.run(async () => {
-    await expect(tool.ready()).rejects.toThrow('the cluster name "shop"');
-    await app.add("k");
-    await cluster.sleep("30s");
-  });
-  expect([[...tool], [...troubles]]).toEqual([[], ["tool ERR_OPTION"]]);
-});
-
-test("a named node shares no rows with an old unnamed member, and reports it", async () => {
-  const { cluster, app, tool, troubles } = await start("tool");
-  await cluster.run(async () => {
-    await tool.ready();
-    await Promise.all([app.set("named", 1), tool.set("unnamed", 2)]);
-    for (const ms of [100, 30_000]) {
-      await cluster.sleep(ms);
-      expect([[...app.keys()], [...tool.keys()]]).toEqual([["named"], ["unnamed"]]);
-    }
-  });
-  expect([...troubles]).toEqual(["app ERR_OPTION"]);
-});
+test.each(["app", "tool"] as const)(
+  "an unnamed node refuses the map of a named member, and both report it (old: %s)",
+  async (old) => {
+    const { cluster, app, tool, troubles } = await start(old);
+    await cluster.run(async () => {
+      await expect(tool.ready()).rejects.toThrow('the cluster name "shop"');
+      await app.add("k");
+      await cluster.sleep("30s");
+    });
+    expect([[...tool], [...troubles].toSorted()]).toEqual([
+      [],
+      ["app ERR_OPTION", "tool ERR_OPTION"],
+    ]);
+  },
+);

@@ -2,10 +2,9 @@
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 
 test.each(["old new new", "new old new", "new old old"])(
   "a lock passes among the nodes %s, one at a time and with growing tokens",

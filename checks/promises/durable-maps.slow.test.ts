@@ -3,10 +3,9 @@ import type { ReplicatedMap } from "hearsay";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { seeds } from "../../scripts/gate.mjs";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 const OLD = ["old-1", "old-2", "old-3"];
 
 test.for(seeds(1, 20))("no write is lost, and no number repeats: seed %d", async (seed) => {

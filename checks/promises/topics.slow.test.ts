@@ -2,10 +2,9 @@
 import type { NodeOptions } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 
 /** Each name begins with the version of its node. */
 async function form(names: readonly string[], options: Partial<NodeOptions> = {}) {

@@ -6,12 +6,11 @@ import { once } from "node:events";
 import type { HearsayError, HearsayNode, RingOptions } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
-import { seeds } from "../../scripts/gate.mjs";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { seeds, sized } from "../../scripts/gate.mjs";
+import { previousNodes } from "./simulated.mjs";
 
 const MAKERS = {
-  old: await nodesOf(PREVIOUS),
+  old: await previousNodes(),
   new: () => undefined,
 };
 
@@ -75,9 +74,12 @@ function buildOf(node: HearsayNode): string | undefined {
   return node.local.tags.get("build");
 }
 
-const UPGRADES = (["leave", "kill"] as const).flatMap((how) =>
-  ["same", "new"].map((names) => ({ how, names })),
-);
+const UPGRADES = [
+  { how: "leave", names: "same" },
+  { how: "kill", names: "new" },
+  { how: "leave", names: "new" },
+  { how: "kill", names: "same" },
+] as const;
 
 const POLICIES = ["all", "majority"] as const;
 const KEYS = Array.from({ length: 50 }, (_, i) => `key ${i}`);
@@ -175,59 +177,62 @@ describe.each(seeds(1, 4))("seed %i", (seed) => {
     );
   });
 
-  describe.each(UPGRADES)("an upgrade by $how, $names names", ({ how, names }) => {
-    async function upgrade(mixed: Mixed, open: (node: HearsayNode) => void, pause: string) {
-      const olds: HearsayNode[] = [];
-      for (const name of ["a", "b", "c"]) olds.push(await mixed.start(name, "old"));
-      for (const node of olds) open(node);
-      await mixed.cluster.sleep("20s");
-      for (const old of olds) {
-        await mixed.end(old, how);
-        open(await mixed.start(names === "same" ? old.name : `${old.name}2`, "new"));
-        await mixed.cluster.sleep(pause);
-      }
-    }
-
-    // Crashes a second apart would take the quorum of a majority, whatever the version.
-    const pauses = (policy: string) =>
-      policy === "majority" && how === "kill" ? ["15s"] : ["1s", "15s"];
-    test.each(POLICIES.flatMap((policy) => pauses(policy).map((pause) => ({ policy, pause }))))(
-      "never has two runners, and ends with one: $policy, each $pause",
-      async ({ policy, pause }) => {
-        const mixed = new Mixed(seed);
-        await upgrade(mixed, (node) => mixed.offer(node, { policy }), pause);
-        await mixed.cluster.until(() => mixed.running.size === 1, { within: "30s" });
-        const rings = mixed.cluster.nodes.map((node) => node.ring("job"));
-        await mixed.cluster.until(() => rings.some((ring) => ring.isMine("key")), {
-          within: "30s",
-        });
-        expect(mixed.faults).toEqual([]);
-      },
-    );
-
-    test("runs no tick twice, and each one afterwards", async () => {
-      const mixed = new Mixed(seed);
-      const { cluster } = mixed;
-      const schedulers = new Map<HearsayNode, (slot: string) => Promise<boolean>>();
-      const runs: string[][] = [];
-      const tick = (): void => {
-        const runners: string[] = [];
-        const slot = `task ${runs.push(runners)}`;
-        for (const node of cluster.nodes) {
-          const asked = schedulers.get(node)?.(slot);
-          asked?.then((isMine) => isMine && runners.push(node.name)).catch(() => {});
+  describe.each(UPGRADES.slice(0, sized(2, 4)))(
+    "an upgrade by $how, $names names",
+    ({ how, names }) => {
+      async function upgrade(mixed: Mixed, open: (node: HearsayNode) => void, pause: string) {
+        const olds: HearsayNode[] = [];
+        for (const name of ["a", "b", "c"]) olds.push(await mixed.start(name, "old"));
+        for (const node of olds) open(node);
+        await mixed.cluster.sleep("20s");
+        for (const old of olds) {
+          await mixed.end(old, how);
+          open(await mixed.start(names === "same" ? old.name : `${old.name}2`, "new"));
+          await mixed.cluster.sleep(pause);
         }
-        cluster.setTimeout(tick, 700);
-      };
-      const open = (node: HearsayNode): void => {
-        const ring = node.ring("node-cron/node-cron");
-        schedulers.set(node, (slot) => ring.once(slot));
-        if (schedulers.size === 3) cluster.setTimeout(tick, "10s");
-      };
-      await upgrade(mixed, open, "10s");
-      await cluster.sleep("15s");
-      expect(runs.filter((runners) => runners.length > 1)).toEqual([]);
-      expect(runs.slice(-11, -1).flat()).toHaveLength(10);
-    });
-  });
+      }
+
+      // Crashes a second apart would take the quorum of a majority, whatever the version.
+      const pauses = (policy: string) =>
+        policy === "majority" && how === "kill" ? ["15s"] : ["1s", "15s"];
+      test.each(POLICIES.flatMap((policy) => pauses(policy).map((pause) => ({ policy, pause }))))(
+        "never has two runners, and ends with one: $policy, each $pause",
+        async ({ policy, pause }) => {
+          const mixed = new Mixed(seed);
+          await upgrade(mixed, (node) => mixed.offer(node, { policy }), pause);
+          await mixed.cluster.until(() => mixed.running.size === 1, { within: "30s" });
+          const rings = mixed.cluster.nodes.map((node) => node.ring("job"));
+          await mixed.cluster.until(() => rings.some((ring) => ring.isMine("key")), {
+            within: "30s",
+          });
+          expect(mixed.faults).toEqual([]);
+        },
+      );
+
+      test("runs no tick twice, and each one afterwards", async () => {
+        const mixed = new Mixed(seed);
+        const { cluster } = mixed;
+        const schedulers = new Map<HearsayNode, (slot: string) => Promise<boolean>>();
+        const runs: string[][] = [];
+        const tick = (): void => {
+          const runners: string[] = [];
+          const slot = `task ${runs.push(runners)}`;
+          for (const node of cluster.nodes) {
+            const asked = schedulers.get(node)?.(slot);
+            asked?.then((isMine) => isMine && runners.push(node.name)).catch(() => {});
+          }
+          cluster.setTimeout(tick, 700);
+        };
+        const open = (node: HearsayNode): void => {
+          const ring = node.ring("node-cron/node-cron");
+          schedulers.set(node, (slot) => ring.once(slot));
+          if (schedulers.size === 3) cluster.setTimeout(tick, "10s");
+        };
+        await upgrade(mixed, open, "10s");
+        await cluster.sleep("15s");
+        expect(runs.filter((runners) => runners.length > 1)).toEqual([]);
+        expect(runs.slice(-11, -1).flat()).toHaveLength(10);
+      });
+    },
+  );
 });

@@ -4,14 +4,18 @@ import type { GossipOptions } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
 import { PagedList } from "../../packages/simulator/src/test/paged-list.ts";
-import { seeds } from "../../scripts/gate.mjs";
-import { PREVIOUS } from "./baseline.mjs";
-import { gossipOf } from "./simulated.mjs";
+import { seeds, sized } from "../../scripts/gate.mjs";
+import { previousGossip } from "./simulated.mjs";
 
-const { GossipNode: OldGossipNode } = await gossipOf(PREVIOUS);
+const { GossipNode: OldGossipNode } = await previousGossip();
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 /** With this seed, datagrams kept an unused link open for over a minute. */
 const LATE_CLOSE = 646_231_324;
+const PROTOCOLS = ["plumtree", "pushpull", "push", "pull"] as const;
+
+/** The gate runs the first `count` cases, and the nightly run all of them. */
+const firstOf = <T>(count: number, cases: readonly T[]): T[] =>
+  cases.slice(0, sized(count, Infinity));
 
 interface Instance {
   readonly gossip: GossipNode;
@@ -51,8 +55,8 @@ function stage(seed: number, common: GossipOptions<[]>, { isNamed = true, isLoss
 
 const sorted = ({ got }: Instance) => got.toSorted((a, b) => a - b);
 
-describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol) => {
-  test.each(seeds(2, 10, [LATE_CLOSE]))(
+describe.each(PROTOCOLS)("%s", (protocol) => {
+  test.each(seeds(0, 10, [LATE_CLOSE]))(
     "an upgrade under traffic loses and repeats nothing (seed %i)",
     async (seed) => {
       const { cluster, start, publish, all, reports } = stage(seed, {
@@ -86,7 +90,9 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
       });
     },
   );
+});
 
+describe.each(firstOf(1, PROTOCOLS))("%s", (protocol) => {
   test.each([true, false])(
     "nodes of both versions catch up with each other (the cut-off one is old: %s)",
     async (isOld) => {
@@ -137,8 +143,8 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
     },
   );
 
-  test.each([true, false])(
-    "a slow and lossy network makes no peer look too old (named: %s)",
+  test.each(firstOf(1, [false, true]))(
+    "a slow and lossy network loses nothing (named: %s)",
     async (isNamed) => {
       const { cluster, start, publish, all, reports } = stage(
         1,
@@ -176,43 +182,48 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
   });
 });
 
-describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
-  test.each([true, false])("an upgrade keeps maps and aggregates (named: %s)", async (isNamed) => {
-    const { cluster, start, publish, all, reports } = stage(1, { protocol }, { isNamed });
-    const open = async (i: number, isOld: boolean) => {
-      const node = await start(`n${i}`, isOld);
-      return { ...node, map: node.gossip.map("m"), size: node.gossip.aggregate("size", () => 1) };
-    };
-    await cluster.run(async () => {
-      const nodes = [];
-      for (let i = 0; i < 4; i++) nodes.push(await open(i, true));
-      await cluster.sleep("5s");
-      for (const [i, old] of nodes.entries()) {
-        await old.map.set(`old ${i}`, i);
-        await old.gossip.close();
-        const node = await open(i, false);
-        nodes[i] = node;
-        await node.map.ready();
-        await node.map.set(`new ${i}`, i);
-        await publish(node);
-        await cluster.sleep("30s");
-        for (const { map, size } of nodes) {
-          expect(map.size).toBe(2 * (i + 1));
-          expect(size.count).toBeCloseTo(4, 1);
+describe.each(firstOf(1, ["plumtree", "pushpull"] as const))("%s", (protocol) => {
+  test.each(firstOf(1, [true, false]))(
+    "an upgrade keeps maps and aggregates (named: %s)",
+    async (isNamed) => {
+      const { cluster, start, publish, all, reports } = stage(1, { protocol }, { isNamed });
+      const open = async (i: number, isOld: boolean) => {
+        const node = await start(`n${i}`, isOld);
+        return { ...node, map: node.gossip.map("m"), size: node.gossip.aggregate("size", () => 1) };
+      };
+      await cluster.run(async () => {
+        const nodes = [];
+        for (let i = 0; i < 4; i++) nodes.push(await open(i, true));
+        await cluster.sleep("5s");
+        for (const [i, old] of nodes.entries()) {
+          await old.map.set(`old ${i}`, i);
+          await old.gossip.close();
+          const node = await open(i, false);
+          nodes[i] = node;
+          await node.map.ready();
+          await node.map.set(`new ${i}`, i);
+          await publish(node);
+          await cluster.sleep("30s");
+          for (const { map, size } of nodes) {
+            expect(map.size).toBe(2 * (i + 1));
+            expect(size.count).toBeCloseTo(4, 1);
+          }
         }
-      }
-      expect(nodes.map(sorted)).toEqual(nodes.map(all));
-      expect(reports).toEqual([]);
-    });
-  });
+        expect(nodes.map(sorted)).toEqual(nodes.map(all));
+        expect(reports).toEqual([]);
+      });
+    },
+  );
 });
 
-test.each([
-  ["plumtree", true, "a"],
-  ["plumtree", false, "z"],
-  ["pushpull", true, "z"],
-  ["pushpull", false, "a"],
-] as const)(
+test.each(
+  firstOf(1, [
+    ["pushpull", false, "a"],
+    ["plumtree", true, "a"],
+    ["plumtree", false, "z"],
+    ["pushpull", true, "z"],
+  ] as const),
+)(
   "an upgrade to new pods with a lagging list loses nothing (%s, named: %s, from m to %s)",
   async (protocol, isNamed, prefix) => {
     const { cluster, start, publish, all, reports } = stage(
@@ -253,7 +264,7 @@ test.each([
   },
 );
 
-test.each([256, 1400])(
+test.each(firstOf(1, [256, 1400]))(
   "older peers whose full packets name no receiver stay peers (own packets: %i bytes)",
   async (packetBytes) => {
     const { cluster, start, publish, all, reports } = stage(
@@ -306,7 +317,6 @@ test("without UDP, nodes with zones share aggregates and messages with older nod
   });
   await cluster.run(async () => {
     const nodes: Instance[] = [];
-    // Only the new nodes ignore the case of a zone.
     for (const [i, zone] of [..."aB".repeat(6)].entries()) {
       nodes.push(await start(`n${i}`, i % 3 === 0, { zone }));
     }

@@ -6,10 +6,9 @@ import { VirtualCluster } from "hearsay/sim";
 import type { Program } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { bytesOf, hasHandshake, Wiretap } from "../../packages/simulator/src/test/wiretap.ts";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 
 const NAMES = ["a", "b", "c"];
 const OFFER_BYTES = 104;

@@ -5,11 +5,10 @@ import { readFileSync } from "node:fs";
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
 const NAMES = ["a", "b", "c"];
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 
 const tokens = (node: HearsayNode) => node.map<string>("tokens", { policy: "majority" });
 

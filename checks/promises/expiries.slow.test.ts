@@ -2,11 +2,10 @@
 import { GossipNode } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { PREVIOUS } from "./baseline.mjs";
-import { gossipOf, nodesOf } from "./simulated.mjs";
+import { previousGossip, previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
-const { GossipNode: OldGossipNode } = await gossipOf(PREVIOUS);
+const makeOld = await previousNodes();
+const { GossipNode: OldGossipNode } = await previousGossip();
 
 test.for(["createNode", "createGossip"])(
   "%s: both versions agree, and fall quiet",

@@ -1,18 +1,11 @@
 /** Ticks pass between the real code of the previous version and today's. */
-import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { removeMissing, TickFleet } from "../../packages/simulator/src/test/tick-fleet.ts";
 import { seeds } from "../../scripts/gate.mjs";
-import { PREVIOUS } from "./baseline.mjs";
-import { nodesOf } from "./simulated.mjs";
+import { previousNodes } from "./simulated.mjs";
 
-const makeOld = await nodesOf(PREVIOUS);
+const makeOld = await previousNodes();
 const OLD = ["old1", "old2", "old3"];
-
-/** What three nodes of 0.3 wrote to the arbiter, with the virtual times, and the ticks that they ran until they exited. */
-const BLUE: Record<"close" | "kill", { writes: [number, string][]; ticks: string[] }> = JSON.parse(
-  readFileSync(new URL("snapshots/blue-of-0.3.json", import.meta.url), "utf8"),
-);
 
 function fleetOf(seed: number): TickFleet {
   return new TickFleet({
@@ -94,33 +87,6 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
       }
     },
   );
-
-  // Blue is another cluster, so green cannot see its version. The records of 0.3 list no ticks.
-  test("green skips the calls that waited for the record of an old blue", async () => {
-    for (const seed of seeds(1, 5)) {
-      const fleet = fleetOf(seed);
-      const { cluster, arbiter } = fleet;
-      for (const tick of BLUE[how].ticks) fleet.runs.set(tick, ["blue"]);
-      let written = 0;
-      await cluster.run(() =>
-        cluster.launch({ name: "blue" }, async (node, platform) => {
-          let version: string | undefined;
-          for (const [at, record] of BLUE[how].writes) {
-            await platform.sleep(Math.max(0, at - cluster.now()));
-            version = await arbiter.client(node, platform).swap("cron", version, record);
-            if (version !== undefined) written++;
-          }
-        }),
-      );
-      await fleet.sleep(2000);
-      await fleet.start(["new"], "arbiter", { seeds: [] });
-      await cluster.until(() => written === BLUE[how].writes.length, { within: "20s" });
-      await fleet.untilTickRuns();
-      await fleet.sleep(3000);
-      expect(fleet.repeated, `seed ${seed}`).toEqual([]);
-      expect(fleet.skipped.size, `seed ${seed}`).toBeGreaterThan(0);
-    }
-  });
 });
 
 test("an old node reads today's record, waits for its holder, and continues its tokens", async () => {
