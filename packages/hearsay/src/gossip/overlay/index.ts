@@ -6,8 +6,8 @@
  *     ../peer-sampling/   a changing random view without links, such as Cyclon and Newscast
  *     ../random-links/    links to random members of a member list
  *
- * This folder has their views, pending link requests and events, the probes that join an overlay
- * and heal partitions, and the refusal of old gossip nodes.
+ * This folder has their views, pending link requests and events, and the probes that join an
+ * overlay and heal partitions.
  * @module
  */
 export type { Contact } from "./contacts.ts";
@@ -16,6 +16,4 @@ export { OnDemandOverlay } from "./on-demand.ts";
 export type { WakeCommand } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";
 export type { PeerEntry } from "./peer-entry.ts";
-export { RefusalOf05 } from "./refusal-of-0.5.ts";
-export type { OldNodeRefused } from "./refusal-of-0.5.ts";
 export { Speakers } from "./speakers.ts";

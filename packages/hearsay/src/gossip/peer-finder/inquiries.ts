@@ -1,6 +1,5 @@
 /**
- * Asks the node at an address for its identity, and answers such inquiries. A node that runs
- * version 0.5 is refused.
+ * Asks the node at an address for its identity, and answers such inquiries.
  * @module
  */
 import { DecodeError } from "../../core/kernel/index.ts";
@@ -13,7 +12,7 @@ import type {
   TenantEffects,
   TenantInput,
 } from "../../core/kernel/index.ts";
-import type { PeerEntry, RefusalOf05 } from "../overlay/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
 import { notify } from "./context.ts";
 import type { FinderContext } from "./context.ts";
 import type { KnownPeers } from "./known-peers.ts";
@@ -45,7 +44,6 @@ interface InquiriesOptions {
   readonly processId: number;
   readonly overlay: string;
   readonly known: KnownPeers;
-  readonly refusal: RefusalOf05;
   /**
    * Returns the listed addresses. Departures from these addresses are sent first, because they
    * matter to the most nodes.
@@ -130,18 +128,13 @@ export class PeerInquiries {
     }
   }
 
-  #read(id: ExchangeId, { remote, received, askedAt }: Exchange, context: FinderContext): void {
-    const { self, overlay, known, refusal, describe } = this.#options;
+  #read(id: ExchangeId, { received, askedAt }: Exchange, context: FinderContext): void {
+    const { self, overlay, known, describe } = this.#options;
     const { now, effects } = context;
     const bytes = Uint8Array.from(received);
     const message = id > 0 ? decode(REPLY, bytes) : decode(INQUIRY, bytes);
     if (message === undefined) return this.#refuse(id, context);
     const isReply = message.type === "inquiryReply";
-    if (isReply ? message.time === 0 : !message.readsMaps) {
-      if (!isReply) effects.abort(id);
-      refusal.onOldNode(remote, { now, host: effects });
-      return this.#end(id, "oldNode", context);
-    }
     const sender = isReply ? message : message.sender;
     if (known.departures.add(message.departures, now)) known.version++;
     if (sender !== undefined) known.onSignOfLife(sender, now, message.run);

@@ -30,7 +30,7 @@ export interface SeedFindings {
    */
   readonly isFirst: boolean;
   /** Whether a node may be running that the overlay does not know. */
-  mayFindPeer(now: Instant): boolean;
+  mayFindPeer(): boolean;
 }
 
 interface KnownPeersOptions {
@@ -157,7 +157,7 @@ export class KnownPeers {
 
   /** Whether there is evidence that no other node is running. */
   isAlone(now: Instant): boolean {
-    if (this.hasPeer() || this.#options.findings().mayFindPeer(now)) return false;
+    if (this.hasPeer() || this.#options.findings().mayFindPeer()) return false;
     const areGone =
       now >= this.#joinExpectedUntil && this.remembered.every((peer) => this.isGone(peer));
     return areGone && (this.hasHadPeer || this.isFirst);

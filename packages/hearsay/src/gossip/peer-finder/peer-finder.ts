@@ -31,7 +31,6 @@ import type {
   TenantWire,
 } from "../../core/kernel/index.ts";
 import { ASK_MS } from "../bootstrap/protocol/index.ts";
-import type { RefusalOf05 } from "../overlay/index.ts";
 import { notify } from "./context.ts";
 import type { FinderCommand, FinderContext, SeedFailure } from "./context.ts";
 import { hashOf } from "./departures.ts";
@@ -51,7 +50,6 @@ import type { Seed, SeedTableOptions } from "./seed-table.ts";
 interface FinderOptions extends SeedTableOptions {
   /** The origin id of this process, which is unique. */
   readonly origin: string;
-  readonly refusal: RefusalOf05;
   /** Returns the pause after the given number of consecutive searches. */
   readonly retryMs: (searches: number, rng: Rng) => number;
   readonly describe: (now: Instant) => Pick<InquiryReply, "time" | "maps">;
@@ -129,19 +127,16 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
 
   get isFirst(): boolean {
     const isFirst = this.#formation.isFirst || this.#hasNoList;
-    return isFirst && this.#openJoins === 0 && !this.#options.refusal.isHalted;
+    return isFirst && this.#openJoins === 0;
   }
 
   get silentSeeds(): number {
     return this.#table.silent.length;
   }
 
-  mayFindPeer(now: Instant): boolean {
-    const { refusal, known } = this.#options;
-    // A refused node has not exited, so this node is not alone, and `close()` must report any data
-    // that no peer has confirmed.
-    if (this.#openJoins > 0 || refusal.isHalted || refusal.hasOldNode(now)) return true;
-    return !this.#hasNoList && this.#emptyVersion !== known.version;
+  mayFindPeer(): boolean {
+    if (this.#openJoins > 0) return true;
+    return !this.#hasNoList && this.#emptyVersion !== this.#options.known.version;
   }
 
   handle(
@@ -199,7 +194,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
 
   #review(context: FinderContext): void {
     const { now, rng } = context;
-    const { known, refusal } = this.#options;
+    const { known } = this.#options;
     const [formation, search] = [this.#formation, this.#search];
     const hasPeer = known.review();
     if (hasPeer) formation.onPeer(now);
@@ -216,7 +211,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       this.#isReplaced = false;
       search.begin(needsPeer ? Infinity : Number(isTry), context);
     }
-    if (!this.isReady && !refusal.isHalted) {
+    if (!this.isReady) {
       formation.isReady =
         (formation.isFirst && this.isFirst) || (hasPeer && formation.mayJoin(now));
       if (this.isReady) notify(context, { type: "ready" });
@@ -305,11 +300,11 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   }
 
   #failuresOf({ unresolved, outcomes }: Round): SeedFailure[] {
-    const { known, refusal } = this.#options;
+    const { known } = this.#options;
     const table = this.#table;
     // A node that closes after it has joined reports no failures, because its seeds may be closing
     // too.
-    if (refusal.isHalted || (known.isClosing && known.hasHadPeer)) return [];
+    if (known.isClosing && known.hasHadPeer) return [];
     // A node that other nodes have joined reports a failure only if the entire list is useless.
     const isUseless =
       outcomes.size + unresolved.length > 0 &&
@@ -326,7 +321,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   }
 
   #onAnswer(seed: Seed, reply: InquiryReply, askedAt: Instant, context: FinderContext): void {
-    if (this.#options.refusal.isHalted || this.#leave !== undefined) return;
+    if (this.#leave !== undefined) return;
     this.#emptyVersion = -1;
     this.#formation.onAnswer(reply.phase);
     notify(context, { type: "answered", seed: seed.address, reply, askedAt });
@@ -411,7 +406,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
   }
 
   #beginLeave(context: FinderContext): void {
-    const { known, self, refusal } = this.#options;
+    const { known, self } = this.#options;
     const table = this.#table;
     const own = {
       address: hashOf(self.address),
@@ -425,7 +420,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     const listed = table.all.filter(
       (seed) => seed.askedAt > -Infinity && ["answered", "untried"].includes(table.outcomeOf(seed)),
     );
-    const recipients = refusal.isHalted ? [] : [...table.liveContacts, ...known.running, ...listed];
+    const recipients = [...table.liveContacts, ...known.running, ...listed];
     this.#leave = new Leave(this.#inquiries, known);
     this.#leave.tell(
       recipients.map(({ address }) => address).filter((one) => one !== self.address),

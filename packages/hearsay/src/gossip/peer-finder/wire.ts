@@ -96,7 +96,7 @@ export interface InquireCommand {
 export interface Inquired {
   readonly type: "inquired";
   readonly id: number;
-  readonly result: InquiryReply | StreamFailure | "memberNode" | "oldNode";
+  readonly result: InquiryReply | StreamFailure | "memberNode";
 }
 
 // Inquiries reuse the letter of `serfMulticast`, because no channel letter is free. There is no

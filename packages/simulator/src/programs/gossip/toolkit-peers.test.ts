@@ -1,4 +1,4 @@
-/** Hand-composed overlays join a gossip node, although their datagrams equal those of 0.5. */
+/** Hand-composed overlays join a gossip node. */
 import { expect, test } from "vitest";
 import { NodeMachine, PeerTable } from "../../../../hearsay/src/core/composition/index.ts";
 import { parseAddress } from "../../../../hearsay/src/core/kernel/index.ts";
@@ -11,7 +11,7 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 test.each([
   ["plumtree", HyParView],
   ["pushpull", PeerSampling],
-] as const)("a hand-composed overlay is not taken for 0.5: %s", async (protocol, Overlay) => {
+] as const)("a hand-composed overlay joins a gossip node: %s", async (protocol, Overlay) => {
   let ports!: Ports;
   const cluster = new VirtualCluster({ makeNode: (_, given) => void (ports = given) });
   // This node never starts. The driver uses its ports.

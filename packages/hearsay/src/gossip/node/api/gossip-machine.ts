@@ -52,7 +52,6 @@ import {
 import { GOSSIP_SAMPLING, resolvePeerSamplingConfig } from "../../peer-sampling/index.ts";
 import { seedDelayMs } from "../../bootstrap/api/seeds.ts";
 import { KnownPeers, MemberNodes, PeerFinder } from "../../peer-finder/index.ts";
-import { RefusalOf05 } from "../../overlay/index.ts";
 import type { HyParViewConfig } from "../../hyparview/index.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
 import type { PeerSamplingConfig } from "../../peer-sampling/index.ts";
@@ -116,7 +115,6 @@ export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
   readonly table: PeerTable;
   readonly finder: PeerFinder;
-  readonly refusal: RefusalOf05;
   /**
    * The map relay, or `undefined` if one of the application's protocols uses its channel letter.
    */
@@ -204,12 +202,10 @@ export function makeGossipMachine(
   };
   const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
   const { overlay, broadcast, view, known, reliable, isInZone } = protocols;
-  const refusal = new RefusalOf05(overlay, datagramBytes - ADDRESSEE_BYTES);
   const finder: PeerFinder = new PeerFinder({
     self,
     origin,
     known,
-    refusal,
     overlay: overlay.name,
     source: options.discovery !== undefined ? "discovery" : common.isStandalone ? "none" : "seeds",
     listsAll: options.discovery?.listsAll === true,
@@ -253,10 +249,9 @@ export function makeGossipMachine(
   const machine = new NodeMachine({
     ...self,
     peers,
-    tenants: [overlay, broadcast, finder, refusal, new MemberNodes(own), ...relays, ...own],
+    tenants: [overlay, broadcast, finder, new MemberNodes(own), ...relays, ...own],
     own,
     overlay,
-    admission: refusal,
     meter: isInZone && meter,
     envelopeBytes: wire.envelope.overheadBytes,
     hasHandshake: hasHandshake(wire.sealing),
@@ -267,7 +262,6 @@ export function makeGossipMachine(
     machine,
     table: peers,
     finder,
-    refusal,
     maps,
     aggregates,
     repair,

@@ -36,18 +36,10 @@ const POLL_MS = 20;
  * to TCP.
  */
 const JOIN_MS = 2 * CONVERGENCE_MS;
-const OLD_NODE = "runs hearsay 0.5";
 const MEMBER_NODE =
   "is a node of createNode, an agent or Serf, which a node of createGossip cannot join";
 
 type Failures = JoinResult["failed"];
-
-export function oldVersion(addresses: readonly string[], isHalted: boolean): HearsayError {
-  const peer = addresses.length > 0 ? `the gossip node at ${addresses[0]}` : "a gossip node";
-  const halt = isHalted ? ", and this node will not be ready until it restarts" : "";
-  const message = `${peer} ${OLD_NODE}, so it was refused${halt}. Upgrade every node to 0.6, then to 0.7, and then to this version; see docs/upgrading.md`;
-  return new HearsayError("ERR_OLD_VERSION", message, { received: addresses });
-}
 
 export class GossipSeeds {
   readonly list: SeedList;
@@ -71,7 +63,7 @@ export class GossipSeeds {
   }
 
   deliver({ event }: FinderEvent): void {
-    const { driver, maps, overlay, refusal } = this.#node;
+    const { driver, maps, overlay } = this.#node;
     switch (event.type) {
       case "lookUp":
         return void this.list
@@ -87,7 +79,7 @@ export class GossipSeeds {
         return;
       }
       case "contacts":
-        return this.setContacts(event.contacts);
+        return this.#setContacts(event.contacts);
       case "introduced":
         return driver.command(overlay.name, event);
       case "changed":
@@ -97,7 +89,6 @@ export class GossipSeeds {
       case "joinEnded":
         return this.#joins.resolve(event.id, event);
       case "ready":
-        driver.command(refusal.name, { type: "ready" });
         return this.#onReady();
       case "left":
         return this.#left.resolve();
@@ -106,7 +97,7 @@ export class GossipSeeds {
     }
   }
 
-  setContacts(contacts: readonly Contact[]): void {
+  #setContacts(contacts: readonly Contact[]): void {
     const { driver, overlay } = this.#node;
     const join = { type: "join", contacts };
     driver.command(overlay.name, join);
@@ -127,13 +118,10 @@ export class GossipSeeds {
       const result = await within(this.#contactTargets(targets), { signal: node.signal });
       const hasAnswer = result.contacted.length > 0;
       const waitMs = hasAnswer ? JOIN_MS : 0;
-      for (let ms = 0; ms < waitMs && !node.refusal.isHalted; ms += POLL_MS) {
+      for (let ms = 0; ms < waitMs; ms += POLL_MS) {
         if (node.view.size > 0) return result;
         await pause(node, POLL_MS);
       }
-      const old = result.failed.flatMap((one) => (one.reason === OLD_NODE ? one.address : []));
-      if (node.refusal.isHalted || (!hasAnswer && old.length > 0))
-        throw oldVersion(old, node.refusal.isHalted);
       const reasons = result.failed.slice(0, MAX_GOSSIP_SEEDS).map(describeFailure).join("; ");
       const message = hasAnswer
         ? `${result.contacted[0]} answered, but this node has no peer after ${JOIN_MS / 1000} s. Check the firewall, and the address that the other node advertises`
@@ -168,7 +156,6 @@ export class GossipSeeds {
   #explain(failed: readonly SeedFailure[]): Promise<Failures> {
     const { driver, inquire } = this.#node;
     const explained = failed.map(async ({ address, reason }) => {
-      if (reason === "oldNode") return { address, reason: OLD_NODE };
       const code = reason === "timedOut" ? driver.dialErrorOf(address as Address) : undefined;
       if (code !== undefined) return { address, reason, detail: `unreachable (${code})` };
       // A node with a member list closes an inquiry without answering, so check whether the seed is
@@ -197,7 +184,7 @@ export class GossipSeeds {
     try {
       for (let ms = 0; ms < JOIN_MS && view.size === 0; ms += RESPONSE_MS)
         await pause(node, RESPONSE_MS);
-      if (view.size > 0 || node.refusal.isHalted) return;
+      if (view.size > 0) return;
       const deadline = { clock, at: later(clock.now(), ATTEMPT_MS), onTimeout: () => "no answer" };
       const reply = await within<Inquired["result"] | string>(inquire(address), {
         deadline,

@@ -27,12 +27,7 @@ import type { AggregateResult } from "../../aggregation/protocol/index.ts";
 import { normalizeZone } from "../../hyparview/index.ts";
 import type { Delivered } from "../../broadcast/index.ts";
 import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
-import type {
-  ContactReplaced,
-  NeighbourEvent,
-  OldNodeRefused,
-  PeerEntry,
-} from "../../overlay/index.ts";
+import type { ContactReplaced, NeighbourEvent, PeerEntry } from "../../overlay/index.ts";
 import type { InquireCommand, Inquired, FinderEvent } from "../../peer-finder/index.ts";
 import { Calls } from "../../../runtime/calls/calls.ts";
 import { nameAndOptions } from "../../../runtime/schemas/defined-calls.ts";
@@ -72,7 +67,7 @@ import { GossipMaps } from "./gossip-maps.ts";
 import { checkGossipOptions } from "./gossip-options.ts";
 import type { CheckedGossipOptions, GossipOptions } from "./gossip-options.ts";
 import { GossipPublications } from "./gossip-publications.ts";
-import { GossipSeeds, oldVersion } from "./gossip-seeds.ts";
+import { GossipSeeds } from "./gossip-seeds.ts";
 import { GossipTopics } from "./gossip-topics.ts";
 import type { GossipTopicOptions } from "./gossip-topics.ts";
 import type { RunningGossip } from "./running-gossip.ts";
@@ -229,8 +224,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
 
   /**
    * Resolves when the node has joined a node that is ready, or has found that none of the listed
-   * nodes is ready. If the node meets a node that runs version 0.5 before that, it does not become
-   * ready.
+   * nodes is ready.
    * @throws HearsayError `ERR_STATE` if the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
@@ -243,8 +237,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
    * that have answered count as seeds.
    * @param targets addresses as `host[:port]`, which the node tries eight at a time
    * @param options a `signal` cancels the wait, but the join continues
-   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OLD_VERSION`; `ERR_OPTION`;
-   * `ERR_STATE`
+   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OPTION`; `ERR_STATE`
    */
   join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
     return this.#calls.abortable(async () => {
@@ -491,9 +484,6 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       case "linksDrained":
         node.publications.release();
         break;
-      case "oldNodeRefused":
-        if (node.refusal.isHalted) node.seeds.setContacts([]);
-        return this.#warn(oldVersion([(event as OldNodeRefused).address], node.refusal.isHalted));
       case "inquired":
         this.#inquiries.resolve((event as Inquired).id, (event as Inquired).result);
         break;

@@ -1,6 +1,6 @@
 /** One `PeerFinder`, for whose list, overlay and peers the test speaks. Hosts are numbers, and the node is host 0. */
 import { PeerTable } from "../../../core/composition/index.ts";
-import { encode, NEVER, NO_CHANNELS, RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
+import { encode, NO_CHANNELS, RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
 import type {
   Address,
   ExchangeId,
@@ -9,7 +9,6 @@ import type {
   StreamFailure,
   TenantInput,
 } from "../../../core/kernel/index.ts";
-import { RefusalOf05 } from "../../overlay/index.ts";
 import type { Contact, PeerEntry } from "../../overlay/index.ts";
 import type { FinderCommand, FinderEvent } from "../context.ts";
 import { hashOf } from "../departures.ts";
@@ -67,7 +66,6 @@ export class ScriptedFinder {
     const peers = new PeerTable();
     const members = () =>
       this.view.map(entry).map(({ name, address }) => peers.intern(name, address));
-    const overlay = { name: "overlay", wire: { messages: [] }, deadline: NEVER, handle() {} };
     this.list = list;
     this.behaviour = behaviour;
     this.known = new KnownPeers({
@@ -88,9 +86,8 @@ export class ScriptedFinder {
     this.machine = new PeerFinder({
       self: entry(0),
       origin: "self",
-      overlay: overlay.name,
+      overlay: "overlay",
       known: this.known,
-      refusal: new RefusalOf05(overlay, 1400),
       source: source === "some instances" ? "discovery" : source,
       listsAll: source === "discovery",
       streamsOnly: false,
