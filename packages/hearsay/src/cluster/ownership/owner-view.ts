@@ -19,9 +19,7 @@ export type SideRefusal =
   /** An agreed member is missing. */
   | "memberMissing"
   /** No leader has renewed its lease. */
-  | "noLease"
-  /** A live member runs a version before 0.5, and may own keys according to different rules. */
-  | "olderMember";
+  | "noLease";
 
 export interface Refused<Why> {
   readonly why: Why;

@@ -44,7 +44,7 @@ export class ScriptedRingNode {
   readonly commands: Sent[] = [];
   readonly troubles: HearsayError[] = [];
   readonly readiness: Fields = { by: "joined", contacted: async () => {} };
-  readonly cluster: Fields = { oldMembers: [], instances: {}, hintOf() {} };
+  readonly cluster: Fields = { instances: {}, hintOf() {} };
   readonly tags: Map<string, string> = new Map();
   readonly groups: Groups;
   readonly rings: Rings;
@@ -99,11 +99,6 @@ export class ScriptedRingNode {
   change(changes: Fields = {}): Promise<void> {
     Object.assign(this.#states.get("r")!, changes);
     return this.emit("ringChanged");
-  }
-
-  setOldMembers(...names: string[]): Promise<void> {
-    Object.assign(this.cluster, { oldMembers: names });
-    return this.emit("oldMembersChanged");
   }
 
   /** Adds or replaces a member of the cluster. */

@@ -404,11 +404,6 @@ export interface RouteEffects {
 export type InternalSignal =
   | NodeSignal
   /**
-   * `peer` runs a version of hearsay before 0.5, and has joined or departed. `names` lists all live
-   * peers that run such a version.
-   */
-  | { readonly type: "oldPeersChanged"; readonly peer: PeerId; readonly names: readonly string[] }
-  /**
    * A state exchange with an address has failed, or has reached a node that uses another address.
    */
   | {

@@ -46,7 +46,6 @@ export {
   encodeTags,
   MAX_CLUSTER_BYTES,
   MAX_META_BYTES,
-  UPGRADE_PATH,
 } from "./tags.ts";
 export type { DegradedReason, Tags } from "./tags.ts";
 export type { Conflict } from "./claims/claims.ts";
@@ -57,4 +56,3 @@ export type { ApplicationVersions } from "./versions.ts";
 export { explainInWords, reasonWords } from "./explanation.ts";
 export * from "./wire.ts";
 export { MAX_NAME_BYTES } from "../../core/kernel/index.ts";
-export type { OldPeersChanged } from "./members/old-peers.ts";

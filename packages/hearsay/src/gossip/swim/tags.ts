@@ -13,16 +13,13 @@ import { decodeUtf8, Reader, textMap, Writer } from "../../core/codec/index.ts";
 import type { Field } from "../../core/codec/index.ts";
 import {
   channelBit,
-  HAS_DIRECTORY,
   IS_FORMING,
   DecodeError,
   HearsayError,
   NO_CHANNELS,
-  OMITS_DIRECTORY,
   parseChannels,
-  registeredChannel,
 } from "../../core/kernel/index.ts";
-import type { Channel, ChannelSet } from "../../core/kernel/index.ts";
+import type { ChannelSet } from "../../core/kernel/index.ts";
 import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
 
 /** The tags of a member. */
@@ -137,30 +134,6 @@ export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefin
   if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
   return letters.includes(DRAIN_LETTERS.serving) ? "serving" : undefined;
 }
-
-/**
- * Returns whether the metadata comes from a hearsay version before 0.5. Only `createNode` creates
- * nodes with a directory, and since 0.5 each such node announces a drain letter, whatever its
- * options.
- */
-export function isOldVersion(meta: Uint8Array | undefined): boolean {
-  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
-  if (!letters.includes(HAS_DIRECTORY)) return predatesDirectory(parseChannels(letters));
-  return !letters.includes(DRAIN_LETTERS.serving) && !letters.includes(DRAIN_LETTERS.draining);
-}
-
-/**
- * Returns whether the channels come from hearsay 0.1 or 0.2, which announce messaging but neither
- * `HAS_DIRECTORY` nor `OMITS_DIRECTORY`.
- */
-function predatesDirectory(channels: ChannelSet): boolean {
-  const has = (letter: Channel): boolean => (channels & channelBit(letter)) !== 0;
-  return has(registeredChannel("messaging")) && !has(HAS_DIRECTORY) && !has(OMITS_DIRECTORY);
-}
-
-/** The upgrade instructions for a cluster with peers that run hearsay before 0.5. */
-export const UPGRADE_PATH =
-  "Upgrade the whole cluster to 0.3 if it is older, then to 0.5, then to 0.6, then to 0.7";
 
 /**
  * Returns the condition that a member declares, or `undefined` if the member does not support

@@ -33,8 +33,6 @@ import { configsOf } from "../machine/configs.ts";
 import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { makeDriver } from "../../runtime/driver/make-driver.ts";
 import { reportStart } from "../../runtime/driver/reports.ts";
-import type { OldPeersChanged } from "../../gossip/swim/index.ts";
-import { onOldPeers } from "./old-peers.ts";
 import { reportConflict } from "./conflict-report.ts";
 import { compose, declareOwnSeed } from "../running/running-node.ts";
 import type { RunningNode } from "../running/running-node.ts";
@@ -416,11 +414,6 @@ export class Lifecycle implements ShutdownNode {
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
     if (event.type === "processWanted") {
       return void this.#running?.exits.check((event as ProcessWanted).process);
-    }
-    if (event.type === "oldPeersChanged") {
-      if (this.#running === undefined) return;
-      const [changed, { readiness }] = [event as OldPeersChanged, this.subsystems];
-      return onOldPeers(changed, this.#running, readiness, this.#troubles, this.#options.discovery);
     }
     if (this.subsystems.deliver(event)) return;
     if (event.type === "degradedChanged") return;

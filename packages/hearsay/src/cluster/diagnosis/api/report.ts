@@ -107,7 +107,7 @@ export interface ReportedHalt {
   readonly kind: "ring" | "job";
   /** The name of the ring or job. */
   readonly name: string;
-  /** A short code for the reason, such as `minority` or `olderMember`. */
+  /** A short code for the reason, such as `minority` or `noLease`. */
   readonly why: string;
   /** The reason as an English sentence, in which "this node" means `member`. */
   readonly words: string;

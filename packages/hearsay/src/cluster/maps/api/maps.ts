@@ -60,7 +60,7 @@ export interface MapsPorts<Services>
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
   readonly readiness: ClosingDependencies["readiness"] &
-    Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached" | "isStartHalted">;
+    Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
   /** Called when a map is ready. `from` is the node from which the map has a complete copy. */
   readonly ready: (map: string, from: string | undefined) => void;
@@ -103,7 +103,6 @@ export class Maps<Services = unknown> implements Subsystem {
       replica: () => newReplicaId(rng),
       isNodeReady: () => readiness.by !== undefined && readiness.by !== "alone",
       hasNodeGivenUp: () => readiness.by === "alone",
-      isStartHalted: () => readiness.isStartHalted,
       maxJoinMs: readiness.maxJoinMs,
       hasUnreached: () => readiness.hasUnreached,
     });

@@ -102,8 +102,6 @@ describe("opening", () => {
     ]);
     await node.change({ role: { leader: "b" } });
     expect(group.isHalted).toBe(false);
-    await node.setOldMembers("old");
-    expect(group.isHalted).toBe(true);
   });
 });
 
@@ -188,24 +186,6 @@ describe("claims", () => {
     group.close();
     await node.emit("claimGranted", { id, token: 7 });
     expect([heard, node.sent("release")]).toMatchObject([["ineligible"], [{ id }]]);
-  });
-
-  test("an old member ends grants, and suspends waiting claims, whose grants in flight are ignored", async () => {
-    const { node, group, claim, heard } = setUp();
-    await claim();
-    await node.emit("claimGranted", { token: 1 });
-    const { id } = await claim();
-    await node.setOldMembers("old");
-    await claim();
-    expect([group.mayAct, node.sent("release"), node.sent("claim").length]).toMatchObject([
-      false,
-      [{ id }],
-      2,
-    ]);
-    await node.setOldMembers();
-    await node.emit("claimGranted", { id, token: 2 });
-    await node.emit("claimGranted", { id: node.sent("claim")[2]?.claim?.id, token: 3 });
-    expect([heard, node.sent("claim").length]).toEqual([[1, "olderMember", 3], 4]);
   });
 });
 

@@ -16,7 +16,6 @@ import {
   TICK_MEMORY_FACTOR,
   minMembers,
   needsOtherVoters,
-  oldMembersHalt,
 } from "../protocol/index.ts";
 import { HearsayError, LazyMap, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
@@ -163,14 +162,6 @@ export class Group {
     return this.#claims.size >= MAX_CLAIMS;
   }
 
-  /**
-   * Whether a member with a version before 0.5 is alive. If so, this node does not act in any
-   * group.
-   */
-  get isBlocked(): boolean {
-    return this.#groups.oldMembers.length > 0;
-  }
-
   /** Whether this node has a view and, if the ring has a policy, an unexpired lease. */
   get mayAct(): boolean {
     return this.#phase === "open" && this.hasLease;
@@ -182,7 +173,7 @@ export class Group {
    */
   get hasLease(): boolean {
     const { host, clock } = this.#groups;
-    return !this.isBlocked && host.running?.agreement.mayAct(this.name, clock.now()) === true;
+    return host.running?.agreement.mayAct(this.name, clock.now()) === true;
   }
 
   /** The minimum number of milliseconds for which this node may still act, by its own clock. */
@@ -207,7 +198,7 @@ export class Group {
   get isHalted(): boolean {
     const { state } = this;
     if (this.isClosed || (state?.isDormant ?? this.#isDormant)) return false;
-    if (this.options.rule !== "all" || this.isBlocked) return !this.mayAct;
+    if (this.options.rule !== "all") return !this.mayAct;
     return state?.role.leader === undefined && this.isEligible;
   }
 
@@ -216,13 +207,12 @@ export class Group {
    * claimed as database rows. A missing leader or lease is then no reason for a `trouble` event.
    */
   get needsLeader(): boolean {
-    if (!this.isOnlyForTicks || this.options.claimsRows !== true || this.isBlocked) return true;
+    if (!this.isOnlyForTicks || this.options.claimsRows !== true) return true;
     return [...this.#claims.values()].some(({ options }) => options.isOptional !== true);
   }
 
   /** The reason why this node may not act, or has no leader. */
   get halt(): Halt {
-    if (this.isBlocked) return oldMembersHalt(this.#groups.oldMembers);
     if (this.#phase === "loading") return NOT_READ;
     const { state } = this;
     const { host, clock } = this.#groups;
@@ -360,8 +350,6 @@ export class Group {
       case "ringChanged":
         for (const watcher of this.#watchers) watcher();
         return;
-      case "oldMembersChanged":
-        return this.#onOldMembers();
       case "claimGranted":
         return this.#grant(event.id, event.token);
       case "claimEnded":
@@ -433,37 +421,10 @@ export class Group {
     this.deliver({ type: "ringChanged", ring: this.name });
   }
 
-  /**
-   * While a member with a version before 0.5 is alive, this node withdraws all its claims from the
-   * state machine. Work therefore resumes with a new fencing token, which is greater than any token
-   * that the old member has issued meanwhile.
-   */
-  #onOldMembers(): void {
-    for (const claim of Array.from(this.#claims.values())) {
-      if (!this.isBlocked) this.#send(claim);
-      else if (claim.phase === "granted") claim.options.ended("olderMember");
-      else if (claim.phase === "sent") this.#withdraw(claim);
-    }
-    this.deliver({ type: "ringChanged", ring: this.name });
-  }
-
-  /**
-   * Withdraws a claim so that it can be sent again later. The claim gets a new id, because a grant
-   * for the old id may be in flight.
-   */
-  #withdraw(claim: Claim): void {
-    const { id } = claim;
-    if (!this.#claims.delete(id)) return;
-    claim.phase = "unsent";
-    claim.id = this.#groups.nextId();
-    this.#claims.set(claim.id, claim);
-    this.#command({ type: "release", id });
-  }
-
   #send(claim: Claim): void {
     const { id, options } = claim;
     const { key, ttlMs = 0, rebalances = false, askedAt, lookbackMs } = options;
-    if (this.#phase !== "open" || this.isBlocked) return;
+    if (this.#phase !== "open") return;
     if (claim.phase !== "unsent" || !this.#claims.has(id)) return;
     claim.phase = "sent";
     const replaces = options.replaces?.id ?? 0;
@@ -538,7 +499,6 @@ export interface GroupContext {
   readonly isDraining: boolean;
   readonly degraded: ReadonlySet<string>;
   readonly draining: DrainingMembers;
-  readonly oldMembers: readonly string[];
   nextId(): number;
   refresh(): void;
   command(command: RingCommand): void;

@@ -52,7 +52,6 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "votesNeeded",
   "arbiterCall",
   "memberDismissed",
-  "oldMembersChanged",
 ]);
 
 export class Groups implements Subsystem {
@@ -115,11 +114,6 @@ export class Groups implements Subsystem {
   /** The names of the open rings, including those of locks and of map updates. @internal */
   get openRings(): string[] {
     return [...this.#entries.values()].flatMap(({ group }) => (group.isClosed ? [] : group.name));
-  }
-
-  /** The live members that run a version before 0.5. */
-  get oldMembers(): readonly string[] {
-    return this.host.running?.agreement.cluster.oldMembers ?? [];
   }
 
   /** Returns an id for a claim or a record that is unique within this node. */
@@ -361,7 +355,6 @@ export class Groups implements Subsystem {
   }
 
   #handle(event: AgreementEvent): void {
-    if (event.type === "oldMembersChanged") return this.#onOldMembers(event);
     if (event.type === "memberDismissed") {
       this.#dismissals.get(event.id)?.(event.isKnown);
       this.#dismissals.delete(event.id);
@@ -462,10 +455,6 @@ export class Groups implements Subsystem {
       "The members that opened the ring later wait until the others have closed it. Set the same policy on all nodes";
     const details = { option: "policy", expected: own, received: rule };
     this.host.trouble(new HearsayError("ERR_OPTION", message, details));
-  }
-
-  #onOldMembers(event: AgreementEvent): void {
-    for (const { group } of this.#entries.values()) group.deliver(event);
   }
 }
 

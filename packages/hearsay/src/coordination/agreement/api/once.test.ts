@@ -49,7 +49,6 @@ describe.each(["ring", "row"] as const)("the head start of a tick by %s", (route
   test.for<[string, (scene: ReturnType<typeof setUp>) => unknown]>([
     ["another member takes the tick", ({ node }) => node.change(taken())],
     ["the ring closes", ({ ring }) => ring.close()],
-    ["an old member joins", ({ node }) => node.setOldMembers("old")],
   ])("ends without a claim when %s", async ([, change]) => {
     const scene = setUp(route);
     const { node, once, results, claimTick } = scene;
@@ -84,13 +83,6 @@ describe("a tick in a ring", () => {
     await once();
     await node.emit("claimEnded", { why });
     expect([results, node.troubles]).toMatchObject([[[0, result]], troubles]);
-  });
-
-  test("is false at once while an old member is alive", async () => {
-    const { node, once, results } = setUp("ring");
-    await node.setOldMembers("old");
-    await once();
-    expect(results).toEqual([[0, false]]);
   });
 
   test.for([

@@ -123,7 +123,7 @@ export class RowTicks {
     const { group } = call;
     if (call.mayOwn) return;
     const isExcluded = group.state !== undefined && !group.isEligible;
-    const isClosed = this.#isClosed || group.isClosed || group.isBlocked;
+    const isClosed = this.#isClosed || group.isClosed;
     if (isClosed || isExcluded || isTaken(group, call)) call.controller.abort(YIELDED);
   }
 

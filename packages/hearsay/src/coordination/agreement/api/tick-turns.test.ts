@@ -51,10 +51,10 @@ test("a turn that comes after ttlMs, but before the timer, goes to the next call
   expect([await overdue, await fresh, log]).toEqual([false, true, ["a is late", "b is claimed"]]);
 });
 
-test.for(["isClosed", "isBlocked"])("a queued call is false when its ring %s", async (state) => {
+test("a queued call is false when its ring closes", async () => {
   const { group, watchers, log, once } = setUp();
   const queued = once("a");
-  Object.assign(group, { [state]: true });
+  Object.assign(group, { isClosed: true });
   for (const watcher of watchers) watcher();
   expect([await queued, await once("b"), log, watchers.size]).toEqual([false, false, [], 0]);
 });

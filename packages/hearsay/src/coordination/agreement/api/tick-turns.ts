@@ -64,9 +64,7 @@ export class TickTurns {
     const deadline = { clock, at: later(tick.askedAt, tick.ttlMs), onTimeout };
     return waitFor<boolean>(
       ({ resolve }) => {
-        // A member with a version before 0.5 may run the tick now, so this node must not run it
-        // after that member exits.
-        const review = (): void => void ((group.isClosed || group.isBlocked) && resolve(false));
+        const review = (): void => void (group.isClosed && resolve(false));
         // Check the deadline, because after a pause of the process the call's turn can come before
         // its overdue timer fires.
         const takeTurn = (): boolean => {

@@ -82,12 +82,6 @@ function claimNow(
   const reportLate = (): void =>
     group.skipped.add(name, "late", group.isHalted ? group.halt.words : undefined);
   const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
-    // A member with a version before 0.5 may run the tick now, so this node must not run it after
-    // that member exits.
-    if (group.isBlocked) {
-      group.wake();
-      return resolve(false);
-    }
     let handle: ClaimHandle | undefined;
     const claim = (): void => {
       try {
@@ -110,7 +104,7 @@ function claimNow(
     };
     const unwatch = group.watch(() => {
       const isLost = handle === undefined && isTaken(group, tick);
-      if (group.isClosed || group.isBlocked || isLost) resolve(false);
+      if (group.isClosed || isLost) resolve(false);
     });
     // During the head start, most members see that the tick is taken, and need not claim it.
     const cancel =

@@ -41,11 +41,8 @@ test("a change keeps the epoch and the origin unless it has its own", () => {
     origin: { position: NO_POSITION, term: 1 },
   } as const;
   applyChange(step.replicated, step.change(kept));
-  expect(
-    applyChange(step.replicated, step.change({ lastToken: 101, elders: ["e"] })),
-  ).toMatchObject({
+  expect(applyChange(step.replicated, step.change({ lastToken: 101 }))).toMatchObject({
     ...kept,
     lastToken: 101,
-    elders: ["e"],
   });
 });

@@ -148,11 +148,6 @@ export interface ReplicatedState {
   recordBytes: number;
   lastToken: number;
   /**
-   * The live peers that run a version before 0.5. They are replicated so that a later leader also
-   * applies `oldMembersTokenBound`.
-   */
-  elders: readonly string[];
-  /**
    * The current epoch. It is missing under the policy `all`, and in a replicated state from version
    * 0.4.
    */
@@ -176,6 +171,7 @@ export interface ReplicatedChange {
   readonly released: readonly string[];
   readonly records: readonly ReplicatedRecord[];
   readonly lastToken: number;
+  /** Always sent empty, and ignored. The field has a position on the wire and in vote files. */
   readonly elders: readonly string[];
   /** The epoch. It is omitted if it equals the epoch of the base state. */
   readonly epoch?: StateEpoch | undefined;
@@ -207,7 +203,6 @@ export function emptyReplicatedState(): ReplicatedState {
     records: new Map(),
     recordBytes: 0,
     lastToken: 0,
-    elders: [],
     epoch: undefined,
     origin: undefined,
   };
@@ -230,7 +225,6 @@ export function applyChange(
   for (const record of change.records) setRecord(replicated, record);
   replicated.position = change.position;
   replicated.lastToken = change.lastToken;
-  replicated.elders = change.elders;
   replicated.epoch = change.epoch ?? replicated.epoch;
   replicated.origin = change.origin ?? replicated.origin;
   return replicated;
@@ -244,12 +238,12 @@ export function setRecord(replicated: ReplicatedState, { key, value }: Replicate
 
 /** Returns a snapshot of the whole state, for a node that lacks the previous replicated state. */
 export function snapshotOf(replicated: ReplicatedState): ReplicatedChange {
-  const { position, members, lastToken, elders, epoch, origin } = replicated;
+  const { position, members, lastToken, epoch, origin } = replicated;
   const grants = [...replicated.grants.values()];
   const records = Array.from(replicated.records, ([key, value]) => ({ key, value }));
   const prior = replicated.prior ?? members;
-  const none = { baseId: 0, removed: [], released: [] };
-  return { ...none, position, prior, members, grants, records, lastToken, elders, epoch, origin };
+  const none = { baseId: 0, removed: [], released: [], elders: [] };
+  return { ...none, position, prior, members, grants, records, lastToken, epoch, origin };
 }
 
 /**

@@ -78,9 +78,7 @@ export function reasonOf(name: string, why: ClaimEnd): HearsayError {
       `${name}: this node does not have the tags of its ring, or has closed the ring`,
     );
   }
-  let detail = "it moves to another member";
-  if (why === "leaseEnded") detail = "the lease of this node has expired";
-  if (why === "olderMember")
-    detail = "a member with a hearsay version older than 0.5 has joined the cluster";
+  const detail =
+    why === "leaseEnded" ? "the lease of this node has expired" : "it moves to another member";
   return new HearsayError("ERR_LEASE_LOST", `${name}: ${detail}`, { received: why });
 }

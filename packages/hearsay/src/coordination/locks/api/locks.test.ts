@@ -144,7 +144,7 @@ test.for([false, true])(
     const { node, locks, grant } = setUp();
     const { waits } = node.groups.host.calls;
     const [held] = await Promise.all([locks.acquire("x", OPTIONS), grant()]);
-    if (isLost) await node.setOldMembers("old");
+    if (isLost) await node.emit("claimEnded", { why: "leaseEnded" });
     waits.endPeriod();
     expect([held.token, held.signal.aborted, waits.endPeriod().hasLastingWait]).toEqual([
       7,
@@ -154,7 +154,7 @@ test.for([false, true])(
     const outcomes = await Promise.allSettled([held[Symbol.asyncDispose](), held.release()]);
     const done = { status: "fulfilled" };
     expect(outcomes).toMatchObject([
-      isLost ? { reason: { ...LOST, received: "olderMember" } } : done,
+      isLost ? { reason: { ...LOST, received: "leaseEnded" } } : done,
       done,
     ]);
     await node.clock.advance();

@@ -123,8 +123,7 @@ export class Locks implements Subsystem {
       if (call.reason !== undefined) throw call.reason;
       const result = await call.hold(fn, token);
       // The lease may have expired while the function blocked the event loop.
-      const why = group.isBlocked ? "olderMember" : "leaseEnded";
-      const reason: unknown = group.hasLease ? call.reason : reasonOf(`lock ${name}`, why);
+      const reason: unknown = group.hasLease ? call.reason : reasonOf(`lock ${name}`, "leaseEnded");
       if (reason instanceof HearsayError && reason.code === "ERR_LEASE_LOST") throw reason;
       return result;
     } finally {

@@ -254,11 +254,10 @@ export class SingleJob {
    * on this node.
    */
   async #serve(): Promise<void> {
-    const { group, rings } = this.#ports;
+    const { rings } = this.#ports;
     const { clock } = rings;
     const controller = new AbortController();
     const { signal } = controller;
-    if (group.isBlocked) this.#idle.set(true);
     for (
       let retryMs = FIRST_RETRY_MS;
       !signal.aborted;

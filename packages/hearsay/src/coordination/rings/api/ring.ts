@@ -200,9 +200,8 @@ export class Ring {
    * while the policy does not let this node work.
    *
    * If the ring cannot tell whether the tick has run, the result is `false` and the node emits
-   * `trouble` with `ERR_TICK_SKIPPED`. While a member runs a version before 0.5, every call
-   * resolves with `false`. With the node option `database` and no `policy`, a tick is a row in the
-   * database and needs no leader.
+   * `trouble` with `ERR_TICK_SKIPPED`. With the node option `database` and no `policy`, a tick is a
+   * row in the database and needs no leader.
    * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many calls wait, or the ring has no
    * capacity for another key; the signal's reason if the signal aborts
    */

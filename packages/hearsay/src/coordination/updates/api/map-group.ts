@@ -80,7 +80,6 @@ export class MapGroup {
    * reason instead.
    */
   wake(): Refused<NoOwnerReason> | undefined {
-    if (this.group.isBlocked) return this.group.halt;
     const isGuarded = this.#followsRing && this.hasPolicy && !this.group.isClosed;
     const refusal = isGuarded ? this.#rings.followed(UPDATE_REQUESTS).refusal : undefined;
     if (refusal === undefined) this.group.wake();

@@ -207,11 +207,9 @@ test.for([false, true])(
   },
 );
 
-test("a request is refused if it is malformed, the group is blocked, or the map is closed", () => {
-  const { updates, group, serve } = withOpenMap();
+test("a request is refused if it is malformed or the map is closed", () => {
+  const { updates, serve } = withOpenMap();
   expect(() => serve({}, 1)).toThrow("malformed");
-  group().change({ isBlocked: true });
-  expect(serve).toThrow("no quorum");
   updates.closed("m");
   expect(serve).toThrow("does not hold the map");
   expect(serve).toThrow(expect.objectContaining({ code: "ERR_NO_OWNER", hasRun: false }));

@@ -32,7 +32,6 @@ describe.for(["majority", "all"])("under %s", (rule) => {
     ["is not eligible", (node) => (node.ring.reported.isEligible = false)],
     ["is closing", (node) => (node.ring.wanted.isClosing = true)],
     ["may not act", (node) => (node.mayAct = false)],
-    ["sees a member of an old version", (node) => node.oldMembers.push("old")],
     [
       "lacks a checkpoint",
       (node) => node.receive({ isWhole: true, checkpoints: { base: "s.1", next: "" } }),

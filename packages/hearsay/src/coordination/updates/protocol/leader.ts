@@ -219,7 +219,7 @@ export function refusedUpdate(id: number, message: string, hasRun = false): Upda
 function objection({ parts: { name, agreement }, ring, now }: MapStep): string | undefined {
   const isLeader =
     ring.role.lead !== undefined && ring.reported.isEligible && !ring.wanted.isClosing;
-  const mayAct = agreement.mayAct(ring.name, now) && agreement.cluster.oldMembers.length === 0;
+  const mayAct = agreement.mayAct(ring.name, now);
   return isLeader && mayAct && !isResigning(ring)
     ? undefined
     : `${name} is not the leader of this map now`;

@@ -326,7 +326,6 @@ describe("the end of a session", () => {
     ["peerDown", "moved"],
     ["peerDown", "forgotten"],
     ["processExited", undefined],
-    ["oldPeersChanged", undefined],
   ] as const)("%s (%s) resets the session and closes its link", ([type, reason]) => {
     const node = connected().post("x", { ticket: 1 }).clear().signal(type, "b", { reason });
     expect(node.take()).toEqual(["reset to b", "sessionDown b dead", "close b"]);

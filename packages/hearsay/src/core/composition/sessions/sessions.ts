@@ -237,10 +237,7 @@ export class Sessions {
     if (!this.#isUsed) return;
     const { peer } = signal;
     if (signal.type === "peerUp") this.routes.members.add(peer);
-    if (
-      (signal.type === "processExited" || signal.type === "oldPeersChanged") &&
-      peer !== NO_PEER
-    ) {
+    if (signal.type === "processExited" && peer !== NO_PEER) {
       this.#deferred.push(() => this.#onDeath(peer));
     }
     if (signal.type !== "peerDown") return;

@@ -5,7 +5,6 @@
  *     start ──▶ waiting
  *                 ├── another member sends its state ────────▶ ready by "joined"
  *                 ├── there is no seed other than this node ─▶ ready by "first"
- *                 ├── a peer runs a version before 0.5 ──────▶ halted until a restart
  *                 └── no seed answers within aloneAfterMs ───▶ ready by "alone", which later
  *                                                              becomes "joined" or "first"
  * @module
@@ -79,9 +78,6 @@ export class Readiness implements Subsystem {
   readonly #latch = new Latch();
   readonly #contacted = new Latch();
   #by: ReadyBy | undefined;
-  #isHeld = false;
-  /** The argument of the last `become` call that was deferred because `isHeld` was true. */
-  #deferred: ReadyBy | undefined;
   #unreachedUntil = -Infinity;
   #cancel: () => void = noop;
   /** Set while the first attempt to join is in progress. */
@@ -113,25 +109,6 @@ export class Readiness implements Subsystem {
   /** How the node became ready, or `undefined` if it is not ready yet. */
   get by(): ReadyBy | undefined {
     return this.#by;
-  }
-
-  /** Whether `by` is frozen, because some peers run a version before 0.5. */
-  get isHeld(): boolean {
-    return this.#isHeld;
-  }
-
-  /**
-   * Whether the node will never become ready, because it has seen peers before version 0.5. Such
-   * peers may only be partitioned when they seem to be gone, and may have the only copy of the
-   * data.
-   */
-  get isStartHalted(): boolean {
-    return this.#isHeld && this.#by === undefined;
-  }
-
-  setOldPeers(areLive: boolean): void {
-    this.#isHeld = areLive || this.isStartHalted;
-    if (this.#deferred !== undefined) this.become(this.#deferred);
   }
 
   /** How long maps wait for the node to become ready. */
@@ -169,7 +146,7 @@ export class Readiness implements Subsystem {
   }
 
   markContacted(): void {
-    if (!this.isStartHalted) this.#contacted.resolve();
+    this.#contacted.resolve();
   }
 
   start(): void {
@@ -263,8 +240,6 @@ export class Readiness implements Subsystem {
     if (by !== "joined" && this.#uncertain !== undefined) return this.become("joined");
     this.#uncertain?.cancel();
     this.#uncertain = undefined;
-    this.#deferred = this.#isHeld ? by : undefined;
-    if (this.#isHeld) return;
     const before = this.#by;
     if (before !== undefined && (before !== "alone" || by === "alone")) return;
     this.#by = by;

@@ -35,12 +35,6 @@ export interface HostedMapsOptions extends HostedMapOptions {
    * @default false
    */
   readonly hasNodeGivenUp?: () => boolean;
-  /**
-   * Whether the node will never be ready, so that `maxJoinMs` does not apply.
-   * @default false
-   * @internal
-   */
-  readonly isStartHalted?: () => boolean;
 }
 
 /**
@@ -140,7 +134,6 @@ export class HostedMaps {
    * replica.
    */
   get knowsMembers(): boolean {
-    if (this.#options.isStartHalted?.() === true) return false;
     const isLate = this.#host.now() >= this.#aloneAt || this.#options.hasNodeGivenUp?.() === true;
     this.#hasWaited ||= isLate && !this.#lag.isBusy;
     return this.#hasWaited || this.#options.isNodeReady?.() !== false;

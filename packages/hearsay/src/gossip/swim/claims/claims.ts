@@ -40,6 +40,7 @@ import type {
   Address,
   Incarnation,
   Instant,
+  NodeSignal,
   PeerId,
   Peers,
   ProbeSeq,
@@ -61,9 +62,6 @@ import { isGone, isSilentChange, NO_META, viewOf } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import type { LocalHealth } from "../probing/local-health.ts";
-import type { OldPeers } from "../members/old-peers.ts";
-import { VisibleMembers } from "../members/visible-members.ts";
-import type { DownReason } from "../members/visible-members.ts";
 import type { Pinger } from "../probing/pinger.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { ClaimSource, Informant, Reason } from "../reasons.ts";
@@ -109,6 +107,8 @@ export interface Conflict {
   readonly at: Instant;
 }
 
+type DownReason = Extract<NodeSignal, { type: "peerDown" }>["reason"];
+
 /** The options of `Membership` that decide which nodes may be members. */
 interface Admission extends MembershipHooks {
   readonly allows?: ((address: Address) => boolean) | undefined;
@@ -125,7 +125,6 @@ export class Claims implements SuspicionEffects {
   readonly gone: GoneMembers;
   readonly lost: LostMembers;
   readonly history: History;
-  readonly visible: VisibleMembers;
   /**
    * Whether this node has sent a claim about itself directly to every member while handling the
    * current input.
@@ -156,7 +155,6 @@ export class Claims implements SuspicionEffects {
   readonly #pinger: Pinger;
   readonly #declarations: Declarations | undefined;
   readonly #symptoms: Symptoms | undefined;
-  readonly #old: OldPeers;
   #lastInformant: Informant | undefined;
   #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
 
@@ -168,11 +166,9 @@ export class Claims implements SuspicionEffects {
     local: LocalMember,
     health: Pick<LocalHealth, "change">,
     pinger: Pinger,
-    old: OldPeers,
     declarations?: Declarations,
     symptoms?: Symptoms,
   ) {
-    this.#old = old;
     this.#config = config;
     this.#admission = { admit, admitMerge, allows, cluster };
     this.#peers = peers;
@@ -189,7 +185,6 @@ export class Claims implements SuspicionEffects {
     this.gone = new GoneMembers(config);
     this.lost = new LostMembers(config);
     this.history = new History(config);
-    this.visible = new VisibleMembers(call, peers, table, this.gone, old);
     this.notices = new Throttle(config.probeIntervalMs, MAX_NOTICES);
     this.introductions = new Throttle(config.probeIntervalMs, MAX_INTRODUCTIONS);
     this.reportedConflicts = new Throttle(config.conflictIntervalMs, MAX_CONFLICTS);
@@ -627,7 +622,6 @@ export class Claims implements SuspicionEffects {
       if (this.gone.add(member, now)) this.drop("goneGivenUp");
       if (this.forgotten.remember(name, incarnation, now)) this.drop("forgottenGivenUp");
       this.#declarations?.handleForgotten(name);
-      this.#old.handleForgotten(name);
       this.#peerDown(peer, "forgotten");
       this.#peers.release(peer);
     }
@@ -650,21 +644,10 @@ export class Claims implements SuspicionEffects {
     const isUpdate = !isSilentChange(self.meta, meta);
     this.#local.setMeta(meta);
     this.#declarations?.handleMember(self);
-    // A node that hides its channels from peers of an old version must still record them for
-    // itself.
-    if (!this.#old.hidesChannels) this.#learnFeatures(self);
+    this.#learnFeatures(self);
     this.#spread(self.aliveClaim);
     if (isUpdate) this.#emit("update", self, { type: "tagsSet" });
     return true;
-  }
-
-  /** Notifies the other protocols that no member supports their messages any more. */
-  forgetChannels(): void {
-    for (const member of this.#table.all()) {
-      if (member === this.#local.member) continue;
-      this.#learnFeatures(member);
-      if (!isGone(member)) this.visible.signal("channelsLearnt", member);
-    }
   }
 
   /** Announces that this node is leaving. */
@@ -700,19 +683,17 @@ export class Claims implements SuspicionEffects {
     const reason = this.#aliveReason(source);
     const member = this.#table.add(claim, address, reason, this.#call.now, this.#call.rng);
     this.#declarations?.handleMember(member);
-    this.#old.handleMember(member);
     this.#symptoms?.start(this.#call.now);
     this.#learnFeatures(member);
     if (this.lost.remove(member.name)) this.#markReturned(member.name, true);
     this.gone.remove(member.name);
     this.#spread(member.aliveClaim);
-    this.visible.signal("peerUp", member);
+    this.#signal("peerUp", member);
     this.#emit("join", member, reason);
   }
 
   /** Handles a member that has restarted or returned at another address. */
   #move(member: Member, claim: Alive, address: Address, source: ClaimSource): void {
-    this.#endOtherVersion(member, claim);
     const previous = member.address;
     // Look up the informant before the move, because the claim may have come from the old address.
     const reason = { type: "moved", previous, from: this.#informant(source) } as const;
@@ -725,7 +706,6 @@ export class Claims implements SuspicionEffects {
 
   /** Applies a member's alive claim. `cause` is the reason that the events report. */
   #renew(member: Member, claim: Alive, source: ClaimSource, cause: Reason): void {
-    this.#endOtherVersion(member, claim);
     const { state: previous, incarnation: was } = member;
     const from = this.#informant(source);
     const aliveClaim = this.#table.internClaim(claim, member.peer);
@@ -739,7 +719,6 @@ export class Claims implements SuspicionEffects {
     const hasMoved = cause.type === "moved";
     const reason = previous === "suspect" && !hasMoved ? refuted : cause;
     if (previous !== "alive") this.#table.setState(member, "alive", reason, this.#call.now);
-    this.#old.handleMember(member);
     this.#learnFeatures(member);
     this.#declarations?.handleMember(member);
     const wasLost = this.lost.remove(member.name);
@@ -747,26 +726,14 @@ export class Claims implements SuspicionEffects {
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
     if (previous === "dead" || previous === "left") {
-      this.visible.signal("peerUp", member);
+      this.#signal("peerUp", member);
       return this.#emit("join", member, reason);
     }
-    if (hasMoved) this.visible.signal("peerUp", member);
-    else if (hasNewCapabilities) this.visible.signal("channelsLearnt", member);
+    if (hasMoved) this.#signal("peerUp", member);
+    else if (hasNewCapabilities) this.#signal("channelsLearnt", member);
     if (previous === "suspect") this.#emit("alive", member, reason);
     if (hasMoved && previous === "alive") this.#emit("update", member, reason);
     else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
-  }
-
-  /**
-   * Marks a member as dead if a restart has turned it into a peer of an old version, or the
-   * reverse, because its previous process must then have exited.
-   */
-  #endOtherVersion(member: Member, claim: Alive): void {
-    if (isGone(member) || this.#old.has(member.name) === this.#old.isRefused(claim.meta)) return;
-    const reason = { type: "exited" } as const;
-    this.#markGone(member, "dead", member, reason);
-    this.#peerDown(member.peer, "failed");
-    this.#emit("fail", member, reason);
   }
 
   #suspect(member: Member, claim: Suspect, reason: Reason): void {
@@ -775,7 +742,7 @@ export class Claims implements SuspicionEffects {
     this.#table.setState(member, "suspect", reason, this.#call.now);
     this.suspicions.start(member, claim.from, this.#table.liveCount, this.#call.now);
     this.#spread(claim);
-    this.visible.signal("peerSuspected", member);
+    this.#signal("peerSuspected", member);
     this.#emit("suspect", member, reason);
   }
 
@@ -828,23 +795,26 @@ export class Claims implements SuspicionEffects {
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
     this.#declarations?.handleMember(member);
-    this.#old.handleMember(member);
     this.suspicions.handleFewer(this.#table.liveCount, this.#call.now);
   }
 
   /** Copies the member's channels and checksum support into the peer table. */
   #learnFeatures(member: Member): void {
-    this.#peers.setChannels(member.peer, this.#old.channelsOf(member));
+    this.#peers.setChannels(member.peer, channelsIn(member.meta));
     this.#peers.setChecksums(member.peer, knowsChecksums(member.versions));
+  }
+
+  #signal(type: "peerUp" | "peerSuspected" | "channelsLearnt", { peer }: Member): void {
+    this.#call.effects.signal({ type, peer });
   }
 
   #peerDown(peer: PeerId, reason: DownReason): void {
     this.#pinger.udpWatch.handleDown(peer);
-    this.visible.signalDown(peer, reason);
+    this.#call.effects.signal({ type: "peerDown", peer, reason });
   }
 
   #emit(type: MemberEvent["type"], member: Member, reason: Reason): void {
-    this.visible.notify({ type, ...this.#record(type, member, reason) });
+    this.#call.effects.notify({ type, ...this.#record(type, member, reason) });
   }
 
   /** Adds a change to the history, and returns the fields of its event. */

@@ -21,7 +21,6 @@ import type { MembershipHooks } from "../hooks.ts";
 import { LocalMember } from "../members/local-member.ts";
 import { aliveClaimAt } from "../members/member.ts";
 import { MemberTable } from "../members/member-table.ts";
-import { OldPeers } from "../members/old-peers.ts";
 import { Pinger } from "../probing/pinger.ts";
 import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive, Dead, MembershipMessage, Suspect } from "../wire.ts";
@@ -84,17 +83,7 @@ export class ClaimsScene {
     this.local = new LocalMember(table.addSelf(aliveClaim, address, { type: "started" }, this.now));
     const health = { change: () => this.#lines.push("refuted") };
     const pinger = new Pinger(config, { peers }, call, table, this.local, () => {});
-    const old = new OldPeers(false, call, table, this.local);
-    this.claims = new Claims(
-      config,
-      { peers, admit },
-      call,
-      table,
-      this.local,
-      health,
-      pinger,
-      old,
-    );
+    this.claims = new Claims(config, { peers, admit }, call, table, this.local, health, pinger);
     ({ suspicions: this.suspicions, forgotten: this.forgotten, lost: this.lost } = this.claims);
     for (const name of others) this.alive(name, 1);
   }

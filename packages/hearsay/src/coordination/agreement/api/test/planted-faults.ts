@@ -99,8 +99,8 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the first publication of a term changes the voters",
     file: "group/leadership.ts",
-    right: "{ ...none, lastToken, elders }, prior)",
-    wrong: "{ ...none, lastToken, elders })",
+    right: "{ ...none, lastToken }, prior)",
+    wrong: "{ ...none, lastToken })",
     scope: { ...THREE, hasDisks: true, faults: [["leave c"], ["restart a"], ["cut a"]] },
     breaks: "no commit is lost",
   },

@@ -62,13 +62,6 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
   return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
 }
 
-/** Describes the halt that members before 0.5 cause, because they may act by their own rules. */
-export function oldMembersHalt(names: readonly string[]): Halt {
-  const words = `${listed(names)} must be upgraded from a version before hearsay 0.5`;
-  const cure = "Stop them, or upgrade them through 0.5, 0.6 and 0.7: see docs/upgrading.md";
-  return { why: "olderMember", words, cure, missing: [] };
-}
-
 /** Describes why a node may not act, or why it has no leader. */
 export function haltOf(
   ring: Readonly<RingState>,

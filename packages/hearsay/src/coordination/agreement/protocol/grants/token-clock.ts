@@ -77,14 +77,6 @@ export function renewTokens(
   return token;
 }
 
-/**
- * Peers before 0.5 take their tokens from the clock, so tokens must not lag the clock while such a
- * peer is alive.
- */
-export function oldMembersTokenBound(step: RingStep, { elders }: ReplicatedState): number {
-  return elders.length === 0 || step.ring.rule === "arbiter" ? 0 : clockToken(step);
-}
-
 function clockToken({ ring, now }: RingStep): number {
   return Math.floor(ring.wallOrigin + now) * DRAWS_PER_MS;
 }

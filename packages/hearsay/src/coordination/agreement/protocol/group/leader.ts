@@ -20,9 +20,8 @@ import {
   unlistedUntil,
   followerOf,
 } from "../consensus/follower-quorums.ts";
-import { nextGrants, inheritRegistration, raiseLeaderFloor } from "../grants/next-grants.ts";
+import { nextGrants, inheritRegistration } from "../grants/next-grants.ts";
 import { forgetHolder } from "../grants/tick-memory.ts";
-import { oldMembersTokenBound } from "../grants/token-clock.ts";
 import { refuseTries, noteTry } from "../grants/try-claims.ts";
 import { mayBootstrapAgain, outlivesRing } from "../recovery/kept-states.ts";
 import { sendTo, sendToEach } from "../ring-state.ts";
@@ -303,7 +302,7 @@ function isWithAllListed(
  * replicated state must be committed.
  */
 function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState): void {
-  const { ring, cluster, self } = step;
+  const { ring, self } = step;
   if (replicated.members.length === 0) return announceRingEnd(step, lead);
   clearDue(lead);
   for (const { name, run, voterId, settings } of lead.followers.values()) {
@@ -333,10 +332,8 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
     for (const follower of lead.followers.values())
       if (mayBootstrapAgain(step, replicated, follower)) dropFollower(step, lead, follower.name);
   const { members, removed } = viewChange(replicated.members, view);
-  raiseLeaderFloor(lead, oldMembersTokenBound(step, replicated));
   const { changes, lastToken } = nextGrants(step, lead, replicated, view);
   refuseTries(step, lead, replicated, changes);
-  const elders = cluster.oldMembers;
   const queue = lead as Owning<WriteQueue>;
   const writes = queue.writes.splice(0);
   const written: ReplicatedRecord[] = [];
@@ -344,7 +341,7 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
   const records = nextRecords(step, lead, replicated, view, written);
   const isSame =
     members.length + removed.length + changes.size + writes.length + records.length === 0;
-  if (isSame && elders.join("\n") === replicated.elders.join("\n")) return;
+  if (isSame) return;
   forgetWeightChanges(lead, removed);
   noteEvictions(step, lead, replicated.members, removed);
   const grants: Grant[] = [];
@@ -361,7 +358,7 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
     released,
     records,
     lastToken,
-    elders,
+    elders: [],
     epoch: writes.findLast(({ epoch }) => epoch !== undefined)?.epoch,
   });
 }

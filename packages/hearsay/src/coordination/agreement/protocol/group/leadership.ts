@@ -187,7 +187,7 @@ function hasNoExternalWork({ ring: { replicated, leaseUntil } }: RingStep): bool
  * entry: only a commit in this term proves that the replicated state is the latest.
  */
 export function startLeadership(step: RingStep, start: TermStart): void {
-  const { ring, cluster, now } = step;
+  const { ring, now } = step;
   const { members, predecessor } = start;
   const near = new Set(ring.role.election?.asked);
   const lead = newLead(now, start, ring.floor, isLeased(ring.rule));
@@ -196,11 +196,10 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   const replicated = ring.replicated ?? emptyReplicatedState();
   // An earlier leader may have crashed before it wrote its last ticks to the arbiter.
   if (ticksOf(replicated).some(({ isTaken }) => !isTaken)) state.lastTickVersion = 1;
-  const elders = cluster.oldMembers;
   if (members === undefined) {
     const { lastToken, prior } = replicated;
-    const none = { members: [], removed: [], grants: [], released: [], records: [] };
-    publish(step, lead, { ...none, lastToken, elders }, prior);
+    const none = { members: [], removed: [], grants: [], released: [], records: [], elders: [] };
+    publish(step, lead, { ...none, lastToken }, prior);
   } else {
     const newHistoryId = ring.rule === "arbiter" ? ARBITRATED_HISTORY_ID : drawTimed(step);
     const { historyId, version } = predecessor?.position ?? replicated.position;
@@ -229,7 +228,6 @@ export function startLeadership(step: RingStep, start: TermStart): void {
       members,
       prior,
       lastToken,
-      elders,
       epoch,
       origin,
     });

@@ -49,7 +49,6 @@ export class UpdatesNode {
   readonly scene: Scene = new Scene();
   readonly machine: UpdatesProtocol;
   readonly ring: Ring;
-  readonly oldMembers: string[] = [];
   readonly gone: string[] = [];
   /** The publications that agreement has not answered yet. */
   readonly published: LowerCommand[] = [];
@@ -97,7 +96,6 @@ export class UpdatesNode {
       name: "a",
       agreement: {
         cluster: {
-          oldMembers: this.oldMembers,
           peerOf: () => NO_PEER,
           isGone: (name: string) => this.gone.includes(name),
           participates: () => true,
