@@ -3,7 +3,7 @@
  * reply.
  * @module
  */
-import { ChunkOfPart, DecodeError, LazyMap } from "../kernel/index.ts";
+import { ChunkOfPart, LazyMap } from "../kernel/index.ts";
 import type { Address, ExchangeId, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
 import type { Tenant, TenantInput } from "../kernel/index.ts";
 import type { NodeCall } from "./node-call.ts";
@@ -49,11 +49,8 @@ export class Exchanges implements StreamOwner {
     this.#streams.write(stream, opener);
   }
 
-  /** Passes an accepted stream to `tenant`. @throws DecodeError if the node rejects the stream */
+  /** Passes an accepted stream to `tenant`. */
   accept(stream: StreamId, tenant: number, from: Address): void {
-    if (this.#call.admission?.admitsStream?.(this.#tenants[tenant] as Tenant) === false) {
-      throw new DecodeError("unsupported", `streams from ${from} are refused`);
-    }
     // Accepted streams have negative IDs, so they never collide with the IDs that a tenant assigns.
     const id = stream as number as ExchangeId;
     this.#remember(stream, { tenant, id });

@@ -1,6 +1,6 @@
 /**
  * The hello, which is the first frame in each direction of a link. It contains the sender's name,
- * address and channels, and says whether the sender supports sessions.
+ * address and channels.
  * @module
  */
 import {
@@ -32,11 +32,6 @@ export interface Hello {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
-  /**
-   * Whether the sender supports sessions. Versions 0.1 and 0.2 do not, and their links are
-   * rejected.
-   */
-  readonly hasSessions: boolean;
   /** The first frame of a session. Sending it with the hello saves a round trip. */
   readonly opening?: Uint8Array | undefined;
   /**
@@ -51,6 +46,7 @@ interface HelloRecord {
   readonly ip: Uint8Array;
   readonly port: number;
   readonly channels: string;
+  /** Always sent as true, because 0.8 refuses the link otherwise. Ignored when read. */
   readonly hasSessions: boolean;
   readonly opening: Uint8Array | undefined;
   readonly identity: ProcessIdentity | undefined;
@@ -83,7 +79,7 @@ export function writeHello(hello: Hello): Uint8Array {
     ip: addressBytes(hello.address),
     port: addressPort(hello.address),
     channels: formatChannels(hello.channels),
-    hasSessions: hello.hasSessions,
+    hasSessions: true,
     opening: hello.opening,
     identity: hello.identity,
   };
@@ -94,10 +90,10 @@ export function writeHello(hello: Hello): Uint8Array {
 
 /** @throws DecodeError when the bytes are not a hello with a name and an address */
 export function readHello(frame: Uint8Array): Hello {
-  const { name, ip, port, channels, ...features } = HELLO.read(new Reader(frame));
+  const { name, ip, port, channels, opening, identity } = HELLO.read(new Reader(frame));
   const address = formatAddress(ip, port);
   if (name === "" || address === undefined || port === 0) {
     throw new DecodeError("malformed", "a hello without a name or an address");
   }
-  return { name, address, channels: parseChannels(channels), ...features };
+  return { name, address, channels: parseChannels(channels), opening, identity };
 }

@@ -189,9 +189,6 @@ export class Inbox {
     if (this.#isForAnother) return this.#call.drop("newsOfAnother");
     if (this.#tenants[tenant]?.isForAnother?.(message) === true) this.#isForAnother = true;
     const isOnLink = this.#linkSender !== NO_PEER;
-    const to = this.#tenants[tenant] as Tenant;
-    if (!isOnLink && this.#call.admission?.admitsMessage(to, message, from, this.#call) === false)
-      return this.#call.drop("refusedPeer");
     const peer = isOnLink ? this.#linkSender : this.#peers.at(from);
     this.#fallback.setRequester(peer, isOnLink);
     const carrier = isOnLink ? "link" : "datagram";

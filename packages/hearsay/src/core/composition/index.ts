@@ -2,7 +2,6 @@
  * A node as a composition of tenants.
  * @module
  */
-export type { Admission, AdmissionContext } from "./admission.ts";
 export * from "./config.ts";
 export * from "./host.ts";
 export { MAX_PEERS, PeerTable } from "./peer-table.ts";

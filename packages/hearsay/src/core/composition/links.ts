@@ -335,21 +335,8 @@ export class Links implements StreamOwner {
     if (link?.up === true) link.awaiting.add(tenant);
   }
 
-  /** @throws DecodeError, which closes the link, if the node refuses this peer */
-  checkPeer(name: string): void {
-    if (this.#call.admission?.admitsLink(name, this.#call) !== false) return;
-    throw new DecodeError("unsupported", `links with ${name} are refused`);
-  }
-
   opened(stream: StreamId): void {
     const peer = this.byStream.get(stream)?.peer;
-    if (
-      peer !== undefined &&
-      this.#call.admission?.admitsLink(this.#peers.nameOf(peer), this.#call) === false
-    ) {
-      // Abort the link, because after an orderly close an overlay would dial the peer again.
-      return this.drop(peer);
-    }
     this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
     this.#sendHello(stream, peer === undefined ? undefined : this.#events.opening(peer));
   }
@@ -400,7 +387,7 @@ export class Links implements StreamOwner {
     const identity = this.#self.identity();
     const link = this.byStream.get(stream);
     if (link !== undefined) link.sentIdentity = identity;
-    const hello = writeHello({ ...this.#self, hasSessions: true, opening, identity });
+    const hello = writeHello({ ...this.#self, opening, identity });
     this.#streams.write(stream, frame(hello));
   }
 
@@ -412,13 +399,6 @@ export class Links implements StreamOwner {
     } else if (this.#expectsHandshake(hello)) {
       throw new DecodeError("noHandshake", `an outdated hello from ${hello.name}`);
     }
-    if (!hello.hasSessions) {
-      throw new DecodeError("unsupported", `${hello.name} runs hearsay 0.1 or 0.2`);
-    }
-    if (this.#call.admission?.admitsHello(hello, this.#call) === false) {
-      throw new DecodeError("unsupported", `${hello.name} runs an old version of hearsay`);
-    }
-    this.checkPeer(hello.name);
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;

@@ -12,7 +12,6 @@ import { describeThrown, HearsayError, invariant, NEVER } from "../kernel/index.
 import type { DirectoryEffects, DirectoryInput, Instant, PeerId, Rng } from "../kernel/index.ts";
 import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
-import type { Admission } from "./admission.ts";
 import type { NodeEffects } from "./host.ts";
 import type { Drops } from "./stats.ts";
 
@@ -51,8 +50,6 @@ export class NodeCall {
    * The application-defined tenants. An error in such a tenant is reported with the tenant's name.
    */
   readonly own: readonly Tenant[] | undefined;
-  /** @internal */
-  admission: Admission | undefined;
   readonly #drops: Drops;
   readonly #tenants: readonly Tenant[];
   readonly #upper: UpperTenant | undefined;

@@ -25,7 +25,6 @@ import {
 } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, PeerId, Rng, Saved, Tenant } from "../kernel/index.ts";
 import type { Channel, TenantInput } from "../kernel/index.ts";
-import type { Admission } from "./admission.ts";
 import { BoundEffects } from "./bound-effects.ts";
 import { resolveCompositionConfig } from "./config.ts";
 import type { CompositionConfig } from "./config.ts";
@@ -67,8 +66,6 @@ export interface NodeMachineOptions {
    * @internal
    */
   readonly overlay?: Tenant & { heartbeatMs?(peer: PeerId): number };
-  /** Decides which peers are refused. @internal */
-  readonly admission?: Admission | undefined;
   /** Counts the bytes that are sent, by destination. @internal */
   readonly meter?: TrafficMeter | undefined;
   /** Bytes that the envelope adds to each datagram. @default 0 */
@@ -114,7 +111,6 @@ export class NodeMachine {
     const { streamsOnly, maxFrameBytes, maxLinks } = config;
     const channels = advertisedChannels(registry.channels, streamsOnly, hasHandshake);
     const call = new NodeCall(tenants, this.drops, options.own);
-    call.admission = options.admission;
     const streams = new Streams(config, registry, call, {
       meter,
       expectedLinks: () => Math.min(this.sessions.routes.members.size, maxLinks),
@@ -350,8 +346,6 @@ export class NodeMachine {
 
   /** @throws DecodeError */
   #onFrame(peer: PeerId, bytes: Uint8Array): void {
-    // A link can come up before membership knows the peer's version.
-    this.links.checkPeer(this.#peers.nameOf(peer));
     if (bytes[0] === SESSION_FRAME || bytes[0] === RELAY_FRAME) this.sessions.receive(peer, bytes);
     else this.inbox.frame(peer, bytes);
   }

@@ -42,8 +42,8 @@ function nodeOf(config = {}, streams: number[] = []) {
 const text = (words: string): number[] => [...encodeUtf8(words)];
 const T = 0x74;
 
-function helloFrame(name: string, hasSessions = true): number[] {
-  return [...frame(writeHello({ name, address: FROM, channels: parseChannels("t"), hasSessions }))];
+function helloFrame(name: string): number[] {
+  return [...frame(writeHello({ name, address: FROM, channels: parseChannels("t") }))];
 }
 
 describe("an accepted stream", () => {
@@ -161,7 +161,6 @@ describe("a link that is accepted", () => {
   test.each([
     ["our own name", [0xe1, ...helloFrame("a")]],
     ["a frame larger than the limit", [0xe1, 0xff, 0xff, 0xff, 0xff]],
-    ["a hello without sessions", [0xe1, ...helloFrame("b", false)]],
     ["an empty frame", [0xe1, 0, 0, 0, 0]],
     ["a hello that is none", [0xe1, 0, 0, 0, 2, 0x92, 0xff]],
     ["memberlist's messages on it", [0xe1, ...helloFrame("b"), 0, 0, 0, 2, 0x00, 0x80]],

@@ -24,9 +24,8 @@ export const HAS_DIRECTORY = "A" as Channel;
 export const IS_FORMING = "B" as Channel;
 
 /**
- * Advertised by a node of version 0.4 or later that has messaging but no directory. Without this
- * capability, such a node would look like a node of version 0.1 or 0.2. Other nodes omit it,
- * because it uses one byte of the space for tags.
+ * Advertised by a node that has messaging but no directory, because 0.8 refuses such a node
+ * otherwise. Other nodes omit the letter, because it uses one byte of the space for tags.
  */
 export const OMITS_DIRECTORY = "C" as Channel;
 

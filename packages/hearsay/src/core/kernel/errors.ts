@@ -151,12 +151,6 @@ export type ErrorCode =
    */
   | "ERR_HALTED"
   /**
-   * The node has refused the peers in `received`, because they are `createNode` nodes older than
-   * version 0.5, or gossip nodes of version 0.5. Upgrade the cluster to 0.5, 0.6 and 0.7; see
-   * docs/upgrading.md.
-   */
-  | "ERR_OLD_VERSION"
-  /**
    * This node lost a lock or a job while its function was running. Another member may hold it now,
    * so stop immediately.
    */
@@ -190,8 +184,6 @@ export type ErrorCode =
    * keeps running.
    */
   | "ERR_INTERNAL"
-  /** Deprecated: this code is no longer used. */
-  | "ERR_FAULT"
   /** One of your handlers or protocols threw the error in `cause`. The node keeps running. */
   | "ERR_HANDLER"
   /**

@@ -27,7 +27,7 @@ const streamOf = (sender: string) => (-1 - SENDERS.indexOf(sender)) as StreamId;
 
 function helloOf(name: string): Uint8Array {
   const channels = parseChannels("j");
-  return frame(writeHello({ name, address: addressOf(name), channels, hasSessions: true }));
+  return frame(writeHello({ name, address: addressOf(name), channels }));
 }
 
 /** Uses sessions, and reports these members. */

@@ -42,15 +42,10 @@ export interface GrantChanges {
   lastToken: number;
 }
 
-/** New tokens must exceed `floor`. */
-export function raiseLeaderFloor(lead: LeaderState, floor: number): void {
-  (lead as Owning<GrantConstraints>).floor = Math.max(lead.floor, floor);
-}
-
 /** Takes over the tokens and ticks that a new follower knows from other replicated states. */
 export function inheritRegistration(lead: LeaderState, registration: RingRegistration): void {
   const state = lead as Owning<GrantConstraints>;
-  raiseLeaderFloor(lead, registration.floor);
+  (lead as Owning<GrantConstraints>).floor = Math.max(lead.floor, registration.floor);
   state.offeredTicks = lead.offeredTicks.concat(registration.ticks).slice(-MAX_GRANTS);
   state.strangersFloor = Math.max(lead.strangersFloor, registration.strangersFloor);
 }
