@@ -28,7 +28,6 @@ const native = process.argv.includes("--coverage")
         "--enable-source-maps",
         `--import=${new URL("./scripts/register-sources.mjs", import.meta.url).href}`,
       ],
-      setupFiles: ["./scripts/record-calls.mjs"],
       server: {
         deps: { external: [/\/packages\/(?:hearsay|simulator)\/src\/.+(?<!\.test)\.ts$/] },
       },

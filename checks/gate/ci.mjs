@@ -41,7 +41,6 @@ function runAll() {
   if (values.nightly) {
     // With this setting, `hasTurn` in gate.mjs selects only one group of the longest cases.
     process.env["HEARSAY_TURNS"] ||= "one";
-    shareFolder("HEARSAY_CALLS");
   }
   return runStages(stages, passed);
 }

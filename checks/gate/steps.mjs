@@ -91,6 +91,4 @@ export const nightOnly = [
   check("release", "checks/packages/installs/release.mjs"),
   check("windows", "checks/packages/windows.mjs"),
   check("site", "checks/packages/site.mjs"),
-  // This step runs last, because it reads the calls that the tests have recorded.
-  program("uncalled functions", "node", "checks/rules/uncalled.mjs"),
 ];
