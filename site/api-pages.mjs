@@ -1,17 +1,12 @@
 /**
- * Copies TypeDoc's pages into the site. It adds an index page that lists the modules by tier, and
- * adds the tier and the import statement to the page of each name.
+ * Copies TypeDoc's pages into the site. It adds an index page that lists the modules, and adds the
+ * import statement to the page of each name.
  * @module
  */
 import { cpSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { root } from "../checks/rules/sources.mjs";
 import { MODULES } from "./modules.mjs";
-
-const TIERS = {
-  stable: "[Stable](/docs/upgrading.md#stable)",
-  "building-block": "[Building block](/docs/upgrading.md#building-blocks)",
-};
 
 /**
  * @param {string} from The folder with TypeDoc's output.
@@ -25,12 +20,12 @@ export function writeApiPages(from, to) {
     const files = readdirSync(join(to, folder), { recursive: true, encoding: "utf8" }).filter(
       (file) => /^(?:classes|functions|interfaces|type-aliases|variables)$/u.test(dirname(file)),
     );
-    for (const { name, tier, isType } of names) {
+    for (const { name, isType } of names) {
       // If two names differ only in case, TypeDoc appends a number to one of the file names.
       const own = files.filter((file) => basename(file, ".md").replace(/-\d$/u, "") === name);
       if (own.length === 0) throw new Error(`${name} of ${specifier} has no page`);
       const line = `import ${isType ? "type " : ""}{ ${name} } from "${specifier}"`;
-      const note = `${TIERS[/** @type {keyof TIERS} */ (tier)]} · \`${line}\``;
+      const note = `\`${line}\``;
       for (const file of own.map((one) => join(to, folder, one))) {
         writeFileSync(file, readFileSync(file, "utf8").replace(/^# .*$/mu, `$&\n\n${note}`));
       }
@@ -39,8 +34,8 @@ export function writeApiPages(from, to) {
 }
 
 function firstPage() {
-  const table = (/** @type {boolean} */ isStable) => {
-    const rows = MODULES.filter((module) => module.isStable === isStable).map(
+  const table = (/** @type {boolean} */ isForApplications) => {
+    const rows = MODULES.filter((module) => module.isForApplications === isForApplications).map(
       ({ specifier, folder, source }) =>
         `| [\`${specifier}\`](./${folder}/index.md) | ${summaryOf(source)} |`,
     );
@@ -48,9 +43,9 @@ function firstPage() {
   };
   return `# API
 
-Most programs need only [\`createNode\`](./hearsay/functions/createNode.md) and the [\`HearsayNode\`](./hearsay/classes/HearsayNode.md) that it returns. [What is stable](/docs/upgrading.md#api-stability) explains the tiers.
+Most programs need only [\`createNode\`](./hearsay/functions/createNode.md) and the [\`HearsayNode\`](./hearsay/classes/HearsayNode.md) that it returns. The manual says [what is stable](/docs/upgrading.md#api-stability).
 
-## Stable
+## For applications
 
 ${table(true)}
 

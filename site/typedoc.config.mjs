@@ -6,8 +6,6 @@
 import { OptionDefaults } from "typedoc";
 import { MODULES } from "./modules.mjs";
 
-const KINDS = ["functions", "classes", "constants", "types"];
-
 /** @type {import("typedoc").TypeDocOptions & import("typedoc-plugin-markdown").PluginOptions} */
 export default {
   tsconfig: "tsconfig.json",
@@ -15,9 +13,7 @@ export default {
   sortEntryPoints: false,
   // The repository's own compiler checks the types.
   skipErrorChecking: true,
-  plugin: ["typedoc-plugin-markdown", "./headers.mjs", "./tiers.mjs"],
-  blockTags: [...OptionDefaults.blockTags, "@tier"],
-  excludeTags: [...OptionDefaults.excludeTags, "@tier"],
+  plugin: ["typedoc-plugin-markdown", "./headers.mjs", "./groups.mjs"],
   modifierTags: [...OptionDefaults.modifierTags, "@advanced"],
   excludeInternal: true,
   excludePrivate: true,
@@ -25,7 +21,10 @@ export default {
   excludeExternals: true,
   excludeReferences: true,
   groupOrder: [
-    ...["Stable", "Building blocks:"].flatMap((tier) => KINDS.map((kind) => `${tier} ${kind}`)),
+    "Functions",
+    "Classes",
+    "Constants",
+    "Types",
     "Constructors",
     "Properties",
     "Accessors",

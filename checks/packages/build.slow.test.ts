@@ -67,22 +67,6 @@ test.each([
   expect(text.slice(0, word.length)).toBe(word);
 });
 
-test.each([
-  ["hearsay", "."],
-  ["adapters", "adapters/src"],
-  ["agent", "agent/src"],
-])("packages/%s ships the declarations that the type check writes", (name, rootDir) => {
-  const shipped = join(root, "packages", name, "dist", "types", rootDir);
-  const checked = join(root, "packages", name, "build");
-  const files = readdirSync(shipped, { recursive: true, encoding: "utf8" }).filter((file) =>
-    file.endsWith(".d.ts"),
-  );
-  const differs = (file: string) =>
-    !readFileSync(join(shipped, file)).equals(readFileSync(join(checked, file)));
-  expect(files).not.toEqual([]);
-  expect(files.filter((file) => differs(file))).toEqual([]);
-});
-
 test("the declarations of all packages compile strictly, without skipLibCheck", async () => {
   const names = publishedFolders().flatMap((folder) => entryPoints(manifestOf(join(root, folder))));
   const program = write(

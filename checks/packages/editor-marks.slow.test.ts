@@ -1,4 +1,4 @@
-/** Asks the compiler which calls an editor strikes through, with the published declarations. */
+/** Asks the compiler which calls an editor offers or strikes through, with the published declarations. */
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -45,4 +45,16 @@ test.each([
     await map.latest("tea");
   `;
   expect(examine(source)).toEqual({ errors: [], marked });
+});
+
+test("internal members and internal exports are not declared", () => {
+  const source = `
+    import { createNode } from "hearsay";
+    import { optionTable } from "hearsay/internal";
+    createNode().addLibraryHook;
+  `;
+  expect(examine(source).errors).toEqual([
+    expect.stringContaining("no exported member 'optionTable'"),
+    expect.stringContaining("'addLibraryHook' does not exist"),
+  ]);
 });

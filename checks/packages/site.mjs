@@ -69,17 +69,17 @@ function checkFiles(assertions) {
 
   const api = pagesOfSite().filter((path) => path.startsWith("/api/"));
   const homes = [...homesOf(entryPointsOf(root)).values()];
-  const wrong = homes.filter(({ specifier, name, tier }) => {
+  const wrong = homes.filter(({ specifier, name }) => {
     const folder = `/api/${specifier.replace("@hearsay/", "")}/`;
     const hasPage = api.some((path) => {
       const isOwn = path.startsWith(folder) && path.slice(folder.length).split("/").length === 2;
       return isOwn && basename(path, ".html").replace(/-\d$/u, "") === name;
     });
-    return hasPage !== (tier === "stable" || tier === "building-block");
+    return !hasPage;
   });
   assertions.that(
     wrong.length === 0,
-    "each public name has a page, and no internal one has",
+    "each public name has a page",
     wrong.map(({ name }) => name).join(" "),
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Generates the reports in `api/` from the compiler's declaration files. Each entry point has one
- * report, with the tier, kind and signature of each name.
+ * Generates the reports in `api/` from the published declarations. Each public entry point has
+ * one report, with the kind and signature of each name.
  *
  * A declaration is printed only once, at the first entry point that offers it. Comments are left
  * out, so that a diff shows only changes to the API.
@@ -8,18 +8,14 @@
  */
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
-import { TIERS } from "./declaration-file.mjs";
 import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
 
 /**
  * @typedef {import("./declaration-file.mjs").Declaration} Declaration
- * @typedef {import("./declaration-file.mjs").Tier} Tier
  *
  * @typedef {object} ApiName
  * @property {string} name
- * @property {Tier} tier
  * @property {boolean} isType
- * @property {boolean} isDeprecated
  * @property {Declaration} declaration
  *
  * @typedef {object} EntryPoint
@@ -31,32 +27,28 @@ import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
  */
 
 /**
- * The published packages. `entries` is a folder of entry points, or the file of the only entry
- * point. `tier` is the default for exports without a `@tier` comment.
- * @type {readonly { folder: string, name: string, entries: string, tier: Tier }[]}
+ * The packages that programs import. `entries` is a folder of entry points, or the file of the only
+ * entry point.
  */
 const PACKAGES = [
-  { folder: "hearsay", name: "hearsay", entries: "entry", tier: "private" },
-  { folder: "adapters", name: "@hearsay/adapters", entries: "entry", tier: "stable" },
-  { folder: "agent", name: "@hearsay/agent", entries: "handler/handler.ts", tier: "stable" },
-  { folder: "lab", name: "@hearsay/lab", entries: "index.ts", tier: "internal" },
+  { folder: "hearsay", name: "hearsay", entries: "entry" },
+  { folder: "adapters", name: "@hearsay/adapters", entries: "entry" },
+  { folder: "agent", name: "@hearsay/agent", entries: "handler/handler.ts" },
 ];
 
 /**
- * Reads the entry points of all published packages from the build output.
+ * Reads the public entry points from the build output.
  * @param {string} root
  * @returns {EntryPoint[]} The entry points, starting with `hearsay`.
  */
 export function entryPointsOf(root) {
-  return PACKAGES.flatMap(({ folder, name, entries, tier }) => {
+  return PACKAGES.flatMap(({ folder, name, entries }) => {
     const sources = `packages/${folder}/src`;
-    const tree = new DeclarationTree(join(root, "packages", folder, "build"));
-    // The library and the simulator compile into one folder.
-    const built = folder === "hearsay" ? "hearsay/src/" : "";
+    const tree = new DeclarationTree(join(root, "packages", folder, "dist", "types"));
     const files = entries.endsWith(".ts")
       ? [entries]
       : readdirSync(join(root, sources, entries))
-          .filter((file) => file.endsWith(".ts") && !file.endsWith(".test.ts"))
+          .filter((file) => file !== "internal.ts" && !file.endsWith(".test.ts"))
           .toSorted((a, b) => Number(b === "index.ts") - Number(a === "index.ts") || byText(a, b))
           .map((file) => `${entries}/${file}`);
     return files.map((file) => {
@@ -66,7 +58,7 @@ export function entryPointsOf(root) {
         source: `${sources}/${file}`,
         report: `${folder}/${subpath}.txt`,
         tree,
-        names: namesOf(tree, built + file.replace(/\.ts$/u, ".d.ts"), tier),
+        names: namesOf(tree, `${folder}/src/${file.replace(/\.ts$/u, ".d.ts")}`),
       };
     });
   });
@@ -75,35 +67,24 @@ export function entryPointsOf(root) {
 /**
  * @param {DeclarationTree} tree
  * @param {string} file
- * @param {Tier} defaultTier
  * @returns {ApiName[]}
  */
-export function namesOf(tree, file, defaultTier) {
-  const names = Array.from(tree.exportsOf(file), ([name, exported]) => {
-    const { declaration, isType, comment, tier = defaultTier } = exported;
-    const [own = ""] = /^\/\*\*[^]*?\*\//u.exec(declaration.statements[0]?.text ?? "") ?? [];
-    const isDeprecated = (comment + own).includes("@deprecated");
-    return { name, tier, isType, isDeprecated, declaration };
-  });
+export function namesOf(tree, file) {
+  const names = Array.from(tree.exportsOf(file), ([name, exported]) => ({ name, ...exported }));
   return names.toSorted((a, b) => byText(a.name, b.name));
 }
 
 /**
- * Finds the "home" of each declaration, which is the first entry point that exports it in its most
- * public tier.
+ * Finds the "home" of each declaration, which is the first entry point that exports it.
  * @param {readonly EntryPoint[]} entryPoints
- * @returns {Map<Declaration, { specifier: string, name: string, tier: Tier }>}
+ * @returns {Map<Declaration, { specifier: string, name: string }>}
  */
 export function homesOf(entryPoints) {
   const all = entryPoints.flatMap(({ specifier, names }) => {
     return names.map((one) => ({ specifier, ...one }));
   });
-  const rank = (/** @type {ApiName} */ { tier, isDeprecated }) => {
-    return 2 * TIERS.indexOf(tier) + Number(isDeprecated);
-  };
-  // Put the best candidate last, because a `Map` keeps the last value for a key.
-  const worstFirst = all.toSorted((a, b) => rank(a) - rank(b)).toReversed();
-  return new Map(worstFirst.map((one) => [one.declaration, one]));
+  // A `Map` keeps the last value for a key.
+  return new Map(all.toReversed().map((one) => [one.declaration, one]));
 }
 
 /**
@@ -112,21 +93,20 @@ export function homesOf(entryPoints) {
  */
 export function reportsOf(entryPoints) {
   const homes = homesOf(entryPoints);
-  const printed = new Set(homes.keys());
+  const exported = new Set(homes.keys());
+  const printed = new Set(exported);
   const reports = entryPoints.map(({ specifier, report, tree, names }) => {
-    const sections = TIERS.flatMap((tier) => names.filter((one) => one.tier === tier)).map(
-      (one) => {
-        const { name, tier, isDeprecated, declaration } = one;
-        const title = `## ${name}: ${kindOf(one)}, ${tier}${isDeprecated && isOffered(tier) ? ", deprecated" : ""}`;
-        const home = homes.get(declaration);
-        const isHome = home?.specifier === specifier && home.name === name;
-        return `${title}\n${isHome ? textOf(declaration) : `${home?.name} of ${home?.specifier}`}`;
-      },
-    );
+    const sections = names.map((one) => {
+      const { name, declaration } = one;
+      const home = homes.get(declaration);
+      const isHome = home?.specifier === specifier && home.name === name;
+      const text = isHome ? textOf(declaration) : `${home?.name} of ${home?.specifier}`;
+      return `## ${name}: ${kindOf(one)}\n${text}`;
+    });
     // Also print the declarations that programs depend on but cannot import: base classes, and the
     // types of options and results.
-    const offered = names.filter(({ tier }) => isOffered(tier));
-    const reached = [...tree.shownWith(offered.map(({ declaration }) => declaration))]
+    const own = names.map(({ declaration }) => declaration);
+    const reached = [...tree.shownWith(own, exported)]
       .filter((declaration) => !printed.has(declaration))
       .toSorted((a, b) => byText(a.name, b.name) || byText(textOf(a), textOf(b)));
     for (const declaration of reached) {
@@ -138,9 +118,6 @@ export function reportsOf(entryPoints) {
   });
   return new Map(reports);
 }
-
-/** @type {(tier: Tier) => boolean} */
-export const isOffered = (tier) => tier === "stable" || tier === "building-block";
 
 /** @param {ApiName} name */
 function kindOf({ declaration, isType }) {
@@ -158,7 +135,7 @@ function textOf({ statements }) {
   const texts = statements.map(({ text }) =>
     text
       .replaceAll(COMMENTS, (comment, at) => {
-        const [tag] = /@(?:internal|advanced|deprecated)\b/u.exec(comment) ?? [];
+        const [tag] = /@(?:advanced|deprecated)\b/u.exec(comment) ?? [];
         return tag === undefined || at === 0 ? "\0" : `${tag} \0`;
       })
       .replaceAll(/\0 */gu, "")

@@ -1,22 +1,28 @@
 /**
- * Checks that the API matches the reports in `api/`, that each entry point lists its names
- * explicitly, and that the docs use no internal or deprecated name.
+ * Checks that the API matches the reports in `api/`, that the library exports what the user docs
+ * show and nothing else, and that its number of exports stays within the limits.
  *
  * The check needs a build. Usage: `node checks/rules/api.mjs`. With `--write`, it regenerates
- * `api/`.
+ * `api/`. With `--shown`, it only prints the names that the user docs show, as JSON.
  * @see docs/upgrading.md#api-stability
  * @module
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { entryPointsOf, isOffered, reportsOf } from "./api-report.mjs";
+import { entryPointsOf, reportsOf } from "./api-report.mjs";
+import { readDeclarations } from "./declaration-file.mjs";
+import { checkShown, shownIn } from "./shown-names.mjs";
 import { reportFindings, runsAs } from "../gate/report.mjs";
 import { root } from "./sources.mjs";
 
 /** @typedef {import("./api-report.mjs").EntryPoint} EntryPoint */
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
+
+const INTERNAL = "packages/hearsay/src/entry/internal.ts";
+const MAX_PUBLIC_EXPORTS = 650;
+const MAX_INTERNAL_EXPORTS = 180;
 
 /** @type {(text: string, at: number) => number} */
 const lineAt = (text, at) => text.slice(0, at).split("\n").length;
@@ -51,72 +57,42 @@ export function checkExplicit(entries) {
 }
 
 /**
- * Editors ignore `@internal`, so the library's internal exports must be deprecated.
- * @param {readonly EntryPoint[]} entryPoints
+ * @param {string} file
+ * @param {number} count
+ * @param {number} limit
  * @returns {Finding[]}
  */
-export function checkDeprecated(entryPoints) {
-  return entryPoints
-    .filter(({ specifier }) => specifier.startsWith("hearsay"))
-    .flatMap(({ source, names }) =>
-      names
-        .filter(({ tier, isDeprecated }) => !isOffered(tier) && !isDeprecated)
-        .map(({ name }) => {
-          const message = `${name} is in no public tier; mark its export as @deprecated`;
-          return { file: source, line: 1, rule: "internal-export", message };
-        }),
-    );
+export function checkCount(file, count, limit) {
+  const message = `has ${count} exports, and the limit is ${limit}; remove some`;
+  return count > limit ? [{ file, line: 1, rule: "export-count", message }] : [];
 }
 
 const IMPORT =
   /\{(?<list>[^{}]*)\} (?:from |= require\(|= await import\()"(?<specifier>@?hearsay[^"]*)"/gu;
-const NOT_FOR_PROGRAMS =
-  /@(?:internal|deprecated)\b(?:(?!\*\/)[^])*\*\/\s*(?:readonly |get )?(?<member>\w+)[(<:]/gu;
 
 /**
- * Finds uses of internal or deprecated names in the docs, as imports or as members of `node`.
- * @param {Tree} docs The documentation pages and the examples.
+ * Finds imports in the docs that no public entry point offers.
+ * @param {Tree} docs The pages for users, and the examples.
  * @param {readonly EntryPoint[]} entryPoints
  * @returns {Finding[]}
  */
-export function checkRecommended(docs, entryPoints) {
-  const struck = new Set(
+export function checkImports(docs, entryPoints) {
+  const offered = new Set(
     entryPoints.flatMap(({ specifier, names }) =>
-      names
-        .filter(
-          ({ tier, isDeprecated }) => isDeprecated || tier === "internal" || tier === "private",
-        )
-        .map(({ name }) => `${name} of ${specifier}`),
+      names.map(({ name }) => `${name} of ${specifier}`),
     ),
   );
-  for (const member of struckMembersOfNode(entryPoints)) struck.add(`node.${member}`);
-  return [...docs].flatMap(([file, text]) => {
-    const imports = [...text.matchAll(IMPORT)].flatMap(({ index, groups = {} }) => {
+  return [...docs].flatMap(([file, text]) =>
+    [...text.matchAll(IMPORT)].flatMap(({ index, groups = {} }) => {
       const names = (groups["list"] ?? "").matchAll(/(?:^|,)\s*(?:type )?(?<name>\w+)/gu);
-      return Array.from(names, ([, name]) => ({ index, use: `${name} of ${groups["specifier"]}` }));
-    });
-    const members = Array.from(text.matchAll(/\bnode\.\w+/gu), ({ index, 0: use }) => ({
-      index,
-      use,
-    }));
-    return [...imports, ...members]
-      .filter(({ use }) => struck.has(use))
-      .map(({ index, use }) => {
-        const message = `uses ${use}, which is internal or deprecated; use another name, or move this one to a public tier`;
-        return { file, line: lineAt(text, index), rule: "recommended", message };
-      });
-  });
-}
-
-/** @param {readonly EntryPoint[]} entryPoints */
-function struckMembersOfNode([main]) {
-  if (main === undefined) return [];
-  const { tree, names } = main;
-  const node = names.filter(({ name }) => name === "HearsayNode").map((one) => one.declaration);
-  return [...tree.shownWith(node)]
-    .filter(({ name }) => name === "HearsayNode")
-    .flatMap(({ statements }) => statements)
-    .flatMap(({ text }) => Array.from(text.matchAll(NOT_FOR_PROGRAMS), ([, member]) => member));
+      return Array.from(names, ([, name]) => `${name} of ${groups["specifier"]}`)
+        .filter((use) => !offered.has(use))
+        .map((use) => {
+          const message = `imports ${use}, which is not public; use another name, or export this one`;
+          return { file, line: lineAt(text, index), rule: "private-import", message };
+        });
+    }),
+  );
 }
 
 /**
@@ -130,8 +106,22 @@ function readFiles(...patterns) {
   return new Map(files.map((path) => [path, readFileSync(join(root, path), "utf8")]));
 }
 
-if (runsAs(import.meta.url)) {
-  const entryPoints = entryPointsOf(root);
+/**
+ * @param {Tree} docs
+ * @param {readonly EntryPoint[]} entryPoints
+ */
+function printShown(docs, entryPoints) {
+  const shown = shownIn(docs, entryPoints).map(({ specifier, names }) => {
+    return [specifier, names.map(({ name }) => name)];
+  });
+  process.stdout.write(`${JSON.stringify(Object.fromEntries(shown))}\n`);
+}
+
+/**
+ * @param {Tree} docs
+ * @param {readonly EntryPoint[]} entryPoints
+ */
+function check(docs, entryPoints) {
   const made = new Map(Array.from(reportsOf(entryPoints), ([file, text]) => [`api/${file}`, text]));
   if (process.argv.includes("--write")) {
     rmSync(join(root, "api"), { recursive: true, force: true });
@@ -142,14 +132,31 @@ if (runsAs(import.meta.url)) {
   }
   const entries = readFiles(
     ...entryPoints.map(({ source }) => source),
-    "packages/*/src/entry/*",
+    INTERNAL,
+    "packages/lab/src/index.ts",
     "packages/lab/src/crowds/index.ts",
   );
-  const docs = readFiles("docs/*.md", "*README.md", "examples/*.mjs", "examples/*.ts");
+  const publicNames = entryPoints
+    .filter(({ specifier }) => specifier.startsWith("hearsay"))
+    .flatMap(({ names }) => names);
+  const internalNames = readDeclarations(INTERNAL, entries.get(INTERNAL) ?? "").exported;
   reportFindings("api", made.size + entries.size + docs.size, [
     ...checkReports(made, readFiles("api")),
     ...checkExplicit(entries),
-    ...checkDeprecated(entryPoints),
-    ...checkRecommended(docs, entryPoints),
+    ...checkShown(docs, entryPoints),
+    ...checkImports(docs, entryPoints),
+    ...checkCount(dirname(INTERNAL), publicNames.length, MAX_PUBLIC_EXPORTS),
+    ...checkCount(INTERNAL, internalNames.size, MAX_INTERNAL_EXPORTS),
   ]);
+}
+
+if (runsAs(import.meta.url)) {
+  const docs = readFiles(
+    "README.md",
+    "packages/*/README.md",
+    "docs/*.md",
+    ":!docs/internals",
+    ...["md", "ts", "mjs"].map((ending) => `examples/*.${ending}`),
+  );
+  (process.argv.includes("--shown") ? printShown : check)(docs, entryPointsOf(root));
 }

@@ -4,25 +4,20 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { DeclarationTree } from "./declaration-tree.mjs";
 import { namesOf, reportsOf } from "./api-report.mjs";
-import { checkDeprecated, checkExplicit, checkRecommended, checkReports } from "./api.mjs";
+import { checkCount, checkExplicit, checkImports, checkReports } from "./api.mjs";
+import { checkShown } from "./shown-names.mjs";
 
-const ENTRY = `/** @tier stable */
-export { HearsayNode } from "../node.ts";
-/** @tier internal */
-export { SIZE } from "../node.ts";
+const ENTRY = `export { HearsayNode, SIZE } from "../node.ts";
 `;
 
-const NODE = `interface Options {
+const NODE = `export interface Options {
     /** In ms. */
     readonly waitMs: number;
 }
-interface Secret {}
 /** A node. */
 export declare class HearsayNode {
     #private;
     start(options: Options): void;
-    /** @internal For the agent. */
-    get held(): Secret;
 }
 export declare const SIZE = 3;
 `;
@@ -35,21 +30,20 @@ function libraryOf(entry = ENTRY, node = NODE) {
   writeFileSync(join(folder, "entry/index.d.ts"), entry);
   writeFileSync(join(folder, "node.d.ts"), node);
   const tree = new DeclarationTree(folder);
-  const names = namesOf(tree, "entry/index.d.ts", "private");
+  const names = namesOf(tree, "entry/index.d.ts");
   return [{ specifier: "hearsay", source: "", report: "index.txt", tree, names }];
 }
 
-test("a report has each name with kind, tier and signature, and the types that it leads to", () => {
+test("a report has each name with kind and signature, and the types that it leads to", () => {
   expect(reportsOf(libraryOf()).get("index.txt")).toBe(`# hearsay
 Generated: node checks/rules/api.mjs --write
 
-## HearsayNode: class, stable
+## HearsayNode: class
 class HearsayNode {
     start(options: Options): void;
-    @internal get held(): Secret;
 }
 
-## SIZE: const, internal
+## SIZE: const
 const SIZE = 3;
 
 ## Options: not exported
@@ -59,14 +53,13 @@ interface Options {
 `);
 });
 
-test("a new name, member or tier fails the check, and a new comment does not", () => {
+test("a new name or member fails the check, and a new comment does not", () => {
   const stored = reportsOf(libraryOf());
   const failures = (entry: string, node: string) =>
     checkReports(reportsOf(libraryOf(entry, node)), stored).map(({ line }) => line);
   expect(failures(ENTRY, NODE.replace("In ms", "Milliseconds"))).toEqual([]);
   expect(failures(ENTRY, NODE.replace("#private;", "stop(): void;"))).toEqual([6]);
-  expect(failures(ENTRY.replace("internal", "stable"), NODE)).toEqual([10]);
-  expect(failures(`${ENTRY}export declare const TALL = 1;`, NODE)).toEqual([13]);
+  expect(failures(`${ENTRY}export declare const TALL = 1;`, NODE)).toEqual([12]);
 });
 
 test("a report that is missing or left over fails the check", () => {
@@ -74,13 +67,18 @@ test("a report that is missing or left over fails the check", () => {
   expect([...checkReports(one, none), ...checkReports(none, one)]).toHaveLength(2);
 });
 
-test("an internal export must be deprecated", () => {
-  expect(checkDeprecated(libraryOf())).toHaveLength(1);
-  expect(checkDeprecated(libraryOf(ENTRY.replace("SIZE", "/** @deprecated */ SIZE")))).toEqual([]);
+test("an export must appear in a page, an example or a public signature", () => {
+  const library = libraryOf(`${ENTRY}export type { Options } from "../node.ts";`);
+  const unshown = (file: string, text: string) =>
+    checkShown(new Map([[file, text]]), library).map(({ message }) => message.split(" ")[0]);
+  expect(unshown("page.md", "`HearsayNode` has a `SIZE`.")).toEqual([]);
+  expect(unshown("example.ts", "new HearsayNode();")).toEqual(["SIZE"]);
+  expect(unshown("page.md", "```js\nSIZE\n```")).toEqual(["HearsayNode", "Options"]);
+  expect(unshown("page.md", "`HearsayNode` SIZE `node.SIZE` <!-- `SIZE` -->")).toEqual(["SIZE"]);
 });
 
-test("an unknown tier is refused", () => {
-  expect(() => libraryOf(ENTRY.replace("stable", "firm"))).toThrow("got firm");
+test("one export beyond the limit fails the check", () => {
+  expect([650, 651].map((count) => checkCount("entry", count, 650).length)).toEqual([0, 1]);
 });
 
 test("an entry point lists its names", () => {
@@ -88,11 +86,10 @@ test("an entry point lists its names", () => {
   expect(checkExplicit(new Map([["entry.ts", text]])).map(({ line }) => line)).toEqual([2, 3]);
 });
 
-test("the docs use no internal name or member", () => {
+test("the docs import only public names", () => {
   const page = `import { HearsayNode } from "hearsay";
-const { HearsayNode, SIZE: size } = require("hearsay");
-node.start();
-node.held;`;
-  const findings = checkRecommended(new Map([["page.md", page]]), libraryOf());
-  expect(findings.map(({ line }) => line)).toEqual([2, 4]);
+const { HearsayNode, WIDTH: width } = require("hearsay");
+import { SIZE } from "hearsay/internal";`;
+  const findings = checkImports(new Map([["page.md", page]]), libraryOf());
+  expect(findings.map(({ line }) => line)).toEqual([2, 3]);
 });

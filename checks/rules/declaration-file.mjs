@@ -1,9 +1,6 @@
 /**
  * Parses a declaration file to find what it declares, what it imports, and what it re-exports from
  * other files.
- *
- * In an entry point, a `@tier NAME` comment sets the tier of all exports up to the next such
- * comment (docs/upgrading.md#api-stability).
  * @module
  */
 import { posix } from "node:path";
@@ -12,14 +9,12 @@ import { parseSync } from "oxc-parser";
 /**
  * @typedef {import("@oxc-project/types").Statement | import("@oxc-project/types").Declaration} Node
  * @typedef {import("@oxc-project/types").ModuleExportName} Name
- * @typedef {typeof TIERS[number]} Tier
  *
  * @typedef {object} Declaration
  *   All statements that declare one name in one file, such as overloads, or a type and a value.
  * @property {string} name
  * @property {DeclarationFile} file
  * @property {boolean} isExported
- * @property {Tier | undefined} tier
  * @property {Statement[]} statements
  *
  * @typedef {object} Statement
@@ -30,14 +25,11 @@ import { parseSync } from "oxc-parser";
  * @typedef {object} Word
  * @property {number} at
  * @property {string} name
- * @property {boolean} isInternal Whether the identifier is inside a member marked `@internal`.
  *
  * @typedef {object} Link A reference to a name that another file exports.
  * @property {string} from
  * @property {string} name
  * @property {boolean} isType Whether the name is re-exported only as a type.
- * @property {string} comment
- * @property {Tier | undefined} [tier]
  *
  * @typedef {object} DeclarationFile
  * @property {string} path
@@ -46,9 +38,6 @@ import { parseSync } from "oxc-parser";
  * @property {Map<string, Link>} exported The names that are re-exported from other files.
  * @property {string[]} everythingOf The files that are re-exported with `export *`.
  */
-
-/** The stability tiers, from the most public to the least public. */
-export const TIERS = /** @type {const} */ (["stable", "building-block", "internal", "private"]);
 
 /**
  * @param {string} path
@@ -76,36 +65,25 @@ export function readDeclarations(path, source) {
   const commentBefore = (/** @type {{ start: number, end: number }} */ node) => {
     const comment = comments.findLast((one) => one.start >= end && one.end <= node.start);
     ({ end } = node);
-    return /@module|@tier/u.test(comment?.value ?? "") ? undefined : comment;
+    return comment?.value.includes("@module") ? undefined : comment;
   };
-  const internalStarts = new Set(
-    comments
-      .filter(({ value }) => /@internal\b/u.test(value))
-      .map((comment) => comment.end + source.slice(comment.end).search(/\S/u)),
-  );
-  const headings = comments.filter(({ value }) => value.includes("@tier"));
 
   for (const node of program.body) {
-    const tier = tierOf(headings.findLast((one) => one.end <= node.start)?.value, path);
     if (node.type === "ImportDeclaration") {
       const from = resolve(node.source.value);
       // Imports from other packages are not followed.
       for (const specifier of node.source.value.startsWith(".") ? node.specifiers : []) {
         if (specifier.type !== "ImportSpecifier") throw new Error(`${path}: import each by name`);
         const name = nameOf(specifier.imported);
-        imported.set(specifier.local.name, { from, name, isType: false, comment: "" });
+        imported.set(specifier.local.name, { from, name, isType: false });
       }
     } else if (node.type === "ExportAllDeclaration") {
       everythingOf.push(resolve(node.source.value));
     } else if (node.type === "ExportNamedDeclaration" && node.source !== null) {
       const from = resolve(node.source.value);
-      end = node.start;
-      for (const specifier of node.specifiers) {
-        const note = commentBefore(specifier);
-        const comment = note === undefined ? "" : source.slice(note.start, note.end);
-        const isType = node.exportKind === "type";
-        const link = { from, name: nameOf(specifier.local), isType, comment, tier };
-        exported.set(nameOf(specifier.exported), link);
+      const isType = node.exportKind === "type";
+      for (const { exported: name, local } of node.specifiers) {
+        exported.set(nameOf(name), { from, name: nameOf(local), isType });
       }
     } else {
       const isDefault = node.type === "ExportDefaultDeclaration";
@@ -115,31 +93,17 @@ export function readDeclarations(path, source) {
       const start = commentBefore(node)?.start ?? node.start;
       const text = source.slice(start, node.end);
       const isType = /^TS(?:Interface|TypeAlias)Declaration$/u.test(declaration.type);
-      const words = wordsOf(declaration, start, internalStarts);
+      const words = wordsOf(declaration, start);
       const isExported = isDefault || declaration !== node;
       for (const name of isDefault ? ["default"] : namesOf(declaration, path)) {
         const known = declared.get(name);
         const statements = [...(known?.statements ?? []), { text, isType, words }];
-        declared.set(name, { name, file, isExported, tier, statements });
+        declared.set(name, { name, file, isExported, statements });
       }
     }
     ({ end } = node);
   }
   return file;
-}
-
-/**
- * @param {string | undefined} heading
- * @param {string} path
- * @returns {Tier | undefined}
- */
-function tierOf(heading, path) {
-  if (heading === undefined) return undefined;
-  const name = /@tier (?<name>\S*)/u.exec(heading)?.groups?.["name"];
-  const tier = TIERS.find((one) => one === name);
-  if (tier === undefined)
-    throw new Error(`${path}: expected @tier ${TIERS.join(" or ")}, got ${name}`);
-  return tier;
 }
 
 /** @param {Name} name */
@@ -169,12 +133,11 @@ const PROPERTIES = new Set(["key", "label", "property"]);
 /**
  * @param {unknown} node
  * @param {number} start
- * @param {ReadonlySet<unknown>} internalStarts The start offsets of members marked `@internal`.
  * @returns {Word[]}
  */
-function wordsOf(node, start, internalStarts) {
+function wordsOf(node, start) {
   if (typeof node !== "object" || node === null) return [];
-  if (Array.isArray(node)) return node.flatMap((one) => wordsOf(one, start, internalStarts));
+  if (Array.isArray(node)) return node.flatMap((one) => wordsOf(one, start));
   const {
     type,
     name,
@@ -183,12 +146,10 @@ function wordsOf(node, start, internalStarts) {
   } = /** @type {Partial<Record<string, unknown>>} */ (node);
   const own =
     type === "Identifier" && typeof name === "string" && typeof at === "number"
-      ? [{ at: at - start, name, isInternal: false }]
+      ? [{ at: at - start, name }]
       : [];
   const inner = Object.entries(node).flatMap(([key, value]) => {
-    return PROPERTIES.has(key) && computed !== true ? [] : wordsOf(value, start, internalStarts);
+    return PROPERTIES.has(key) && computed !== true ? [] : wordsOf(value, start);
   });
-  const words = [...own, ...inner].sort((a, b) => a.at - b.at);
-  if (internalStarts.has(at)) for (const word of words) word.isInternal = true;
-  return words;
+  return [...own, ...inner].sort((a, b) => a.at - b.at);
 }

@@ -15,9 +15,6 @@ import { readDeclarations } from "./declaration-file.mjs";
  * @typedef {object} Exported
  * @property {Declaration} declaration
  * @property {boolean} isType Whether programs can use the name only as a type.
- * @property {string} comment The comment on the export itself, such as a deprecation notice.
- * @property {import("./declaration-file.mjs").Tier | undefined} tier
- *   The tier that the exporting file assigns.
  */
 
 export const COMMENTS = /\/\*\*(?:(?!\*\/)[^])*\*\/\n?/gu;
@@ -50,39 +47,35 @@ export class DeclarationTree {
       for (const [name, one] of this.exportsOf(other)) found.set(name, one);
     }
     for (const [name, link] of exported) {
-      const { declaration, isType, comment } = this.#follow(path, link);
-      found.set(name, {
-        declaration,
-        isType: isType || link.isType,
-        comment: link.comment || comment,
-        tier: link.tier,
-      });
+      const { declaration, isType } = this.#follow(path, link);
+      found.set(name, { declaration, isType: isType || link.isType });
     }
     for (const [name, declaration] of declared) {
       if (!declaration.isExported) continue;
       const isType = declaration.statements.every((statement) => statement.isType);
-      found.set(name, { declaration, isType, comment: "", tier: declaration.tier });
+      found.set(name, { declaration, isType });
     }
     this.#exports.set(path, found);
     return found;
   }
 
   /**
-   * Returns the declarations that a user can see in an editor: the given exports, and whatever
-   * their public members refer to. A class that is not among the exports is included only if it is
-   * a base class.
-   * @param {Iterable<Declaration>} exported
+   * Returns the declarations that a user can see in an editor: the given declarations, and whatever
+   * their members refer to. A class is included only if it is exported or a base class.
+   * @param {Iterable<Declaration>} declarations
+   * @param {ReadonlySet<Declaration>} exported
    * @returns {Set<Declaration>}
    */
-  shownWith(exported) {
-    const shown = new Set(exported);
+  shownWith(declarations, exported) {
+    const shown = new Set(declarations);
     // The loop also visits the declarations that it adds to the set.
     for (const { file, statements } of shown) {
       for (const { text, words } of statements) {
-        for (const { at, name, isInternal } of words) {
-          const other = isInternal ? undefined : this.#find(file, name);
-          const isClass = other?.statements.some((one) => CLASS.test(one.text));
-          if (other && (!isClass || text.endsWith("extends ", at))) shown.add(other);
+        for (const { at, name } of words) {
+          const other = this.#find(file, name);
+          if (other === undefined) continue;
+          const isClass = other.statements.some((one) => CLASS.test(one.text));
+          if (!isClass || exported.has(other) || text.endsWith("extends ", at)) shown.add(other);
         }
       }
     }

@@ -3,8 +3,8 @@
  * and for the API reference.
  *
  * This covers exported declarations, the methods and accessors of exported classes and interfaces,
- * and the properties of options, except for names marked `@internal`. Usage:
- * `node checks/rules/documented.mjs`. `npm run lint` also runs this check.
+ * and the properties of options. Usage: `node checks/rules/documented.mjs`. `npm run lint` also
+ * runs this check.
  * @module
  */
 import { posix } from "node:path";
@@ -50,7 +50,7 @@ export function checkDocumented(tree) {
   /** @type {Map<string, Set<string>>} */
   const wanted = new Map();
   for (const file of tree.keys()) {
-    if (/(?:^|\/)entry\//u.test(file) && !file.endsWith(".test.ts"))
+    if (/(?:^|\/)entry\/(?!internal\.ts)/u.test(file) && !file.endsWith(".test.ts"))
       collect(file, undefined, parse, wanted);
   }
   return [...wanted].flatMap(([file, names]) => undocumented(file, names, parse(file)));
@@ -119,7 +119,7 @@ function undocumented(file, names, parsed) {
   /** @type {(node: Node, name: string) => void} */
   const found = (node, name) => {
     const line = text.slice(0, node.start).split("\n").length;
-    const message = `${name} can be imported and has no documentation; add a comment, or mark it @internal`;
+    const message = `${name} can be imported and has no documentation; add a comment`;
     findings.push({ file, line, rule: "documented", message });
   };
   for (const node of program.body) {
@@ -129,7 +129,6 @@ function undocumented(file, names, parsed) {
     if (name === undefined || seen.has(name)) continue;
     seen.add(name);
     const comment = commentOf(node, parsed);
-    if (comment.includes("@internal")) continue;
     if (comment === "" && (name !== main || header === "")) found(node, name);
     for (const member of membersOf(declaration)) {
       const key = member.key?.name;

@@ -39,8 +39,7 @@ test("the header of a file documents its main export", () => {
   ).toEqual(["a/a.ts:5 B"]);
 });
 
-test("names that are internal, or cannot be imported, need none", () => {
-  const source =
-    "/** @internal */\nexport class A {\n  run(): void {}\n}\nexport class Hidden {}\n";
+test("a name that cannot be imported needs none", () => {
+  const source = "/** A. */\nexport class A {}\nexport class Hidden {}\n";
   expect(undocumented({ "a/index.ts": index, "a/a.ts": source })).toEqual([]);
 });

@@ -11,7 +11,7 @@ import { COMMONJS, filesIn, inPackages, read, write } from "./files.mjs";
 
 /**
  * With `isolatedDeclarations`, a file's declarations do not depend on its imports, which may not be
- * installed.
+ * installed. Members marked `@internal` are left out, so that editors do not offer them.
  */
 const PROJECT = {
   extends: "../../../tsconfig.base.json",
@@ -19,6 +19,7 @@ const PROJECT = {
     rootDir: "source",
     outDir: "types",
     emitDeclarationOnly: true,
+    stripInternal: true,
     noCheck: true,
     noResolve: true,
     composite: false,

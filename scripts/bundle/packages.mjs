@@ -134,11 +134,21 @@ async function subpaths(name, sources, options, chunks) {
     { ...output, dir: "dist" },
     { ...output, dir: "dist/cjs", format: "cjs", exports: "named" },
   ]);
-  writeDeclarations(name, sources, filesIn(`${name}/src/entry`));
+  // The subpath `internal` declares nothing, because editors would offer its names as imports.
+  const entries = Object.keys(input).filter((entry) => entry !== "internal");
+  writeDeclarations(
+    name,
+    sources,
+    entries.map((entry) => `${name}/src/entry/${entry}.ts`),
+  );
   for (const entry of Object.keys(input)) {
-    const types = `types/${name}/src/entry/${entry}.js`;
-    write(`${name}/dist/${entry}.d.ts`, `${LIBRARIES}export * from "./${types}";\n`);
-    write(`${name}/dist/cjs/${entry}.d.ts`, `${LIBRARIES}export * from "../${types}";\n`);
+    for (const [folder, dist] of [
+      ["dist", "."],
+      ["dist/cjs", ".."],
+    ]) {
+      const types = `${LIBRARIES}export * from "${dist}/types/${name}/src/entry/${entry}.js";\n`;
+      write(`${name}/${folder}/${entry}.d.ts`, entries.includes(entry) ? types : "export {};\n");
+    }
   }
 }
 

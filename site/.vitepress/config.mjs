@@ -30,29 +30,27 @@ function groups() {
     });
 }
 
-/** Builds the API menu: the modules grouped by tier, each with its classes. */
+/** Builds the API menu: the modules in two groups, each with its classes. */
 function apiGroups() {
-  return [true, false].map((isStable) => {
-    const modules = MODULES.filter((module) => module.isStable === isStable);
+  return [true, false].map((isForApplications) => {
+    const modules = MODULES.filter((module) => module.isForApplications === isForApplications);
     const items = modules.map(({ specifier, folder, names }) => {
       const classes = `${pages}api/${folder}/classes`;
       const files = existsSync(classes) ? readdirSync(classes) : [];
       const inner = names
         .filter(({ name }) => files.includes(`${name}.md`))
-        .toSorted((a, b) => rankOf(a) - rankOf(b))
+        .toSorted((a, b) => Number(b.name === "HearsayNode") - Number(a.name === "HearsayNode"))
         .map(({ name }) => ({ text: name, link: `/api/${folder}/classes/${name}.md` }));
       const [text, link] = [specifier.replace("@hearsay/", ""), `/api/${folder}/index.md`];
       if (inner.length === 0) return { text, link };
       return { text, link, items: inner, collapsed: specifier !== "hearsay" };
     });
-    return { text: isStable ? "Stable" : "Building blocks", items, collapsed: !isStable };
+    return {
+      text: isForApplications ? "For applications" : "Building blocks",
+      items,
+      collapsed: !isForApplications,
+    };
   });
-}
-
-/** @param {{ name: string, tier: string }} name */
-function rankOf({ name, tier }) {
-  if (name === "HearsayNode") return 0;
-  return tier === "stable" ? 1 : 2;
 }
 
 const STYLE = `${TABLE_STYLE}

@@ -18,7 +18,7 @@ import {
   SealedEnvelope,
   StreamEnvelope,
 } from "hearsay/internal";
-import type { Envelope, LabelRule, NonceSource, Sealing } from "hearsay/codec";
+import type { Envelope, NonceSource, Sealing } from "hearsay/codec";
 import { PACKET_BOMBS, STREAM_BOMBS } from "../bombs.ts";
 import { conversation } from "../conversation.ts";
 import { promise, reasonOf } from "../target.ts";
@@ -27,8 +27,8 @@ import { vectors } from "../vectors.ts";
 import { pieces } from "./codec-targets.ts";
 
 const NO_NONCES: NonceSource = { write: (target, at) => target.fill(7, at, at + 12) };
-const LABEL: LabelRule = { label: labelBytes("orders"), skipInboundCheck: false };
-const NO_LABEL: LabelRule = { label: NO_BYTES, skipInboundCheck: false };
+const LABEL = { label: labelBytes("orders"), skipInboundCheck: false };
+const NO_LABEL = { label: NO_BYTES, skipInboundCheck: false };
 
 function sealing(version: 0 | 1): Sealing {
   const keyring = new Keyring(nodeAead, [new Uint8Array(16).fill(1), new Uint8Array(32).fill(2)]);

@@ -25,6 +25,7 @@ export interface ChannelsOptions {
   readonly name?: string;
 }
 
+/** @internal */
 export const CHANNELS_OPTIONS: OptionTable<Required<ChannelsOptions>> = optionTable<
   Required<ChannelsOptions>
 >(

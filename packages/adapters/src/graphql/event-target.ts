@@ -28,6 +28,7 @@ export interface EventTargetOptions extends TriggerOptions {
 /** Receives events whose `detail` is the payload. */
 export type YogaListener = ((event: any) => void) | { handleEvent(event: any): void };
 
+/** @internal */
 export const EVENT_TARGET_OPTIONS: OptionTable<Required<EventTargetOptions>> = optionTable<
   Required<EventTargetOptions>
 >(

@@ -16,6 +16,7 @@ export interface TriggerOptions {
   readonly key?: string;
 }
 
+/** @internal */
 export const TRIGGER_KEY: OptionRow<string> = topicKeyOption("graphql");
 
 export function refusedArgument(option: string, expected: string, received: unknown): HearsayError {

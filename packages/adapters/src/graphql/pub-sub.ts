@@ -38,6 +38,7 @@ type Settings = { readonly key: string; readonly maxQueuedBytes: number } & {
   readonly [K in Exclude<keyof PubSubOptions, "key" | "maxQueuedBytes">]: PubSubOptions[K];
 };
 
+/** @internal */
 export const PUB_SUB_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
   {
     key: TRIGGER_KEY,

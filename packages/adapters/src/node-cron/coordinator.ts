@@ -26,6 +26,7 @@ export interface CoordinatorOptions extends Pick<RingOptions, "tags" | "policy">
   readonly key?: string;
 }
 
+/** @internal */
 export const COORDINATOR_OPTIONS: OptionTable<Partial<Record<keyof CoordinatorOptions, unknown>>> =
   optionTable<Partial<Record<keyof CoordinatorOptions, unknown>>>(
     {

@@ -61,6 +61,7 @@ type AdapterState = Parameters<HearsayNode["addLibraryHook"]>[2];
  * Runs `end` once: when the node closes, or when the returned function is called. That function
  * also closes the node if the adapter created it. It is idempotent, because some frameworks call it
  * twice.
+ * @internal
  */
 export function endWithNode(
   { node, isOwn, started }: ProgramNode,

@@ -82,6 +82,7 @@ const UNSAVED_LOGOUT_MS: number = MINUTE_MS;
  */
 const CALLS_AT_ONCE = 256;
 
+/** @internal */
 export const SESSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
   {
     name: option.rule("text", (value) => typeof value === "string" && value !== "", "sessions"),

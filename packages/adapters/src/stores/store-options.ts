@@ -52,6 +52,7 @@ const MAX_NAME_BYTES = 48;
 
 type CacheOptions = Omit<ResolvedStoreOptions, "durable">;
 
+/** @internal */
 export const STORE_OPTIONS: OptionTable<CacheOptions> = optionTable<CacheOptions>(
   {
     name: option.rule(
@@ -65,6 +66,7 @@ export const STORE_OPTIONS: OptionTable<CacheOptions> = optionTable<CacheOptions
   { needsObject: true },
 );
 
+/** @internal */
 export const DURABLE_STORE_OPTIONS: OptionTable<ResolvedStoreOptions> =
   optionTable<ResolvedStoreOptions>(
     { ...STORE_OPTIONS.rows, durable: option.boolean(false) },

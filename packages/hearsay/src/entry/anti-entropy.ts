@@ -17,7 +17,6 @@ export { AntiEntropy, ByDigest, converse } from "../gossip/anti-entropy/index.ts
 export type {
   AntiEntropyCommand,
   AntiEntropyConfig,
-  AntiEntropyEvent,
   AntiEntropyOptions,
   Comparison,
   ConversationOptions,

@@ -30,7 +30,6 @@ export type {
   Crc32,
   Envelope,
   Field,
-  LabelRule,
   NonceSource,
   RecordTable,
   Sealing,

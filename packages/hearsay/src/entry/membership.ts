@@ -7,10 +7,8 @@ export { Membership } from "../gossip/swim/index.ts";
 export type {
   ClusterOptions,
   Conflict,
-  FailedAddress,
   HealingOptions,
   Informant,
-  JoinFailure,
   LifeguardOptions,
   LostMember,
   MembershipCommand,
@@ -18,9 +16,7 @@ export type {
   MembershipInit,
   MembershipNodeOptions,
   MembershipOptions,
-  MembershipOutcome,
   MembershipPreset,
-  PathTried,
   RunningSuspicion,
   Tags,
 } from "../gossip/swim/index.ts";

@@ -7,7 +7,5 @@ export { Messaging } from "../gossip/messaging/index.ts";
 export type {
   MessagingCommand,
   MessagingConfig,
-  MessagingEvent,
   MessagingOptions,
-  SendOutcome,
 } from "../gossip/messaging/index.ts";

@@ -145,7 +145,8 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   private isJoining = false;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ self, peers, config, rejoinMs, isGone }: PeerSamplingInit) {
+  constructor(init: PeerSamplingInit) {
+    const { self, peers, config, rejoinMs, isGone } = init;
     this.#self = { name: self.name, address: self.address, age: 0 };
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);

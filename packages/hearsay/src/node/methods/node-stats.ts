@@ -71,6 +71,7 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly isDatabaseFailing?: boolean;
 }
 
+/** @internal */
 export function statsOf(
   { running, subsystems, emitter }: Lifecycle,
   now: Instant,

@@ -23,7 +23,10 @@ export interface NodeWire {
   readonly keyring: Keyring | undefined;
 }
 
-/** @throws HearsayError `ERR_OPTION` if encryption is configured but the platform has no cipher */
+/**
+ * @throws HearsayError `ERR_OPTION` if encryption is configured but the platform has no cipher
+ * @internal
+ */
 export function composeWire(
   options: ResolvedWireOptions,
   ports: Pick<Ports, "aead" | "nonces" | "noise" | "keyOfSecret" | "crc32">,

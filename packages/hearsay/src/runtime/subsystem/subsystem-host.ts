@@ -18,7 +18,6 @@ export interface RunningMachine {
 }
 
 export interface SubsystemHost<Running extends RunningMachine = RunningMachine, Event = never> {
-  /** @internal */
   readonly calls: Calls;
   readonly wire: NodeWire;
   /** The parts of the running node, or `undefined` while the node is not running. */

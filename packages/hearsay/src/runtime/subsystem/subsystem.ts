@@ -16,7 +16,6 @@ export interface Subsystem {
   /**
    * Returns the usage of the subsystem's limits. It is called only while the node is running, and
    * `self` is the node's name.
-   * @internal
    */
   capacities?(self: string): Capacity[];
   /** Called when the node has stopped. Ends all pending calls and waits. */

@@ -21,9 +21,9 @@ import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 export interface ReplicaChecksDependencies {
   readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp" | "foreignReplicas">;
   readonly host: NodeMapHost;
-  /** Returns the replicas that were declared dead but may still be running. @internal */
+  /** Returns the replicas that were declared dead but may still be running. */
   separated?(store: string): readonly string[];
-  /** Called while an export pulls from all replicas. The count includes this node. @internal */
+  /** Called while an export pulls from all replicas. The count includes this node. */
   pulling?(map: string, replicas: number): void;
 }
 

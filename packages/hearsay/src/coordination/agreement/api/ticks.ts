@@ -59,6 +59,7 @@ const TURNS = /* @__PURE__ */ new WeakMap<Group, TickTurns>();
 /**
  * Resolves with whether the ring grants the tick to this call.
  * @throws HearsayError `ERR_QUEUE_FULL`
+ * @internal
  */
 export function claimInRing(
   group: Group,

@@ -321,7 +321,9 @@ export interface DurableParts {
    * The protocol of the plain stores. It is `undefined` on a node without maps, which only performs
    * clean-ups.
    */
-  readonly plain: Pick<AntiEntropy, "name" | "store" | "wallMs"> | undefined;
+  readonly plain:
+    | (Pick<AntiEntropy, "name" | "store"> & { wallMs(now: Instant): number })
+    | undefined;
   /** How long tombstones are kept. */
   readonly keepMs: number;
   /**

@@ -72,6 +72,7 @@ export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = callOptionTable<Re
   { group: "lock" },
 );
 
+/** @internal */
 export class Locks implements Subsystem {
   readonly #rings: Rings;
   readonly #calls = new LazySet<LockCall>();

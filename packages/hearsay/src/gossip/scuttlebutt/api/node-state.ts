@@ -28,7 +28,6 @@ import type {
 } from "../protocol/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
-import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { checkPayload, copyOf } from "../../../runtime/encoding/payload.ts";
 import { jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
@@ -101,7 +100,7 @@ export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = cal
  * Per-member state, available as `node.state`. Each member writes its own keys, and reads the keys
  * of all other members. See docs/guides/members.md#member-state.
  */
-export class NodeState implements Subsystem {
+export class NodeState {
   readonly #config: StateConfig;
   readonly #encoding: TopicEncoding<unknown>;
   readonly #dependencies: NodeStateDependencies;

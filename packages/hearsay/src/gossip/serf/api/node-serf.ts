@@ -35,7 +35,6 @@ import type {
 } from "../protocol/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
-import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { noop } from "../../../runtime/noop.ts";
 import {
   checkFilter,
@@ -99,7 +98,7 @@ export type SerfNotice = SerfUserEvent | SerfQuestion;
 const TENANT = "serf";
 
 /** Serf's user events and queries, available as `node.serf`. See docs/serf.md. */
-export class NodeSerf implements Subsystem {
+export class NodeSerf {
   /**
    * Changes the encryption keys of all members, whereas `node.keys` changes only the keys of this
    * node.
@@ -311,6 +310,7 @@ export class NodeSerf implements Subsystem {
     return this.#emitter.on(type, listener);
   }
 
+  /** @internal */
   start(): void {}
 
   /** @internal */

@@ -1,22 +1,22 @@
 /**
- * A TypeDoc plugin that names each module by its import specifier, and groups its exports by tier.
- * Internal exports are left out.
+ * A TypeDoc plugin that names each module by its import specifier, and groups its exports by kind.
+ * A name that several modules export is listed in only one of them.
  * @module
  */
 import { Comment, CommentTag, Converter, ReflectionKind } from "typedoc";
 import { MODULES } from "./modules.mjs";
 
 const KINDS = new Map([
-  [ReflectionKind.Function, "functions"],
-  [ReflectionKind.Class, "classes"],
-  [ReflectionKind.Variable, "constants"],
+  [ReflectionKind.Function, "Functions"],
+  [ReflectionKind.Class, "Classes"],
+  [ReflectionKind.Variable, "Constants"],
 ]);
 
 /** @param {import("typedoc").Application} app */
 export function load(app) {
   // The low priority makes this handler run after TypeDoc's own handlers and headers.mjs have
   // finished with the comments.
-  app.converter.on(Converter.EVENT_RESOLVE_BEGIN, sortIntoTiers, -1000);
+  app.converter.on(Converter.EVENT_RESOLVE_BEGIN, sortIntoGroups, -1000);
   // A function's empty comment would hide the comment of its signature in the module's list.
   app.converter.on(Converter.EVENT_END, ({ project }) => {
     for (const one of project.getReflectionsByKind(ReflectionKind.Function)) {
@@ -26,7 +26,7 @@ export function load(app) {
 }
 
 /** @param {import("typedoc").Context} context */
-function sortIntoTiers(context) {
+function sortIntoGroups(context) {
   const { project } = context;
   for (const module of project.getReflectionsByKind(ReflectionKind.Module)) {
     const file = context
@@ -37,13 +37,11 @@ function sortIntoTiers(context) {
       throw new Error(`${file} is no entry point`);
     module.name = found.specifier;
     for (const child of module.children?.slice() ?? []) {
-      const tier = found.names.find(({ name }) => name === child.name)?.tier;
-      if (tier === undefined) {
+      if (!found.names.some(({ name }) => name === child.name)) {
         project.removeReflection(child);
         continue;
       }
-      const kind = KINDS.get(child.kind) ?? "types";
-      putInto(`${tier === "stable" ? "Stable" : "Building blocks:"} ${kind}`, child);
+      putInto(KINDS.get(child.kind) ?? "Types", child);
       const members = child.children ?? [];
       for (const member of members.filter(isAdvanced)) putInto("Advanced methods", member);
       // Hide the constructors, because programs get these objects from their node and never
