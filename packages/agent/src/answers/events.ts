@@ -84,15 +84,6 @@ export const eventSchema = z.discriminatedUnion("type", [
     silentMs: z.number(),
     reason: z.enum(["silent", "consensus", "told", "heard"]),
   }),
-  /** Repeats the preceding `judgement` event in the format that clients of 0.1 expect. */
-  z.object({
-    type: z.enum(["suspected", "failed", "restored"]),
-    at,
-    detector: z.enum(["heartbeat", "phi", "gems"]),
-    name: z.string(),
-    silentMs: z.number(),
-    reason: z.enum(["silent", "consensus", "told", "heard"]),
-  }),
   /** A shared map, set or counter is ready. `from` is `null` if no other node responded in time. */
   z.object({
     type: z.literal("mapReady"),

@@ -12,7 +12,7 @@ import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { eventSchema } from "../answers/events.ts";
 import { parsed } from "../answers/validation.ts";
-import { eventLine, hasLine } from "../output/event-line.ts";
+import { eventLine } from "../output/event-line.ts";
 import { serfNoticeLine } from "../output/held-lines.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { readEvents, REOPEN_MS, SILENT } from "./event-source.ts";
@@ -89,5 +89,5 @@ async function showSerf(answer: AgentAnswer, json: boolean, terminal: Terminal):
  */
 function readable(data: string): string | undefined {
   const event = parsed(data, eventSchema);
-  return event && hasLine(event) ? eventLine(event) : undefined;
+  return event && eventLine(event);
 }

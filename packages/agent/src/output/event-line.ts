@@ -5,25 +5,17 @@
 import type { EventJson } from "../answers/events.ts";
 import { printable } from "@hearsay/terminal/printable";
 
-/** The events that only repeat the information of a preceding event. */
-type Repeated = Extract<EventJson, { type: "suspected" | "failed" | "restored" }>;
-
 const READY_TEXTS: Readonly<Record<Extract<EventJson, { type: "ready" }>["by"], string>> = {
   joined: "this agent has joined its cluster",
   first: "this agent is the first of its cluster",
   alone: "no seed has answered: this agent continues alone",
 };
 
-/** Whether a line is printed for the event. */
-export function hasLine(event: EventJson): event is Exclude<EventJson, Repeated> {
-  return !["suspected", "failed", "restored"].includes(event.type);
-}
-
-export function eventLine(event: Exclude<EventJson, Repeated>): string {
+export function eventLine(event: EventJson): string {
   return [event.at, event.type.padEnd(10), ...facts(event).map(printable)].join("  ");
 }
 
-function facts(event: Exclude<EventJson, Repeated>): string[] {
+function facts(event: EventJson): string[] {
   switch (event.type) {
     case "members": {
       const alive = event.members.filter(({ state }) => state === "alive").length;

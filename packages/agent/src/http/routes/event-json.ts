@@ -42,12 +42,6 @@ export function eventJson(
       const { type, detector, name, state, silentMs, reason } = event;
       return { type, at: seenAt, detector, name, state, silentMs, reason: reason.type };
     }
-    case "suspected":
-    case "failed":
-    case "restored": {
-      const { type, detector, name, silentMs, reason } = event;
-      return { type, at: seenAt, detector, name, silentMs, reason: reason.type };
-    }
     case "missed":
       return { type: "missed", at: seenAt, count: event.count };
     case "probed": {

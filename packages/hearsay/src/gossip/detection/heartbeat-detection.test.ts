@@ -116,7 +116,7 @@ test("a node whose clock is behind the beginning of time begins with none", () =
   expect(sent).toMatchObject({ message: { entries: [{ name: "self", heartbeat: 1 }] } });
 });
 
-test("the events of earlier versions follow each judgement", () => {
+test("each judgement is one event", () => {
   const bench = new Bench(["a"], { detector: "gems", intervalMs: 1000, failMs: 5000 });
   bench.beats(["a", EPOCH + 1]);
   const effects = [...bench.runTo(20_000), ...bench.beats(["a", EPOCH + 9])];
@@ -124,11 +124,8 @@ test("the events of earlier versions follow each judgement", () => {
   const facts = { detector: "gems", name: "a" };
   expect(events).toMatchObject([
     { type: "judgement", state: "suspected", ...facts, reason: { type: "silent" } },
-    { type: "suspected", ...facts, reason: { type: "silent" } },
     { type: "judgement", state: "alive", ...facts, reason: { type: "heard" } },
-    { type: "restored", ...facts, reason: { type: "heard" } },
   ]);
-  expect(events[1]).not.toHaveProperty("state");
 });
 
 test("a silent member has failed after T_fail, is told of no more, and is restored by a newer heartbeat", () => {

@@ -47,7 +47,6 @@ import type {
 import { AwakeClock } from "./awake-clock.ts";
 import { resolveDetectionConfig } from "./config.ts";
 import type { DetectionConfig, DetectionOptions } from "./config.ts";
-import { formerEvent } from "./events-0.1.ts";
 import type { JudgementEvent } from "./events.ts";
 import { PhiDetector } from "./phi-accrual.ts";
 import { TimeoutDetector } from "./silence-detector.ts";
@@ -520,10 +519,7 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
 }
 
 function notifyAll(events: readonly JudgementEvent[], effects: Effects): void {
-  for (const event of events) {
-    effects.notify(event);
-    effects.notify(formerEvent(event));
-  }
+  for (const event of events) effects.notify(event);
 }
 
 function bytesOf(message: HeartbeatMessage | undefined): number {

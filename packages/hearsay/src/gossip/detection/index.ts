@@ -7,7 +7,6 @@
 export { AwakeClock } from "./awake-clock.ts";
 export { DETECTION_OPTIONS, resolveDetectionConfig } from "./config.ts";
 export type { DetectionConfig, DetectionOptions, DetectorName } from "./config.ts";
-export type { DetectionEvent } from "./events-0.1.ts";
 export type { Consensus, Heard, JudgementEvent, Silent, Told } from "./events.ts";
 export { HeartbeatDetection } from "./heartbeat-detection.ts";
 export type { HeartbeatDetectionOptions, Judgement } from "./heartbeat-detection.ts";

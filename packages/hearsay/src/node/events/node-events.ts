@@ -3,7 +3,7 @@
  * @module
  */
 import type { Skipped } from "../../gossip/ordering/index.ts";
-import type { DetectionEvent, JudgementEvent } from "../../gossip/detection/index.ts";
+import type { JudgementEvent } from "../../gossip/detection/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type {
   MembershipEvent,
@@ -43,7 +43,6 @@ export type HearsayEvent =
   | NeighbourEvent
   | Skipped
   | JudgementEvent
-  | DetectionEvent
   | MapReadyEvent
   | ReadyEvent
   | TroubleEvent
@@ -65,9 +64,6 @@ const KNOWN_EVENTS: ReadonlySet<string> = new Set<HearsayEvent["type"]>([
   "neighbourDown",
   "skipped",
   "judgement",
-  "suspected",
-  "failed",
-  "restored",
 ]);
 
 /**

@@ -1,7 +1,6 @@
 /** A second opinion on members, as an application uses it. */
 import { expect, test } from "vitest";
 import type { DetectionOptions, JudgementEvent } from "../../../../hearsay/src/entry/index.ts";
-import type { DetectionEvent } from "../../../../hearsay/src/gossip/detection/index.ts";
 import { holds } from "../../test/holds.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -14,13 +13,12 @@ test.each<DetectionOptions>([
   async (detection) => {
     const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.1, 1] } });
     const [a, b, c] = await cluster.form(["n0", "n1", "n2"], { preset: "local", detection });
-    const told: (JudgementEvent | DetectionEvent)[] = [];
-    const keep = (event: JudgementEvent | DetectionEvent): void => {
+    const told: JudgementEvent[] = [];
+    const keep = (event: JudgementEvent): void => {
       if (event.name === "n2") told.push(event);
     };
     for (const node of [a, b]) {
       node.on("judgement", (event) => event.state === "failed" && keep(event));
-      node.on("failed", keep);
     }
     await holds(
       cluster,
@@ -33,9 +31,8 @@ test.each<DetectionOptions>([
     );
     expect(a.judgement("n2")?.state).toBe("alive");
     await cluster.kill(c);
-    await holds(cluster, () => expect(told).toHaveLength(4), 15_000);
+    await holds(cluster, () => expect(told).toHaveLength(2), 15_000);
     for (const event of told) expect(event).toMatchObject({ detector: detection.detector });
-    expect(told.map(({ type }) => type)).toEqual(["judgement", "failed", "judgement", "failed"]);
     expect([a, b].map((node) => node.judgement("n2")?.state)).toEqual(["failed", "failed"]);
   },
 );

@@ -4,7 +4,7 @@
  */
 import type { AntiEntropy, AntiEntropyEvent } from "../../anti-entropy/index.ts";
 import type { MapEvent } from "../../maps/protocol/index.ts";
-import type { DetectionEvent, HeartbeatDetection, JudgementEvent } from "../../detection/index.ts";
+import type { HeartbeatDetection, JudgementEvent } from "../../detection/index.ts";
 import type {
   Membership,
   MembershipEvent,
@@ -59,7 +59,7 @@ type GossipProtocol =
   | [Averaging, "averaging", Aggregated | ValueWanted]
   | [DirectMail, "mail", BroadcastEvent]
   | [Flood, "flood", BroadcastEvent]
-  | [HeartbeatDetection, "detection", DetectionEvent | JudgementEvent]
+  | [HeartbeatDetection, "detection", JudgementEvent]
   | [HyParView, "hyparview", ContactAnswered | NeighbourEvent]
   | [LargeRumors, "rumor", BroadcastEvent]
   | [Membership, "membership", SwimEvent]
