@@ -10,12 +10,7 @@ interface Price {
 const options: Partial<NodeOptions> = { bind: "127.0.0.1:0", preset: "local" };
 const exchange = createNode({ ...options, name: "exchange" });
 await exchange.start();
-const screen = createNode({
-  ...options,
-  name: "screen",
-  seeds: [exchange.address],
-  topics: { order: "sender" },
-});
+const screen = createNode({ ...options, name: "screen", seeds: [exchange.address] });
 await screen.start();
 
 const heard = new Promise<void>((resolve) => {

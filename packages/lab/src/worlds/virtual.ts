@@ -23,9 +23,7 @@ export function runSimulated(scenario: Scenario, seed: number): RunCounts {
     envelopes: (node) => meter.envelopes(node),
     // Add the other protocols that a node from `createNode` runs, because each `alive` message
     // lists their channel ids.
-    tenants: ({ name, epochSeconds, peers }) => [
-      new Messaging({ name, epoch: epochSeconds, peers }),
-    ],
+    tenants: ({ name, epoch, peers }) => [new Messaging({ name, epoch, peers })],
     onEvent: ({ at, node, event }) => {
       if (!("member" in event)) return;
       const { type, member } = event as MembershipEvent;

@@ -195,7 +195,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
         return { others: torn(others), kept: this.#tear?.(kept) };
       },
       tenants: (context) => {
-        const { peers, epochSeconds, now } = context;
+        const { peers, epoch, now } = context;
         // A machine that is restored from a snapshot continues the same process, which may already
         // have left.
         const isNew = this.#startedAt.get(name) !== now;
@@ -211,7 +211,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
           knowsDraining: this.#hasDegradation,
           mayDegrade: this.#hasDegradation,
           // A clock can be set back before 1970, but incarnations begin at 1.
-          firstIncarnation: Math.max(1, epochSeconds) as Incarnation,
+          firstIncarnation: Math.max(1, epoch) as Incarnation,
           protocol: this.#running.get(name),
           now,
         });

@@ -15,9 +15,7 @@ function clusterOf(seed: number): Cluster {
     seed,
     network: { latencyMs: [1, 10] },
     wire: "objects",
-    tenants: ({ name, peers, epochSeconds }) => [
-      new Messaging({ name, peers, epoch: epochSeconds }),
-    ],
+    tenants: ({ name, peers, epoch }) => [new Messaging({ name, peers, epoch })],
   });
   cluster.form(WHO);
   expect(cluster.runUntilAgreed(60_000)).toBe(true);

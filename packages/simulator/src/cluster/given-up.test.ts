@@ -10,7 +10,7 @@ function clusterOf(membership: object, maxOrigins = 4096): Cluster {
   const cluster = new Cluster({
     seed: 2,
     membership: { preset: "local", ...membership },
-    tenants: ({ name, peers, epochSeconds: epoch }) => [
+    tenants: ({ name, peers, epoch }) => [
       new Messaging({ name, peers, epoch, config: { maxOrigins } }),
     ],
   });

@@ -256,8 +256,8 @@ describe("a node that comes back", () => {
     const since = world.events.length;
     world.add("twin", {
       address: elsewhere,
-      tenants: ({ address, peers, epochSeconds, now }) => {
-        const firstIncarnation = epochSeconds as Incarnation;
+      tenants: ({ address, peers, epoch, now }) => {
+        const firstIncarnation = epoch as Incarnation;
         return [new Membership({ name: "n2", address, peers, firstIncarnation, now })];
       },
     });

@@ -39,7 +39,7 @@ function scenario({ seed, world: options = {}, renews }: Scenario) {
     network: { latencyMs: [1, 30], loss: 0.1 },
     ...options,
     tenants: (context, membership) => {
-      const { name, peers, epochSeconds: epoch, now } = context;
+      const { name, peers, epoch, now } = context;
       const messaging = new Messaging({ name, epoch, peers });
       const toy = new Toy(name, peers, membership.sampler, 170, now);
       return [messaging, toy];
@@ -161,7 +161,7 @@ function overlayScenario(renews: (odds: number) => boolean) {
   const names = [..."abcdefghij"];
   const world = new World({ seed: 4, peers: "each", network: { latencyMs: [1, 60], loss: 0.2 } });
   const own = { activeSize: 3, passiveSize: 6, shuffleIntervalMs: 500, keepAliveMs: 300 };
-  const tenants = ({ name, address, peers, epochSeconds: epoch }: NodeContext) => {
+  const tenants = ({ name, address, peers, epoch }: NodeContext) => {
     const overlay = new HyParView({ self: { name, address }, peers, config: own });
     const config = { announceEveryMs: 40, graftAfterMs: 100, graftAgainMs: 50 };
     const tree = new Plumtree({ name, epoch, config });

@@ -25,7 +25,7 @@ export class Detectors {
   }
 
   tenant(node: string, context: NodeContext, membership: Membership): Tenant {
-    const { name, peers, epochSeconds: epoch } = context;
+    const { name, peers, epoch } = context;
     const sampler = new Speakers(HEARTBEAT_CHANNEL, peers, membership.sampler);
     const config = { detector: this.detector };
     const machine = new HeartbeatDetection({ name, epoch, peers, sampler, config });

@@ -9,10 +9,10 @@ import { zonesOf } from "../../../hearsay/src/node/machine/zones.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 
 export function directoryOf(
-  { name, peers, epochSeconds }: NodeContext,
+  { name, peers, epoch: startedAt }: NodeContext,
   membership: Membership,
 ): Directory {
-  const epoch = Math.max(0, epochSeconds);
+  const epoch = Math.max(0, startedAt);
   const zoneOf = zonesOf(membership, undefined);
   return new Directory({ name, epoch, peers, zoneOf, degraded: membership.degraded });
 }

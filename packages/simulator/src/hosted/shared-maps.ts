@@ -95,8 +95,8 @@ export class SharedMaps {
     { sampler }: Membership,
     directory: DirectoryView,
   ): Tenant {
-    const { name, peers, epochSeconds } = context;
-    const epoch = Math.max(0, epochSeconds);
+    const { name, peers } = context;
+    const epoch = Math.max(0, context.epoch);
     const machine = mapMachine({ name, peers, sampler, epoch, directory }, {}, PACKET_BYTES);
     this.#machines.set(node, machine);
     this.#directories.set(node, directory);

@@ -43,9 +43,9 @@ export class SharedTopic {
   }
 
   tenant(node: string, context: NodeContext, directory: DirectoryView): Tenant {
-    const { name, peers, epochSeconds } = context;
+    const { name, peers, epoch } = context;
     const machine = new PubSub({ name, peers, directory, config: CONFIG });
-    this.#nodes.set(node, { machine, directory, origin: name, epoch: Math.max(0, epochSeconds) });
+    this.#nodes.set(node, { machine, directory, origin: name, epoch: Math.max(0, epoch) });
     return machine;
   }
 

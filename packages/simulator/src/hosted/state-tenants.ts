@@ -33,10 +33,10 @@ export function watchedState(
 }
 
 export function stateTenant(
-  { name, peers, epochSeconds }: NodeContext,
+  { name, peers, epoch: startedAt }: NodeContext,
   { sampler }: Membership,
 ): ThreeWayExchange {
-  const epoch = Math.max(0, epochSeconds);
+  const epoch = Math.max(0, startedAt);
   return new ThreeWayExchange({
     name,
     epoch,

@@ -41,7 +41,7 @@ const PLUMTREE: Partial<PlumtreeConfig> = {
  */
 export function topicTenants(
   overlay: TopicOverlay,
-  { name, address, peers, epochSeconds }: NodeContext,
+  { name, address, peers, epoch: startedAt }: NodeContext,
   { sampler }: Membership,
 ): readonly Tenant[] {
   const links =
@@ -49,7 +49,7 @@ export function topicTenants(
       ? new HyParView({ self: { name, address }, peers, sampler, config: { swapMs: 20_000 } })
       : new RandomLinks({ peers, sampler, awake: true });
   const neighbours = links instanceof HyParView ? links.active : links.neighbours;
-  const epoch = Math.max(0, epochSeconds);
+  const epoch = Math.max(0, startedAt);
   const kept: PlumtreeOptions["kept"] = (id) => repaired.log.get(id);
   const tree = new Plumtree({ name, epoch, overlay, config: PLUMTREE, peers, kept });
   const repaired = new Repaired(tree, { sampler: neighbours, overlay });

@@ -38,7 +38,7 @@ class Watchers {
     });
     for (const name of NAMES) {
       this.world.add(name, {
-        tenants: ({ peers, epochSeconds }) => {
+        tenants: ({ peers, epoch }) => {
           const others = NAMES.filter((other) => other !== name).map((other) => {
             const peer = peers.intern(other, addressOf(other));
             peers.setChannels(peer, channelBit(HEARTBEAT_CHANNEL));
@@ -47,7 +47,7 @@ class Watchers {
           const roster = new Roster(others);
           const machine = new HeartbeatDetection({
             name,
-            epoch: epochSeconds,
+            epoch,
             peers,
             sampler: roster,
             config,

@@ -146,7 +146,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     const epochMs = fleet.epochMs() + host.clock.wallMs;
     const epoch = Math.max(0, Math.floor(epochMs / 1000));
     const { now } = host;
-    this.#context = { name, address, peers, epoch, epochSeconds: epoch, now };
+    this.#context = { name, address, peers, epoch, now };
     if (memory !== "none") {
       this.#context = { ...this.#context, memory: this.#recalled(memory) };
     }

@@ -68,8 +68,8 @@ test("no packet of a busy cluster holds what crashes a Go peer", () => {
   const names = Array.from({ length: 12 }, (_, i) => `n${i}`);
   for (const name of names) {
     world.add(name, {
-      tenants: ({ address, peers, epochSeconds, now }) => {
-        const firstIncarnation = epochSeconds as Incarnation;
+      tenants: ({ address, peers, epoch, now }) => {
+        const firstIncarnation = epoch as Incarnation;
         const config = { preset: "local" } as const;
         const tags = new Map([["role", name]]);
         const membership = new Membership({
@@ -81,7 +81,7 @@ test("no packet of a busy cluster holds what crashes a Go peer", () => {
           firstIncarnation,
           now,
         });
-        return [membership, new Messaging({ name, epoch: epochSeconds, peers })];
+        return [membership, new Messaging({ name, epoch, peers })];
       },
     });
   }

@@ -119,7 +119,7 @@ test("a clock that has jumped is what the node starts by", () => {
   const epochs: number[] = [];
   const world = new World({ seed: 1, epochSeconds: 10_000 });
   const tenants = (context: NodeContext) => {
-    epochs.push(context.epochSeconds);
+    epochs.push(context.epoch);
     return TOY.tenants(context);
   };
   world.add("a", { tenants });

@@ -23,8 +23,6 @@ export interface NodeContext {
    * The wall-clock time of this start, in seconds since 1970. It is the node's first incarnation.
    */
   readonly epoch: number;
-  /** @deprecated Use `epoch`, as in the `TenantContext` of nodes on sockets. */
-  readonly epochSeconds: number;
   /**
    * The value of the node's monotonic clock, as in `TenantContext`. The node's times count from
    * this value, not from 0.

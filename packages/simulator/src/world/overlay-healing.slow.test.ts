@@ -38,8 +38,8 @@ function sampling(preset: SamplingPreset): Overlay {
   };
 }
 
-const randomLinks: Overlay = ({ name, address, peers, epochSeconds, now }) => {
-  const firstIncarnation = epochSeconds as Incarnation;
+const randomLinks: Overlay = ({ name, address, peers, epoch, now }) => {
+  const firstIncarnation = epoch as Incarnation;
   const membership = new Membership({ name, address, peers, firstIncarnation, now });
   const overlay = new RandomLinks({ peers, sampler: membership.sampler, awake: true });
   return { tenants: [membership, overlay], view: overlay.neighbours };

@@ -83,8 +83,8 @@ test("who crashes is in no view after some cycles, and is again when it is back"
 });
 
 test("beside membership nobody has to name a contact, and the dead are out of all views with it", () => {
-  const beside = ({ name, address, peers, epochSeconds, now }: NodeContext): Tenant[] => {
-    const firstIncarnation = epochSeconds as Incarnation;
+  const beside = ({ name, address, peers, epoch, now }: NodeContext): Tenant[] => {
+    const firstIncarnation = epoch as Incarnation;
     const config = { preset: "local" } as const;
     return [new Membership({ name, address, peers, config, firstIncarnation, now })];
   };

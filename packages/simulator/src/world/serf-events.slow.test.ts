@@ -71,8 +71,8 @@ function form({ size, plain, network }: Cluster): World {
   for (let i = 0; i < size; i++) {
     const name = `m${i}`;
     world.add(name, {
-      tenants: ({ address, peers, epochSeconds, now }) => {
-        const firstIncarnation = epochSeconds as Incarnation;
+      tenants: ({ address, peers, epoch, now }) => {
+        const firstIncarnation = epoch as Incarnation;
         const tags = new Map<string, string>();
         const membership = new Membership({ name, address, peers, tags, firstIncarnation, now });
         const { sampler } = membership;

@@ -15,8 +15,8 @@ function toys(options: WorldOptions): World {
   const world = new World(options);
   for (const name of NAMES) {
     world.add(name, {
-      tenants: ({ address, peers, epochSeconds, now }) => {
-        const firstIncarnation = epochSeconds as Incarnation;
+      tenants: ({ address, peers, epoch, now }) => {
+        const firstIncarnation = epoch as Incarnation;
         const tags = new Map<string, string>();
         const config = { preset: "local" } as const;
         const membership = new Membership({
@@ -28,7 +28,7 @@ function toys(options: WorldOptions): World {
           firstIncarnation,
           now,
         });
-        const messaging = new Messaging({ name, epoch: epochSeconds, peers });
+        const messaging = new Messaging({ name, epoch, peers });
         return [membership, messaging, new Toy(name, peers, membership.sampler, 200, now)];
       },
     });

@@ -102,7 +102,7 @@ test("a crashed node hears nothing; restarted, it starts anew with a later epoch
   const world = new World({ seed: 1, epochSeconds: 1000 });
   world.add("a", {
     tenants: (context) => {
-      epochs.push(context.epochSeconds);
+      epochs.push(context.epoch);
       return TOY.tenants(context);
     },
   });

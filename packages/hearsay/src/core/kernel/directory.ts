@@ -30,11 +30,6 @@ export interface MemberPlaces {
 
 /** What tenants can read of the directory. */
 export interface DirectoryView extends MemberPlaces {
-  /**
-   * @deprecated This field is never set, because nodes exchange no data with members of version
-   * 0.2.
-   */
-  readonly membersOf9fb040c?: ReadonlySet<PeerId>;
   /** Whether any other live member has a directory. */
   readonly hasOthers: boolean;
   /** The other live members that have a directory, including suspects. */

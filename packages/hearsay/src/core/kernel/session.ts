@@ -23,20 +23,12 @@ export interface SessionUse {
    * peer are unacknowledged.
    */
   readonly fullBytes: number;
-  /** @deprecated Ignored. Every link carries sessions. */
-  readonly isReadByOldPeers?: boolean;
   /**
    * The maximum number of links that the node dials for the sessions of all tenants. Beyond this
    * limit, peers take turns.
    * @default 512
    */
   readonly maxLinks?: number;
-  /**
-   * @deprecated This option has no effect. A tenant that wants to batch messages must delay them
-   * itself.
-   * @internal
-   */
-  readonly lingerMs?: number;
   /**
    * Whether acknowledgements may be delayed longer, so that more messages share one
    * acknowledgement. Set it if the sender waits for an acknowledgement only when it flushes.
@@ -59,15 +51,8 @@ export type SessionEnd =
    * declared this node dead.
    */
   | "replaced"
-  /** @deprecated No session ends for this reason, because sessions outlive links. */
-  | "linkDown"
   /** A tenant kept posting long after `sessionFull`, or the node's limits allow no link at all. */
-  | "overLimit"
-  /**
-   * @deprecated No session ends for this reason, because links to peers without sessions are
-   * rejected.
-   */
-  | "incapable";
+  | "overLimit";
 
 /** What `handleSession` of a tenant receives. */
 export type SessionInput =
@@ -94,8 +79,6 @@ export type SessionInput =
       readonly type: "flushed";
       readonly peer: PeerId;
       readonly ticket: number;
-      /** @deprecated Always true. */
-      readonly isAcknowledged: boolean;
     }
   /** The answer to `recall`, unless the session ends first. */
   | {

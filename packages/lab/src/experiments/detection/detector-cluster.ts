@@ -127,7 +127,7 @@ export class DetectorCluster implements WatchedCluster {
     this.world.restart(name);
   }
 
-  #tenants(name: string, { peers, epochSeconds }: NodeContext): Tenant[] {
+  #tenants(name: string, { peers, epoch }: NodeContext): Tenant[] {
     // A restarted node considers no member dead.
     this.#failed.set(name, new Set());
     const others = this.#names.flatMap((other, index) => {
@@ -139,7 +139,7 @@ export class DetectorCluster implements WatchedCluster {
     const roster = new Roster(others);
     const machine = new HeartbeatDetection({
       name,
-      epoch: epochSeconds,
+      epoch,
       peers,
       sampler: roster,
       config: this.#options.detection,

@@ -54,9 +54,7 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
   dead: ["ERR_SEND", "it was declared dead"],
   refused: ["ERR_SEND", "its process has exited"],
   replaced: ["ERR_SEND", "it has restarted, or had declared this node dead"],
-  linkDown: ["ERR_SEND", "its connection broke"],
   overLimit: ["ERR_QUEUE_FULL", "it is too far behind: await each publish()"],
-  incapable: ["ERR_PEER_INCAPABLE", "it runs a version without channels: upgrade it"],
 };
 
 /**

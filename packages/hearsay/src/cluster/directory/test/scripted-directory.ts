@@ -112,7 +112,7 @@ export class ScriptedDirectory {
   session(
     name: string,
     type: "sessionFull" | "sessionFree" | "sessionDown",
-    reason: SessionEnd = "linkDown",
+    reason: SessionEnd = "overLimit",
   ): this {
     const input = { type, peer: this.peer(name), reason, unsent: [] };
     this.machine.handleSession(input, this.now, this.#rng, this.#recorded);

@@ -80,10 +80,8 @@ const SESSION_ENDS: Readonly<Record<SessionEnd, string>> = {
   dead: "was declared dead",
   refused: "cannot be reached (refused)",
   replaced: "has restarted, or had declared this node dead",
-  linkDown: "has lost its connection",
   overLimit:
     "exceeds a limit of this node: composition.maxLinks, or the size of the send queue for one member",
-  incapable: "does not support sessions",
 };
 
 export type AttemptFailure = Omit<RequestFailed, "type" | "id" | "member">;

@@ -150,7 +150,7 @@ describe("a receiver that does not own the key", () => {
   test.for([
     ["lacks the handler", 5000, () => knowing({ a: false })],
     ["has the handler", 1000, () => knowing({ a: true })],
-    ["has lost its session", 1000, () => knowing({ a: false }).sessionDown("a", "linkDown")],
+    ["has lost its session", 1000, () => knowing({ a: false }).sessionDown("a", "overLimit")],
     ["was lost before it answered", 1000, () => new Node().claim(["a"]).sessionDown("a", "dead")],
   ] as const)("asks a member that %s again after %i ms", ([, ms, start]) => {
     const node = start();
@@ -171,7 +171,7 @@ describe("the cache of handlers", () => {
 
   test("outlives a session, but not a restart or the membership", () => {
     const node = knowing({ a: false, b: false, c: false });
-    node.sessionDown("a", "linkDown").sessionDown("b", "replaced").down("c").up("c");
+    node.sessionDown("a", "overLimit").sessionDown("b", "replaced").down("c").up("c");
     expect([..."abc"].map((name) => node.skips(name))).toEqual([true, false, false]);
   });
 
@@ -205,7 +205,7 @@ describe("a member that is asked for a handler", () => {
     expect(node.setHandler(true).posts).toEqual(presence(true));
     expect(node.questionedBy("a").posts).toEqual(presence(true));
     expect(node.setHandler(false).posts).toEqual(presence(false));
-    expect(node.sessionDown("a", "linkDown").setHandler(true).posts).toEqual([]);
+    expect(node.sessionDown("a", "overLimit").setHandler(true).posts).toEqual([]);
   });
 
   test("reports changes of 1,024 handlers to one member, and still answers for more", () => {

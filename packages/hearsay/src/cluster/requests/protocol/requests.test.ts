@@ -85,7 +85,7 @@ describe("a caller", () => {
     const peer = node.peer("a");
     node.session({ type: "sessionFull", peer });
     expect(node.request(2).events).toMatchObject(failed("ERR_QUEUE_FULL", false));
-    node.session({ type, peer, reason: "linkDown", unsent: [] });
+    node.session({ type, peer, reason: "overLimit", unsent: [] });
     expect(node.request(3).posts).toHaveLength(1);
   });
 
@@ -151,7 +151,7 @@ describe("a caller", () => {
   test("retries a lost request if allowed, within the first timeout, and says it may have run", () => {
     const node = start().request(1, { retry: true });
     expect(node.machine.attemptsOf(1)).toEqual({ member: "a", mayHaveRun: false });
-    node.sessionDown("a", "linkDown");
+    node.sessionDown("a", "overLimit");
     expect(node.machine.attemptsOf(1)).toEqual({ member: "a", mayHaveRun: true });
     expect(node.run(10).posts).toMatchObject([{ id: 2, isRetry: true }]);
     expect(node.machine.deadline).toBe(1000);

@@ -46,7 +46,7 @@ export interface TopicsOptions {
    * arrive in order. @default "none"
    */
   readonly order?: "none" | "sender";
-  /** @deprecated Has no effect, like `order`. */
+  /** Has no effect, like `order`. */
   readonly ordered?: Omit<OrderOptions, "topics">;
   /**
    * Limits of the log from which missed messages are retransmitted. Only `maxCount` and `maxBytes`

@@ -1,14 +1,12 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
 
-test("disposing of a job ends it; the deprecated refresh and meet do not", async () => {
+test("disposing of a job ends it", async () => {
   const cluster = new VirtualCluster();
   const a = await cluster.launch({ name: "a" });
   const signals: { readonly aborted: boolean }[] = [];
   const job = a.single("report", ({ signal }) => void signals.push(signal));
   await cluster.until(() => job.isHere);
-  job.refresh(["a"]);
-  await job.meet("b");
   await cluster.sleep("1s");
   expect(signals.map(({ aborted }) => aborted)).toEqual([false]);
   await cluster.run(() => job[Symbol.asyncDispose]());
@@ -52,12 +50,4 @@ test("a job that awaits its own stop() continues after stopWithinMs", async () =
   const job = a.single("report", stopsItself, { stopWithinMs: 500 });
   await cluster.until(() => isStopped);
   expect([a.jobs(), troubles]).toMatchObject([[], [{ code: "ERR_TIMEOUT" }]]);
-});
-
-test("the deprecated answer names no holder, even where the job runs", async () => {
-  const cluster = new VirtualCluster();
-  const job = (await cluster.launch({ name: "a" })).single("report", () => {});
-  await cluster.until(() => job.isHere);
-  const answer = job.answer({ type: "claim", job: "report" }, new AbortController().signal);
-  expect([await answer, job.isHere]).toEqual([{ holder: undefined, token: 0 }, true]);
 });

@@ -21,7 +21,7 @@ import {
   Waiters,
   waitFor,
 } from "../../../core/kernel/index.ts";
-import type { AbortOptions, AbortSignalLike } from "../../../core/kernel/index.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { Group, ClaimHandle } from "../../agreement/api/group.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
 import { HaltWatch } from "../../rings/api/halt-watch.ts";
@@ -197,27 +197,6 @@ export class SingleJob {
       ended: this.#ended,
       giveUp: () => this.#call?.giveUp(),
     };
-  }
-
-  /**
-   * @internal
-   * @deprecated Does nothing, because the job tracks changes of its ring automatically.
-   */
-  refresh(_left: readonly string[] = []): void {}
-
-  /** @internal @deprecated Does nothing, because the leader detects a job that runs twice. */
-  async meet(_member: string): Promise<void> {}
-
-  /**
-   * @internal
-   * @deprecated Always answers that this node does not have the job. Only nodes of version 0.2 sent
-   * this request.
-   */
-  async answer(
-    _request: { readonly type: "claim" | "watch" | "runs"; readonly job: string },
-    _signal: AbortSignalLike,
-  ): Promise<{ readonly holder: string | undefined; readonly token: number }> {
-    return { holder: undefined, token: 0 };
   }
 
   async #run(): Promise<void> {

@@ -1,18 +1,13 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
 
-test("a ring is iterated by its changes, and the deprecated rankOf is the place among the owners", async () => {
+test("a ring is iterated by its changes", async () => {
   const cluster = new VirtualCluster();
   const ring = (await cluster.launch({ name: "a" })).ring("work");
   await cluster.run(() => ring.ready());
   const changes = ring[Symbol.asyncIterator]();
   await cluster.launch({ name: "b", seeds: ["a"] }, (node) => node.ring("work"));
   expect((await cluster.run(() => changes.next())).value).toMatchObject({ joined: ["b"] });
-  await cluster.sleep("5s");
-  const keys = Array.from({ length: 20 }, (_, i) => `key ${i}`);
-  const ranks = keys.map((key) => ring.rankOf(key, 2));
-  expect(ranks).toEqual(keys.map((key) => (ring.owner(key) === "a" ? 0 : 1)));
-  expect([new Set(ranks).size, ring.settleMs]).toEqual([2, 0]);
 });
 
 test("the order of tags does not make another ring", () => {

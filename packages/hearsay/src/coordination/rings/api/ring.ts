@@ -261,20 +261,6 @@ export class Ring {
     return inspection("Ring", { name: this.name, state, policy: this.options.rule });
   }
 
-  /**
-   * @internal
-   * @deprecated Always 0, because with a policy a key moves when its owner's lease has expired.
-   */
-  get settleMs(): number {
-    return 0;
-  }
-
-  /** @internal @deprecated Use `owners`. */
-  rankOf(key: string, most: number): number {
-    const rank = this.#current().view.owners.owners(key, most).indexOf(this.#rings.self);
-    return rank === -1 ? most : rank;
-  }
-
   /** @internal The agreement group of the ring's members. */
   get group(): Group {
     return this.#group as Group;

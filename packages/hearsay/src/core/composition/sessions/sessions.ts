@@ -571,7 +571,7 @@ export class Sessions {
   #onDelivered(session: Session, { tenant, ticket, bytes, isLast }: SentPiece): void {
     if (bytes.length > 0) return this.#refund(session, tenant, bytes.length, isLast);
     const { peer } = session;
-    this.#call.deliverSession(tenant, { type: "flushed", peer, ticket, isAcknowledged: true });
+    this.#call.deliverSession(tenant, { type: "flushed", peer, ticket });
   }
 
   /** Ends the session for one tenant, and reports the tenant's unsent messages. */

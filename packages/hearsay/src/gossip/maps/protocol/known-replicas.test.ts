@@ -17,7 +17,7 @@ function cluster(names: readonly string[], hasDirectory: boolean) {
   const offered = new Set<string>();
   for (const name of names) {
     world.add(name, {
-      tenants: ({ address, peers, epochSeconds: epoch, now }) => {
+      tenants: ({ address, peers, epoch, now }) => {
         const own = { name, address, peers, tags: new Map<string, string>(), config: {}, now };
         const membership = new Membership({ ...own, firstIncarnation: epoch as Incarnation });
         const context = { name, peers, sampler: membership.sampler, epoch };

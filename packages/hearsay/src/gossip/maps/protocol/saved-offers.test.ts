@@ -16,7 +16,7 @@ function outcomes(hasDirectory: boolean, renews: boolean): unknown[] {
   const world = new World({ seed: 3, network: { latencyMs: [1, 10] } });
   for (const name of NAMES) {
     world.add(name, {
-      tenants: ({ address, peers, epochSeconds: epoch, now }) => {
+      tenants: ({ address, peers, epoch, now }) => {
         const [tags, firstIncarnation] = [new Map<string, string>(), epoch as Incarnation];
         const membership = new Membership({
           name,

@@ -120,7 +120,7 @@ export class ScriptedNode {
   }
 
   flushed(peer: PeerId, ticket: number): void {
-    this.session({ type: "flushed", peer, ticket, isAcknowledged: true });
+    this.session({ type: "flushed", peer, ticket });
   }
 
   session(input: object): void {
