@@ -155,7 +155,7 @@ export const library = {
 export const simulator = {
   sources: "packages/simulator/src",
   layers: [
-    ["time", "research", "option-names.ts"],
+    ["time", "research", "option-tables.ts"],
     ["network", "crowd"],
     ["world"],
     ["secrets", "topology"],

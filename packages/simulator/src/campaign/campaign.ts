@@ -2,7 +2,7 @@
  * Plans one seed of a campaign, runs it with all checkers, and summarizes the result in a report.
  * @module
  */
-import { optionNames, pickOptions } from "../option-names.ts";
+import { optionNames, pickOptions } from "../option-tables.ts";
 import { PLAN_OPTIONS, planOf } from "./plan.ts";
 import type { Plan, PlanOptions } from "./plan.ts";
 import type { StoryWire } from "../scenario/scenario-runner.ts";

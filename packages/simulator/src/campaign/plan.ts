@@ -15,8 +15,8 @@ import { DETECTORS } from "../hosted/detectors.ts";
 import { mapsWord } from "../hosted/map-kinds.ts";
 import type { TopicProtocol } from "../hosted/topic-tenants.ts";
 
-import { optionNames } from "../option-names.ts";
-import type { OptionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 import { FAULTS } from "./faults.ts";
 import { hasPartialFaults, insertPartialFaults } from "./partial-faults.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";

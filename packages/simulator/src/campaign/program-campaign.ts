@@ -7,8 +7,8 @@
  * @module
  */
 import { checkInteger, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
-import { optionNames, pickOptions } from "../option-names.ts";
-import type { OptionNames } from "../option-names.ts";
+import { optionNames, pickOptions } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 import { runSeeds } from "./runner.ts";
 import type { CampaignSubject } from "./runner.ts";
 import { runAsync } from "./steps.ts";

@@ -10,7 +10,7 @@
  * @module
  */
 import { ScenarioError } from "../scenario/scenario-text.ts";
-import { optionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
 import { awaited, runSync } from "./steps.ts";
 import type { Steps } from "./steps.ts";
 

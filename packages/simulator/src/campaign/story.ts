@@ -11,7 +11,7 @@ import { allCheckers, Violated, Watch } from "../checkers/watch.ts";
 import type { Checker, Violation } from "../checkers/checker.ts";
 import { runScenario } from "../scenario/scenario.ts";
 import type { StoryWire } from "../scenario/scenario-runner.ts";
-import { optionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
 
 /** Options of `checkStory`. */
 export interface StoryOptions {

@@ -11,8 +11,8 @@
  * @module
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
-import { optionNames } from "../option-names.ts";
-import type { OptionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 import { hasPartialFaults, insertPartialFaults } from "./partial-faults.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
 import type { Pace } from "./planning.ts";

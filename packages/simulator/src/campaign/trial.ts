@@ -13,8 +13,8 @@ import type { CommonOptions, MakeNode, Program } from "../programs/index.ts";
 import { parseCommand } from "../scenario/scenario-parser.ts";
 import { isCommand, ScenarioError } from "../scenario/scenario-text.ts";
 import type { ScenarioLine } from "../scenario/scenario-text.ts";
-import { checkLiteral, optionNames } from "../option-names.ts";
-import type { OptionNames } from "../option-names.ts";
+import { checkLiteral, optionNames } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 import { parseTrialCommand } from "./trial-command.ts";
 import { TrialNodes } from "./trial-nodes.ts";
 

@@ -5,7 +5,7 @@
  */
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
 import type { CompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
-import { HearsayError, invariant } from "../../../hearsay/src/core/kernel/index.ts";
+import { checkNames, HearsayError, invariant } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,
   Incarnation,
@@ -26,7 +26,7 @@ import type {
   Tags,
 } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { StateCommand } from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
-import { optionNames, pickOptions, warningTable } from "../option-names.ts";
+import { optionNames, pickOptions } from "../option-tables.ts";
 import { WORLD_OPTIONS } from "../world/world-options.ts";
 import { MemberViews } from "./member-views.ts";
 import type { Disagreement } from "./member-views.ts";
@@ -152,7 +152,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
   constructor(options: ClusterWorldOptions<T, List>);
   constructor(given: object) {
     const options = given as ClusterWorldOptions;
-    warningTable({ ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows }).resolve(options);
+    checkNames(options, { ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows });
     const { secrets } = options;
     this.#secrets = secrets;
     this.world = new World<Membership | List[number]>({

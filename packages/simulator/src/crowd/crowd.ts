@@ -41,7 +41,7 @@ import type {
 import { EventQueue } from "../time/event-queue.ts";
 import { PassageReporter } from "../time/passage.ts";
 import { rngOfSeed } from "../time/seed.ts";
-import { optionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
 import type { Arrival } from "./crowd-arrivals.ts";
 import { CrowdEffects } from "./crowd-effects.ts";
 import type { CrowdMachine, CrowdMachineContext } from "./crowd-machine.ts";

@@ -2,8 +2,8 @@
  * Options of a network.
  * @module
  */
-import { optionNames } from "../option-names.ts";
-import type { OptionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 import type { Latency } from "./distributions.ts";
 
 export interface NetworkOptions {

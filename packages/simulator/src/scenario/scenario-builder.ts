@@ -18,7 +18,7 @@ import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Latency } from "../network/distributions.ts";
 import type { Protocol } from "../network/place.ts";
-import { optionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
 import { forTime, jumpText, namesText, shareWord, timeText } from "./scenario-arguments.ts";
 import type { Names, Share, Time } from "./scenario-arguments.ts";
 import type { ScenarioCommand } from "./scenario-command.ts";

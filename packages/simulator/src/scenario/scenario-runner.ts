@@ -18,7 +18,7 @@ import type { PartChecker } from "../checkers/checker.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { NodeEnvelopes } from "../world/node-spec.ts";
 import { Secrets } from "../secrets/secrets.ts";
-import { optionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
 import type { ClusterCommand, LookCommand, ScenarioCommand } from "./scenario-command.ts";
 import { parseCommand } from "./scenario-parser.ts";
 import { isCommand, ScenarioError } from "./scenario-text.ts";

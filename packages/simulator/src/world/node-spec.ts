@@ -10,8 +10,8 @@ import type {
   PeerTable,
 } from "../../../hearsay/src/core/composition/index.ts";
 import type { Address, Instant, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import { optionNames } from "../option-names.ts";
-import type { OptionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 
 /** The argument of `NodeSpec.tenants`, passed at every start of the node. */
 export interface NodeContext {

@@ -28,7 +28,7 @@ import {
   Outputs,
   stateOf,
 } from "../../../hearsay/src/core/recording/index.ts";
-import { optionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
 
 /** Options of a trace. */
 export interface TraceOptions {

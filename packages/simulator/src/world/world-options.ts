@@ -11,8 +11,8 @@ import type {
   Tenant,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
-import { optionNames } from "../option-names.ts";
-import type { OptionNames } from "../option-names.ts";
+import { optionNames } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 import type { NodeEnvelopes } from "./node-spec.ts";
 import type { TraceOptions } from "./trace.ts";
 import type { WireMode } from "../network/udp.ts";

@@ -47,7 +47,8 @@ import type { HostCounts, Memory, NodeEnvelopes, NodeSpec } from "./node-spec.ts
 import { Trace } from "./trace.ts";
 import type { WorldLinks } from "./world-links.ts";
 import type { WorldEvent, WorldOptions } from "./world-options.ts";
-import { checkLiteral, warnOnce } from "../option-names.ts";
+import { checkLiteral } from "../option-tables.ts";
+import { warnOnce } from "./warnings.ts";
 import { NODE_SPEC_OPTIONS } from "./node-spec.ts";
 import { WORLD_OPTIONS } from "./world-options.ts";
 

@@ -54,8 +54,6 @@ export interface OptionTableSettings<T> {
    * value means that no options are given, as in `limits: isSmall && { maxEntries: 100 }`.
    */
   readonly needsObject?: boolean;
-  /** Whether unknown names, and a string in place of the object, are ignored as in version 0.3. */
-  readonly ignoresUnknown?: boolean;
   /** Checks the rules that involve several options. @throws HearsayError `ERR_OPTION` */
   readonly check?: (options: T) => void;
 }
@@ -66,7 +64,7 @@ export interface OptionTableSettings<T> {
  */
 export function optionTable<T extends object>(
   rows: OptionRows<T>,
-  { group, isQualified, isShared, needsObject, ignoresUnknown, check }: OptionTableSettings<T> = {},
+  { group, isQualified, isShared, needsObject, check }: OptionTableSettings<T> = {},
 ): OptionTable<T> {
   const entries = Object.entries<OptionRow<unknown>>(rows);
   const defaults = Object.fromEntries(entries.map(([name, row]) => [name, row.default])) as T;
@@ -74,11 +72,10 @@ export function optionTable<T extends object>(
   const resolve = (given: object = defaults): T => {
     if (given === defaults || resolved?.has(given)) return given as T;
     if (typeof given !== "object" || given === null) {
-      const isIgnored = isPlaceholder(given) || (ignoresUnknown && typeof given === "string");
-      if (isIgnored && !needsObject) return defaults;
+      if (isPlaceholder(given) && !needsObject) return defaults;
       throw optionError(group ?? "options", "an object", given);
     }
-    if (!ignoresUnknown) checkNames(given, rows, group);
+    checkNames(given, rows, group);
     const options = { ...defaults };
     for (const [name, row] of entries) {
       const value = (given as Record<string, unknown>)[name];
@@ -104,10 +101,7 @@ export const option = {
     return { expected, default: byDefault, parse };
   },
 
-  /**
-   * Accepts any value. Use it for a value that is validated where it is used, or that an earlier
-   * version accepted without validation.
-   */
+  /** Accepts any value. Use it for a value that is validated where it is used. */
   unchecked<T>(expected: string, byDefault: T): OptionRow<T> {
     return option.rule(expected, () => true, byDefault);
   },

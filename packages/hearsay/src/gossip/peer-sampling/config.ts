@@ -123,7 +123,6 @@ export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
       timeoutMs: option.integer(1, HOUR_MS, 2 * RESPONSE_MS),
     },
     {
-      ignoresUnknown: true,
       isShared: true,
       check: ({ viewSize, exchangeSize, healing, swapping, intervalMs, timeoutMs }) => {
         checkInteger("exchangeSize", exchangeSize, 1, viewSize + 1);
@@ -146,13 +145,13 @@ export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): Pe
   const { defaults, resolve } = PEER_SAMPLING_OPTIONS;
   // A complete configuration is not copied, so that the nodes of an experiment share one object.
   const names = Object.keys(defaults) as (keyof PeerSamplingConfig)[];
-  if (options.preset === undefined && names.every((name) => options[name] !== undefined)) {
+  if (!("preset" in options) && names.every((name) => options[name] !== undefined)) {
     return resolve(options);
   }
-  const { preset: named = PRESET.default } = options;
+  const { preset: named = PRESET.default, ...others } = options;
   // An option that is `undefined` gets the value of the preset.
   const given: Partial<PeerSamplingConfig> = Object.fromEntries(
-    Object.entries(options).filter(([, value]) => value !== undefined),
+    Object.entries(others).filter(([, value]) => value !== undefined),
   );
   const preset = PRESET.parse("preset", named);
   // Cyclon's view size of 35, with 14 exchanged entries, comes from the evaluation of HyParView

@@ -1,5 +1,5 @@
 /**
- * Values outside the declared types that version 0.3 accepted, and that programs may rely on.
+ * Values outside the declared types that JavaScript programs may pass.
  * @module
  */
 import { expect, test } from "vitest";
@@ -17,20 +17,14 @@ const CASES: [name: string, resolve: (given: never) => unknown, given: unknown, 
     ["phi", resolvePhiConfig, { threshold: "9" }, { threshold: 9 }],
     ["CRDT limits", resolveCrdtLimits, false, resolveCrdtLimits()],
     ["KeyedStore limits", resolveKeyedStoreLimits, null, resolveKeyedStoreLimits()],
-    ["KeyedStore limits", resolveKeyedStoreLimits, { other: 1 }, resolveKeyedStoreLimits()],
-    [
-      "peer sampling",
-      resolvePeerSamplingConfig,
-      { other: 1, removesSilent: 0 },
-      { removesSilent: 0 },
-    ],
+    ["peer sampling", resolvePeerSamplingConfig, { removesSilent: 0 }, { removesSilent: 0 }],
     ["rumors", resolveRumorConfig, { resetOnNeed: 0 }, { resetOnNeed: 0 }],
     ["topics", checkTopics, { repair: true }, { repair: true }],
     ["map.close", CLOSE_OPTIONS.resolve, { keepSnapshot: 1 }, { keepSnapshot: 1 }],
     ["map.update", UPDATE_OPTIONS.resolve, { timeoutMs: null }, UPDATE_OPTIONS.defaults],
   ];
 
-test.each(CASES)("%s accepts a value that 0.3 accepted (case %#)", (_, resolve, given, result) => {
+test.each(CASES)("%s accepts a value outside its type (case %#)", (_, resolve, given, result) => {
   expect(resolve(given as never)).toMatchObject(result);
 });
 

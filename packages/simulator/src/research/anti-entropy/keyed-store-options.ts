@@ -57,7 +57,7 @@ export const KEYED_STORE_LIMIT_OPTIONS: OptionTable<KeyedStoreLimits> =
       maxDormant: option.integer(1, 1 << 24, 65_536),
       maxDepth: option.integer(4, 24, 20),
     },
-    { ignoresUnknown: true, group: "limits", isQualified: true },
+    { group: "limits", isQualified: true },
   );
 
 /** The defaults of `KeyedStoreLimits`. */
@@ -116,25 +116,22 @@ export type KeyedStoreConfig = Required<
  * The two lifetimes of a certificate, and the retention sites, come from Demers et al. 1987,
  * section 2.1.
  */
-export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<KeyedStoreConfig>(
-  {
-    activeMs: option.integer(1, LONGEST_MS, DAY_MS),
-    dormantMs: option.integer(0, LONGEST_MS, 30 * DAY_MS),
-    retentionSites: option.integer(0, MAX_SITES, 4),
-    drawSites: option.unchecked<KeyedStoreConfig["drawSites"]>("a function", () => []),
-    maxAheadMs: option.integer(0, LONGEST_MS, MINUTE_MS),
-    limits: option.orNull(option.table(KEYED_STORE_LIMIT_OPTIONS)),
-  },
-  { ignoresUnknown: true },
-);
+export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<KeyedStoreConfig>({
+  activeMs: option.integer(1, LONGEST_MS, DAY_MS),
+  dormantMs: option.integer(0, LONGEST_MS, 30 * DAY_MS),
+  retentionSites: option.integer(0, MAX_SITES, 4),
+  drawSites: option.unchecked<KeyedStoreConfig["drawSites"]>("a function", () => []),
+  maxAheadMs: option.integer(0, LONGEST_MS, MINUTE_MS),
+  limits: option.orNull(option.table(KEYED_STORE_LIMIT_OPTIONS)),
+});
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveKeyedStoreOptions<V>(options: KeyedStoreOptions<V>): KeyedStoreConfig {
-  const { origin } = options;
+  const { origin, value: _, ...others } = options;
   if (typeof origin !== "string" || origin === "" || utf8Size(origin) > MAX_ORIGIN_BYTES) {
     throw optionError("origin", `a name of 1..${MAX_ORIGIN_BYTES} bytes`, origin);
   }
-  return KEYED_STORE_OPTIONS.resolve(options);
+  return KEYED_STORE_OPTIONS.resolve(others);
 }
 
 /** @throws HearsayError `ERR_OPTION` */

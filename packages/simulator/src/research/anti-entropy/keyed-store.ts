@@ -72,12 +72,8 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   private last = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor(
-    given:
-      | KeyedStoreOptions<V>
-      | (Omit<KeyedStoreOptions<V>, "origin"> & { readonly replica: string }),
-  ) {
-    const options = "origin" in given ? given : { ...given, origin: given.replica };
+  constructor(given: KeyedStoreOptions<V> | ReplicaOptions<V>) {
+    const options = withOrigin(given);
     this.#config = resolveKeyedStoreOptions(options);
     const { limits } = this.#config;
     this.origin = options.origin;
@@ -324,4 +320,12 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   #notify({ key, value }: Entry<V>, turn: StoreTurn): void {
     turn.notify<EntryChanged<V>>({ type: "entryChanged", key, value });
   }
+}
+
+type ReplicaOptions<V> = Omit<KeyedStoreOptions<V>, "origin"> & { readonly replica: string };
+
+function withOrigin<V>(given: KeyedStoreOptions<V> | ReplicaOptions<V>): KeyedStoreOptions<V> {
+  if (!("replica" in given)) return given;
+  const { replica, ...others } = given;
+  return { origin: replica, ...others };
 }

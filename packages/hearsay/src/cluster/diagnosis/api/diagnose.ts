@@ -41,7 +41,7 @@ export interface DiagnoseOptions {
 
 export const DIAGNOSE_OPTIONS: OptionTable<Required<DiagnoseOptions>> = optionTable<
   Required<DiagnoseOptions>
->({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) }, { ignoresUnknown: true });
+>({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) });
 
 /**
  * Derives findings from the reports of nodes. The most severe findings come first, a cause comes

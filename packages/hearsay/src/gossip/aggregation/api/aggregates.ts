@@ -43,13 +43,10 @@ export interface AggregateOptions {
   readonly onDemand?: boolean;
 }
 
-export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = callOptionTable<AggregateOptions>(
-  {
-    bounds: option.rule("two numbers, the smaller first", isRange, undefined),
-    onDemand: option.unchecked("true or false", false),
-  },
-  { ignoresUnknown: true },
-);
+export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = callOptionTable<AggregateOptions>({
+  bounds: option.rule("two numbers, the smaller first", isRange, undefined),
+  onDemand: option.unchecked("true or false", false),
+});
 
 /** Returns this node's value, or `undefined` if the node only reads the results. */
 export type AggregateValue = () => number | undefined;

@@ -68,7 +68,7 @@ export const SERF_LAYER_OPTIONS: OptionTable<SerfConfig> = optionTable<SerfConfi
     announceTimeoutMs: option.number(0, Infinity, 5000),
     coordinates: option.unchecked("true or false", false),
   },
-  { group: "config", isQualified: true, ignoresUnknown: true },
+  { group: "config", isQualified: true },
 );
 
 /** The defaults of `SerfConfig`. */

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { Sfc32 } from "../../hearsay/src/core/kernel/index.ts";
 import * as sim from "./index.ts";
 
@@ -28,28 +28,17 @@ const CALLS: Record<string, (unknown: object) => unknown> = {
   shrinkScenario: (unknown) => sim.shrinkScenario("", () => true, unknown),
 };
 
-async function warningsOf(call: () => unknown): Promise<unknown[][]> {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  await call();
-  return warn.mock.calls;
-}
-
-test.each(Object.entries(CALLS))("%s warns of an unknown option, and works", async (name, call) => {
-  expect(await warningsOf(() => call({ [`${name} colour`]: 1 }))).toEqual([
-    [
-      expect.stringContaining(`${name} colour: there is no such option`),
-      { type: "HearsayWarning", code: "ERR_OPTION" },
-    ],
-  ]);
+test.each(Object.entries(CALLS))("%s refuses an unknown option", async (_, call) => {
+  await expect(async () => call({ colour: 1 })).rejects.toMatchObject({
+    code: "ERR_OPTION",
+    message: expect.stringContaining("colour: there is no such option"),
+  });
 });
 
-test("the warning suggests the nearest name, once", async () => {
-  const create = (): unknown => new sim.VirtualCluster({ network: { latency: 5 } as object });
-  const warnings = await warningsOf(() => [create(), create()]);
-  expect(warnings.map(([message]) => message)).toEqual([
-    "the simulator ignores network.latency: there is no such option; did you mean latencyMs?",
-  ]);
+test("the error suggests the nearest name", () => {
+  expect(() => new sim.VirtualCluster({ network: { latency: 5 } as object })).toThrow(
+    "network.latency: there is no such option; did you mean latencyMs?",
+  );
 });
 
 test("the settings of a scenario's cluster are checked with its command", () => {
