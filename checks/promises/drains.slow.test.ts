@@ -16,7 +16,7 @@ test.each(["all", "majority"] as const)("both avoid a draining node under %s", a
       if (options.name === "old") return makeOld(options, ports);
       return new HearsayNode(resolveNodeOptions(options), {
         ...ports,
-        onSignal: (_close, _isByDefault, node) => (drains.push(node!.drain), () => {}),
+        onSignal: (node) => (drains.push(node.drain), () => {}),
       });
     },
   });

@@ -1,5 +1,6 @@
 /** What a node says about itself, and what it does with the troubles of its platform. */
 import { expect, test } from "vitest";
+import type { ManagedNode } from "../runtime/host/managed-node.ts";
 import { HearsayError } from "../core/kernel/index.ts";
 import { VirtualCluster } from "../../../simulator/src/index.ts";
 import { SILENT } from "../runtime/host/clock.ts";
@@ -93,8 +94,8 @@ test.each(["closed", "reset"])("seenBy says why a member has sent no list: %s", 
 });
 
 test("with closeOnSignals, a signal makes the node leave, and a failure of that is logged", async () => {
-  const signals = new Set<() => void>();
-  const onSignal = (close: () => void) => (signals.add(close), () => void signals.delete(close));
+  const signals = new Set<ManagedNode>();
+  const onSignal = (node: ManagedNode) => (signals.add(node), () => void signals.delete(node));
   const breakClose = (transport: Transport): void => {
     const close = transport.close.bind(transport);
     transport.close = () => close().then(buggy);
@@ -107,7 +108,7 @@ test("with closeOnSignals, a signal makes the node leave, and a failure of that 
     closeOnSignals: name === "a",
   }));
   expect(signals.size).toBe(1);
-  for (const close of signals) close();
+  for (const node of signals) node.close(node.closeTimeoutMs);
   await cluster.until(() => b.member("a")?.state === "left" && warnings.includes("no such field"));
   expect(signals.size).toBe(0);
 });

@@ -20,7 +20,7 @@ async function application(names: string[], seed = 1, hasDatabase = false) {
     makeNode: (given, ports) =>
       new HearsayNode(resolveNodeOptions(given), {
         ...ports,
-        onSignal: (_close, _isByDefault, node) => (managed.set(given.name, node!), () => {}),
+        onSignal: (node) => (managed.set(given.name, node), () => {}),
         onExit: (last) => (exits.set(given.name, last), () => {}),
       }),
   });

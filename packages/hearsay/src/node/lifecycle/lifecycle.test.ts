@@ -22,13 +22,12 @@ class Platform {
   isHeld: boolean | undefined;
   isByDefault: boolean | undefined;
   managed!: ManagedNode;
-  signal!: () => void;
+  readonly signal = (): void => this.managed.close(this.managed.closeTimeoutMs);
   exit!: () => void;
   idle!: () => void;
 
   readonly ports: Partial<Ports> = {
-    onSignal: (signal, isByDefault, managed) =>
-      this.#add("signals", { signal, isByDefault, managed }),
+    onSignal: (managed, isByDefault) => this.#add("signals", { isByDefault, managed }),
     onExit: (exit) => this.#add("exit", { exit }),
     unref: (idle) => ({
       hold: (isHeld) => (this.isHeld = isHeld),

@@ -17,7 +17,7 @@ import type { Ports } from "../../runtime/host/clock.ts";
 import { AddressGuard } from "../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../gossip/bootstrap/api/own-address.ts";
 import type { MachineDriver } from "../../runtime/driver/driver.ts";
-import type { UnreferencedHandles } from "../../runtime/host/managed-node.ts";
+import type { ManagedNode, UnreferencedHandles } from "../../runtime/host/managed-node.ts";
 import { NodeEmitter } from "../../runtime/events/node-emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
 import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
@@ -344,11 +344,11 @@ export class Lifecycle implements ShutdownNode {
     const { name, logger, closeOnSignals, closeTimeoutMs, discovery, database } = this.#options;
     const { shutdown, calls } = this;
     if (!(closeOnSignals ?? discovery !== undefined)) return;
-    const close = (timeoutMs = closeTimeoutMs, beforeAdapters?: () => Promise<void>): void => {
+    const close = (timeoutMs: number, beforeAdapters?: () => Promise<void>): void => {
       logger.info({ name }, "node closes at a signal");
       this.#close(timeoutMs, beforeAdapters);
     };
-    this.#removeSignalHandlers = this.#ports.onSignal?.(close, closeOnSignals === undefined, {
+    const managed: ManagedNode = {
       closeTimeoutMs,
       hasDatabase: database !== undefined,
       hasProgramHooks: () => shutdown.hooks.hasProgramHooks,
@@ -361,7 +361,8 @@ export class Lifecycle implements ShutdownNode {
       },
       unref: () => this.unref(),
       close,
-    });
+    };
+    this.#removeSignalHandlers = this.#ports.onSignal?.(managed, closeOnSignals === undefined);
   }
 
   /** Closes the node for the automatic shutdown, without a call from the program. */

@@ -3,6 +3,7 @@ import { EventEmitter } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { ManagedNode } from "../../runtime/host/managed-node.ts";
 import { closeOnSignals } from "./automatic-shutdown.ts";
+import { busyNode } from "./test/busy-node.ts";
 import { HttpServers } from "./http-servers.ts";
 
 // A process that is exiting never unsubscribes, and would reset the requests of later tests.
@@ -50,7 +51,10 @@ class MockProcess extends EventEmitter {
 
   /** Returns the function that reports the end of the node. */
   node(name: string, isByDefault = false): () => void {
-    return closeOnSignals(() => this.acts.push(`closes ${name}`), isByDefault);
+    return closeOnSignals(
+      busyNode(() => this.acts.push(`closes ${name}`)),
+      isByDefault,
+    );
   }
 }
 
@@ -68,7 +72,7 @@ function mocked(body: (mock: MockProcess) => void): () => void {
         "performance",
       ],
     });
-    for (const name of ["signals", "framework-exits", "draining-frameworks"]) {
+    for (const name of ["shutdown", "framework-exits", "draining-frameworks"]) {
       vi.stubGlobal(Symbol.for(`hearsay.${name}`), undefined);
     }
     vi.stubGlobal("process", mock);
@@ -211,7 +215,7 @@ function addShared(mock: MockProcess, traits: Partial<ManagedNode> = {}): void {
     close: (ms) => mock.acts.push(`closes at ${performance.now()} within ${ms}`),
     ...traits,
   };
-  closeOnSignals(() => {}, false, node, true);
+  closeOnSignals(node, false, true);
 }
 
 /** Sends a signal that the program handles to a shared node with these traits. */

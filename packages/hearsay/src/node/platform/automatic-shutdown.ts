@@ -15,8 +15,6 @@
  * @see docs/advanced/shutdown.md; docs/internals/lifecycle.md#draining
  * @module
  */
-import { DEFAULT_CLOSE_TIMEOUT_MS } from "../../runtime/options/network-options.ts";
-import { noop } from "../../runtime/noop.ts";
 import type { ManagedNode } from "../../runtime/host/managed-node.ts";
 import { HttpServers } from "./http-servers.ts";
 
@@ -70,9 +68,10 @@ const ORDERLY_STATUSES: ReadonlySet<number> = new Set([0, 130, 143]);
 /**
  * The key of the global that all copies of the library share. A program may load the library twice,
  * by `import` and by `require`, and each copy would otherwise mistake the other copy's signal
- * listener for the program's.
+ * listener for the program's. Change the key if `add` changes, because the copies may be of
+ * different versions.
  */
-const SHARED = Symbol.for("hearsay.signals");
+const SHARED = Symbol.for("hearsay.shutdown");
 /**
  * `@hearsay/adapters` sets this global to `true` if a framework's signal handler may end with
  * `process.exit()`.
@@ -84,18 +83,13 @@ const FRAMEWORK_EXITS = Symbol.for("hearsay.framework-exits");
  */
 const DRAINING_FRAMEWORKS = Symbol.for("hearsay.draining-frameworks");
 
-/** A `ManagedNode` without the members that are only needed to monitor a draining node. */
-type ClosableNode = Omit<ManagedNode, "hasDatabase" | "runProgramHooks" | "endPeriod" | "unref">;
-
-/** `reaction` is what the node does on a signal that the program handles. */
-type Registration =
-  | { readonly reaction: "stay" | "close"; readonly node: ClosableNode }
-  | { readonly reaction: "drain"; readonly node: ManagedNode };
-
-type ListeningNode = Registration & {
+interface ListeningNode {
+  readonly node: ManagedNode;
+  /** What the node does on a signal that the program handles. */
+  readonly reaction: "stay" | "close" | "drain";
   phase: "open" | "draining" | "closing";
   timer?: NodeJS.Timeout;
-};
+}
 
 /**
  * A signal that would have terminated the process, and that is raised again when all nodes have
@@ -118,15 +112,14 @@ interface Termination {
  * @param isShared whether `sharedNode()` has created the node
  */
 export function closeOnSignals(
-  close: () => void,
+  node: ManagedNode,
   isByDefault = false,
-  node?: ManagedNode,
   isShared = false,
 ): () => void {
   const globals = globalThis as { [SHARED]?: Pick<AutomaticShutdown, "add"> };
   const shutdown = (globals[SHARED] ??= new AutomaticShutdown());
   const reaction = isShared ? "drain" : isByDefault ? "stay" : "close";
-  return shutdown.add(close, isByDefault, undefined, node && { reaction, node });
+  return shutdown.add(node, reaction);
 }
 
 class AutomaticShutdown {
@@ -149,13 +142,8 @@ class AutomaticShutdown {
    */
   #postponedExit: (() => void) | undefined;
 
-  /**
-   * Copies of version 0.4 in this process call and implement this method with only its first three
-   * parameters.
-   */
-  add(close: () => void, isByDefault = false, _unused?: unknown, given?: Registration): () => void {
-    const registration = given ?? { reaction: isByDefault ? "stay" : "close", node: opaque(close) };
-    const listening: ListeningNode = { ...registration, phase: "open" };
+  add(node: ManagedNode, reaction: ListeningNode["reaction"]): () => void {
+    const listening: ListeningNode = { node, reaction, phase: "open" };
     if (this.#isExiting) process.nextTick(() => this.#closeForExit(listening));
     else if ([...this.#nodes].some(({ phase }) => phase !== "open")) {
       process.nextTick(() => this.#react(listening));
@@ -201,7 +189,7 @@ class AutomaticShutdown {
     this.#replaceExit();
     this.#servers.expectClose();
     listening.phase = "draining";
-    const review = this.#reviewOf(listening, node);
+    const review = this.#reviewOf(listening);
     listening.timer = setInterval(review, REVIEW_MS).unref();
     review();
     if (listening.phase === "draining") node.drain();
@@ -212,7 +200,8 @@ class AutomaticShutdown {
    * event never comes if the program releases its own resources only when the node closes, so the
    * check detects such programs.
    */
-  #reviewOf(listening: ListeningNode, node: ManagedNode): () => void {
+  #reviewOf(listening: ListeningNode): () => void {
+    const { node } = listening;
     const [servers, signalledAt] = [this.#servers, performance.now()];
     const periodMs = PERIOD_SHARE * node.closeTimeoutMs;
     let [periodAt, requests, idlePeriods, hasHooks] = [signalledAt, servers.requests, 0, false];
@@ -414,19 +403,6 @@ function closeOnce(
   listening.phase = "closing";
   clearInterval(timer);
   node.close(Math.round(node.closeTimeoutMs - spentMs), beforeAdapters);
-}
-
-/**
- * Wraps a node from an earlier version of the library, which only offers a function to close it.
- */
-function opaque(close: () => void): ClosableNode {
-  return {
-    closeTimeoutMs: DEFAULT_CLOSE_TIMEOUT_MS,
-    hasProgramHooks: () => true,
-    drain: noop,
-    unfinished: () => "its shutdown",
-    close: () => close(),
-  };
 }
 
 function hasDrainingFramework(): boolean {

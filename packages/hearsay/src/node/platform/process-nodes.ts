@@ -94,8 +94,8 @@ function startSharedNode(given: Partial<NodeOptions>): HearsayNode {
     discovery: given.discovery ?? "auto",
     closeOnSignals: given.closeOnSignals ?? true,
   };
-  const onSignal: Ports["onSignal"] = (close, isByDefault, managed) =>
-    closeOnSignals(close, isByDefault, managed, true);
+  const onSignal: Ports["onSignal"] = (managed, isByDefault) =>
+    closeOnSignals(managed, isByDefault, true);
   const node = newNode({ ...given, ...defaults }, { ...nodePorts(), onSignal });
   const description = describeOptions(given);
   const value = (others: object): boolean => describeOptions(others) === description;

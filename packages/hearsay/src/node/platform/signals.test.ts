@@ -1,6 +1,7 @@
 /** The rules for signals, with a played process. `signals.slow.test.ts` has real ones. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { closeOnSignals } from "./automatic-shutdown.ts";
+import { busyNode } from "./test/busy-node.ts";
 import { HttpServers } from "./http-servers.ts";
 
 let listeners: Set<(signal: string) => void>;
@@ -19,7 +20,7 @@ beforeEach(() => {
   emitter = Reflect.get(process, EMITTER);
   [listeners, acts] = [new Set(), []];
   vi.useFakeTimers({ toFake: ["setTimeout", "performance"] });
-  vi.stubGlobal(Symbol.for("hearsay.signals"), undefined);
+  vi.stubGlobal(Symbol.for("hearsay.shutdown"), undefined);
   vi.spyOn(HttpServers.prototype, "watch").mockReturnValue();
   playObservers(0);
   const played = {
@@ -43,7 +44,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-const node = (name: string) => closeOnSignals(() => acts.push(`closes ${name}`));
+const node = (name: string) => closeOnSignals(busyNode(() => acts.push(`closes ${name}`)));
 
 function send(signal: string): void {
   for (const listener of Array.from(listeners)) listener(signal);

@@ -168,15 +168,11 @@ export interface Ports {
    */
   readonly warn?: (error: HearsayError) => void;
   /**
-   * Calls `close` on a termination signal, until the returned function is called. With
-   * `isByDefault`, `close` is not called if the program handles the signal itself.
+   * Closes the node on a termination signal, until the returned function is called. With
+   * `isByDefault`, the node stays open if the program handles the signal itself.
    * @default there are no signals
    */
-  readonly onSignal?: (
-    close: (timeoutMs?: number) => void,
-    isByDefault: boolean,
-    node?: ManagedNode,
-  ) => () => void;
+  readonly onSignal?: (node: ManagedNode, isByDefault: boolean) => () => void;
   /**
    * Stops this platform's sockets and timers from keeping the process alive, and calls `onIdle`
    * before the process exits.
