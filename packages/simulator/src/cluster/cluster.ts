@@ -7,6 +7,7 @@ import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
 import type { CompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
 import { checkNames, HearsayError, invariant } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
+  Command,
   Address,
   Incarnation,
   Instant,
@@ -296,7 +297,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
   publish(name: string): void {
     const payload = encodeUtf8(`${name} ${++this.#publications}`);
     const command = { type: "publish", topic: "t", payload };
-    this.world.command<string, string>(name, "plumtree", command);
+    this.#send(name, "plumtree", command);
   }
 
   /**
@@ -309,7 +310,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
     const value = encodeUtf8(`${name} ${count}`.padEnd(count % 7 === 0 ? 3000 : 0));
     const command: StateCommand =
       count % 5 === 0 ? { type: "delete", key } : { type: "set", key, value, ttlMs: 0 };
-    this.world.command<string, string>(name, "state", command);
+    this.#send(name, "state", command);
   }
 
   /**
@@ -426,15 +427,20 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
     this.world.after(0, () => {
       if (!this.world.isAlive(node)) return;
       const addresses = this.#seeds.map((seed) => this.world.addressOf(seed));
-      this.world.command<string, string>(node, "membership", {
+      this.#send(node, "membership", {
         type: "askSeeds",
         addresses,
       } as MembershipCommand);
     });
   }
 
+  /** The compiler cannot check a command against the protocols, which are a type parameter here. */
+  #send(name: string, tenant: string, command: Command): void {
+    (this.world as unknown as World).command(name, tenant, command);
+  }
+
   #command(name: string, command: (id: number) => MembershipCommand): void {
-    this.world.command<string, string>(name, "membership", command(++this.#commands));
+    this.#send(name, "membership", command(++this.#commands));
   }
 }
 

@@ -5,7 +5,6 @@
  */
 import { diagnose, reportOf } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import type { Finding } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
-import type { Command } from "../../../hearsay/src/core/kernel/index.ts";
 import type { PathTried } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { Cluster } from "./cluster.ts";
 
@@ -25,7 +24,7 @@ export function diagnoseCluster(cluster: Cluster, asked: readonly string[]): rea
     const own = cluster.memberNameOf(node);
     for (const { name, state } of members) {
       if (name === own || state === "left") continue;
-      world.command(node, "membership", { type: "tryPath", id: id++, name } as Command);
+      world.command(node, "membership", { type: "tryPath", id: id++, name });
     }
   }
   world.run(TRIALS_MS);

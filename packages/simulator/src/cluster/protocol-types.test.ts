@@ -168,6 +168,7 @@ void ((driver: Driver<HyParView | Plumtree | Echo>, name: string, command: Comma
   driver.command("hyparview", { type: "join", contacts: [] });
   driver.post("plumtree", { type: "publish", topic: "t", payload });
   driver.command(name, { type: "say", text: "hi" });
+  // @ts-expect-error the type of the command is unknown
   driver.command("echo", command);
   // @ts-expect-error no protocol has this name
   driver.command("plumtre", { type: "publish", topic: "t", payload });

@@ -70,7 +70,13 @@ function scenario({ seed, world: options = {}, renews }: Scenario) {
   };
   let id = 1000;
   const say = (from: string, to: string, payload: string, reliable: boolean): void => {
-    const command = { type: "send", id: id++, to, payload: encoder.encode(payload), reliable };
+    const command = {
+      type: "send",
+      id: id++,
+      to,
+      payload: encoder.encode(payload),
+      reliable,
+    } as const;
     world.command(from, "messaging", command);
   };
   cluster.form(["a", "b", "c", "d", "e", "f", "g"]);

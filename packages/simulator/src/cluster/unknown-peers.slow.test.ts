@@ -1,7 +1,6 @@
 /** An address is no identity: a node of another cluster gets the address of a member that has just crashed. */
 import { expect, test } from "vitest";
 import { parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Command } from "../../../hearsay/src/core/kernel/index.ts";
 import { Cluster } from "./cluster.ts";
 
 /**
@@ -26,7 +25,7 @@ function meet(seed: number, afterMs: number): readonly string[] {
   cluster.join("y", ["x"]);
   for (let i = 0; i < 100; i++) {
     const tags = new Map([["i", String(i)]]);
-    world.command("b", "membership", { type: "setTags", id: i + 1, tags } as Command);
+    world.command("b", "membership", { type: "setTags", id: i + 1, tags });
     world.run(200);
   }
   world.run(60_000);

@@ -16,7 +16,7 @@
  * @module
  */
 import type {
-  CommandArgument,
+  CommandOf,
   EventOf,
   NameArgument,
 } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
@@ -270,10 +270,10 @@ export class Crowd<
   }
 
   /** Sends a command to the node's protocol with this name. */
-  command<Name extends string, Type extends string>(
+  command<Name extends string>(
     node: PeerId,
     tenant: NameArgument<ProtocolOf<Make>, Name>,
-    command: CommandArgument<ProtocolOf<Make>, Name, Type>,
+    command: CommandOf<ProtocolOf<Make>, Name>,
   ): void;
   command(node: PeerId, tenant: string, command: Command): void {
     const index = this.#tenants.find(node, tenant);

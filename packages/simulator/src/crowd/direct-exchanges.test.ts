@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { Averaging } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import type { AggregateResult } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
-import type { Command, NodeEvent, PeerId } from "../../../hearsay/src/core/kernel/index.ts";
+import type { NodeEvent, PeerId } from "../../../hearsay/src/core/kernel/index.ts";
 import { Crowd } from "./crowd.ts";
 
 const N = 200;
@@ -30,7 +30,7 @@ function average(isObserved: boolean, loss = 0): Outcome {
     ...(isObserved && { onMessage: () => messages++ }),
   });
   const contribute = (node: number, value: number, leads = false, aggregate = "x"): void => {
-    const command = { type: "contribute", aggregate, value, leads };
+    const command = { type: "contribute", aggregate, value, leads } as const;
     crowd.command(node as PeerId, "averaging", command);
   };
   const pass = (rounds: number): void => {
@@ -45,7 +45,7 @@ function average(isObserved: boolean, loss = 0): Outcome {
   for (let node = 0; node < 5; node++) contribute(node, 1000);
   for (let node = 40; node < 60; node++) contribute(node, 7, false, "y");
   pass(12);
-  crowd.command(50 as PeerId, "averaging", { type: "withdraw", aggregate: "x" } as Command);
+  crowd.command(50 as PeerId, "averaging", { type: "withdraw", aggregate: "x" });
   contribute(60, 1, true);
   pass(20);
   const results = crowd.live.map((node) =>

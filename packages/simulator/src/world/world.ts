@@ -13,7 +13,7 @@
  * @module
  */
 import type {
-  CommandArgument,
+  CommandOf,
   EventOf,
   NameArgument,
 } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
@@ -145,10 +145,10 @@ export class World<T extends Tenant = Tenant> {
    * Sends a command to one of a node's protocols.
    * @throws HearsayError `ERR_STATE` if the node is down
    */
-  command<Name extends string, Type extends string>(
+  command<Name extends string>(
     name: string,
     tenant: NameArgument<T, Name>,
-    command: CommandArgument<T, Name, Type>,
+    command: CommandOf<T, Name>,
   ): void;
   command(name: string, tenant: string, command: Command): void {
     this.#node(name).command(tenant, command);

@@ -101,13 +101,3 @@ export type NameArgument<T extends Tenant, Name extends string> = string extends
   : Name extends ProtocolRow<T>[1]
     ? Name
     : ProtocolRow<T>[1] & string;
-
-/**
- * The command argument of a `command` method. Programs written for version 0.4 pass values of type
- * `Command`, which cannot be checked.
- */
-export type CommandArgument<
-  T extends Tenant,
-  Name extends string,
-  Type extends string,
-> = string extends Type ? { readonly type: Type } | CommandOf<T, Name> : CommandOf<T, Name>;

@@ -34,8 +34,8 @@ test.each([
   const gossip = cluster.createGossip({ name: "a", protocol });
   gossip.on("trouble", ({ error }) => errors.push(error));
   await cluster.run(() => gossip.start());
-  const join = { type: "join", contacts: [{ address: gossip.address }] };
-  driver.command<string, string>(overlay.name, join);
+  const join = { type: "join", contacts: [{ address: gossip.address }] } as const;
+  driver.command<string>(overlay.name, join);
   await cluster.sleep("5s");
   expect([events[0], errors]).toEqual(["contactAnswered", []]);
   // The link of HyParView does not last, because the toolkit cannot read all messages of a gossip node.

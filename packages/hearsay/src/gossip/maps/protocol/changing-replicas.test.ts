@@ -98,8 +98,14 @@ test("a member without a directory is no replica, and its messages are dropped",
   world.run(2000);
   set("x", { ticket: 7, copies: 0, isForAll: true });
   set("y", { ticket: 8, copies: 2 });
-  const mutation = { type: "set", key: "z", value: new Uint8Array(1), awaited: undefined };
-  const write = { type: "mutate", id: 3, store: "m", mutation, wallMs: world.wallMsOf("c") };
+  const mutation = { type: "set", key: "z", value: new Uint8Array(1), awaited: undefined } as const;
+  const write = {
+    type: "mutate",
+    id: 3,
+    store: "m",
+    mutation,
+    wallMs: world.wallMsOf("c"),
+  } as const;
   world.command("c", "antiEntropy", write);
   world.run(4 * LATENCY_MS);
   expect(kept()).toEqual([7]);

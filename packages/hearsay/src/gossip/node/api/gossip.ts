@@ -43,11 +43,7 @@ import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import type { MachineDriver, DriverStats } from "../../../runtime/driver/driver.ts";
-import type {
-  CommandArgument,
-  EventOf,
-  NameArgument,
-} from "../../../runtime/driver/protocol-types.ts";
+import type { CommandOf, EventOf, NameArgument } from "../../../runtime/driver/protocol-types.ts";
 import { makeDriver } from "../../../runtime/driver/make-driver.ts";
 import { composeWire } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
@@ -305,9 +301,9 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
    * Sends a command to one of your own protocols.
    * @throws HearsayError `ERR_OPTION` for an unknown protocol; `ERR_STATE`
    */
-  command<Name extends string, Type extends string>(
+  command<Name extends string>(
     tenant: NameArgument<Tenants[number], Name>,
-    command: CommandArgument<Tenants[number], Name, Type>,
+    command: CommandOf<Tenants[number], Name>,
   ): void;
   command(tenant: string, command: Command): void {
     const { driver, ownTenants } = this.#need();
