@@ -79,11 +79,6 @@ export interface ReportedClaim extends KeyClaim {
   readonly waitedMs: number;
   /** The token with which the claim's work is running, or 0 if the work is not running. */
   readonly token: number;
-  /**
-   * This flag is set for every tick. Without it, a leader of version 0.6 would let the claim wait
-   * while the ring is full.
-   */
-  readonly failsIfFull?: boolean | undefined;
 }
 
 interface OfRing<Type extends string> {
@@ -152,10 +147,7 @@ export interface RingStatus extends OfTerm<"status"> {
    * sender's own replicated state.
    */
   readonly crashed?: CrashedState | undefined;
-  /**
-   * The history id and term of the announcement that named the witnesses. Earlier releases omit
-   * this field.
-   */
+  /** The history id and term of the announcement that named the witnesses, if there was one. */
   readonly announcedIn?: HistoryTerm | undefined;
 }
 
@@ -470,9 +462,8 @@ const claim = record<ReportedClaim>(
     waitedMs: count,
     token: count,
     isTry: optional(bool()),
-    failsIfFull: optional(bool()),
   },
-  2,
+  1,
 );
 const member = record<ViewMember>(
   { name, voterId: count, run: count, weight, settledWeight: weight, isVoter: bool(), process },

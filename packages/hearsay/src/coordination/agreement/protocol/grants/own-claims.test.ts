@@ -174,7 +174,7 @@ test("a tick that has run does not delay the removal of its node", () => {
   close(step);
   sendSettings(step);
   expect(step.sent()).toMatchObject([
-    { claim: { failsIfFull: true } },
+    { claim: { key: "tick:x" } },
     { settings: { isClosing: true } },
   ]);
 });

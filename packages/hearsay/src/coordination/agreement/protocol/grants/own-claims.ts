@@ -57,8 +57,7 @@ export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedCla
   const { id, key, ttlMs, replaces, rebalances, isTry } = claim;
   const waitedMs = Math.floor(now - claim.since);
   const token = claim.phase === "held" ? claim.token : 0;
-  const failsIfFull = ttlMs > 0 || undefined;
-  return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry, failsIfFull };
+  return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry };
 }
 
 /** Call it when the replicated state, the lease or the wanted membership has changed. */
