@@ -50,7 +50,7 @@ test(
   DAY_MS,
 );
 
-// Each of these histories has two holders in 0.7.
+// Each of these histories once had two holders.
 test.each<[string, number, Start, string, Partial<Setup>]>([
   [
     "both seeds close, and start at once on empty disks",

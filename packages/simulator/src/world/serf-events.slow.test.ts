@@ -1,4 +1,4 @@
-/** Serf's events among many members, some of which only gossip, as Serf agents and older versions of hearsay do. */
+/** Serf's events among many members, some of which only gossip, as Serf agents do. */
 import { expect, test } from "vitest";
 import { NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type {

@@ -407,8 +407,8 @@ export class Links implements StreamOwner {
 
   /**
    * Whether this node and the named peer both advertise the handshake. If so, a hello that lacks
-   * the handshake was recorded before the peer's upgrade, and must not cause a downgrade to the old
-   * format.
+   * the handshake is a replay from a time when the peer had no handshake, and must not cause a
+   * downgrade.
    */
   #expectsHandshake({ name, address }: Hello): boolean {
     const peers = this.#peers;
@@ -564,7 +564,7 @@ export class Links implements StreamOwner {
   #linkWithCapacity(peer: PeerId, size: number, isPaced: boolean): Link | undefined {
     const link = this.byPeer.get(peer);
     const isUp = link?.up === true;
-    // The link's hello may be a replay from before the peer's upgrade, which was accepted before
+    // The link's hello may be a replay from a time when the peer had no handshake, accepted before
     // this node learned that the peer advertises the handshake.
     if (isUp && !hasHandshake(link.channels) && this.#bothHaveHandshake(peer)) {
       this.#call.host.requireHandshake?.(link.stream);

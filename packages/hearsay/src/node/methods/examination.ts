@@ -187,8 +187,7 @@ async function isInOtherCluster({ node, options }: Examined, member: MemberView)
 
 /**
  * Returns the cluster names of the members that have a database, if those names differ. The names
- * come from metadata, so they are available even on a node without a database, and for members that
- * run earlier versions.
+ * come from metadata, so they are available even on a node without a database.
  */
 function clusterConditions(members: Iterable<MemberView>): ReportedCondition[] {
   const byCluster = new Map<string, ReportedCondition[]>();

@@ -96,8 +96,8 @@ export class Conditions {
   }
 
   /**
-   * Returns the conditions of a member. The list is empty if the member runs version 0.5 or does
-   * not answer, because the doctor reports that in other findings.
+   * Returns the conditions of a member. The list is empty if the member does not answer,
+   * because the doctor reports that in other findings.
    */
   async at(member: string): Promise<ReportedCondition[]> {
     const answer =

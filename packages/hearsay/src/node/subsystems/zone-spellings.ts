@@ -1,7 +1,7 @@
 /**
  * Reports members whose zone is a different spelling of this node's zone. The node cannot treat the
- * two spellings as one zone, because a relay that runs version 0.6 forwards a message only to
- * members with exactly its own spelling.
+ * two spellings as one zone, because a relay forwards a message only to members with exactly
+ * its own spelling.
  * @module
  */
 import { HearsayError, LazySet } from "../../core/kernel/index.ts";

@@ -133,7 +133,7 @@ export class NodeChannels implements Subsystem {
   }
 
   /**
-   * Resolves when a member has read all that was sent to it, is gone, or does not support sessions.
+   * Resolves when a member has read all that was sent to it, is gone, or is not a hearsay node.
    */
   async flush(member: string): Promise<void> {
     if (this.#dependencies.host.running === undefined) return;

@@ -46,7 +46,7 @@ type Ask = Numbered<"ask"> & { readonly count: number };
 type Taken = Numbered<"taken"> & { readonly count: number; readonly bytes: number };
 /**
  * `isDropped` means that the channel stays open, but that the receiver is dropped because it is too
- * far behind. Versions up to 0.5 omit the field.
+ * far behind.
  */
 type End = Numbered<"end"> & { readonly isDropped?: boolean | undefined };
 

@@ -433,7 +433,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   #whyUnsendable(to: string, peer: PeerId | undefined): Rejection | undefined {
     if (peer === undefined) return unknownMember(to);
     if (peer !== SELF && !this.#peers.understands(peer, REQUESTS_CHANNEL)) {
-      const what = `${to} does not handle requests: it has them turned off, or runs hearsay 0.1 or plain memberlist`;
+      const what = `${to} does not handle requests: it has them turned off, or is a plain memberlist or Serf node`;
       return ["ERR_PEER_INCAPABLE", what];
     }
     const partner = this.partners.get(peer);

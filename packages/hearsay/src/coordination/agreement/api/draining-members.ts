@@ -26,7 +26,7 @@ export class DrainingMembers {
 
   /**
    * Returns the members that give up their keys in rings without a policy. Each node computes the
-   * owners of such rings by itself, so this rule must match that of version 0.6: no key moves while
+   * owners of such rings by itself, so this rule must be the same on all nodes: no key moves while
    * the cluster contains a composed node, which has channels but no drain state.
    */
   withoutKeys(members: readonly MemberView[]): ReadonlySet<string> {

@@ -65,8 +65,8 @@ export interface Grant {
   /** Whether the tick has run, or may have run. */
   readonly isTaken: boolean;
   /**
-   * For a tick, the time of the grant or a later time, in ms since 1970. It is missing in a
-   * replicated state from version 0.4.
+   * For a tick, the time of the grant or a later time, in ms since 1970. It is missing in
+   * the votes that version 0.4 stored.
    */
   readonly grantedAtMs?: number | undefined;
 }
@@ -148,8 +148,8 @@ export interface ReplicatedState {
   recordBytes: number;
   lastToken: number;
   /**
-   * The current epoch. It is missing under the policy `all`, and in a replicated state from version
-   * 0.4.
+   * The current epoch. It is missing under the policy `all`, and in the votes that version 0.4
+   * stored.
    */
   epoch: StateEpoch | undefined;
   origin: StateOrigin | undefined;
@@ -248,7 +248,7 @@ export function snapshotOf(replicated: ReplicatedState): ReplicatedChange {
 
 /**
  * Returns the entry that keeps the vote of an evicted member in the view. The entry has no weight,
- * and no process has its `run` id, so nodes of all versions count its vote but give it no keys or
+ * and no process has its `run` id, so all nodes count its vote but give it no keys or
  * grants.
  */
 export function placeholderOf(voter: ViewMember): ViewMember {

@@ -275,7 +275,7 @@ export class PostgresDatabase {
 
   /**
    * Checks whether the objects exist. A successful statement does not prove that, because it may
-   * have used only the tables of version 0.3.
+   * have used only the tables of schema 1.
    */
   async #look(): Promise<void> {
     const exists = this.#objects.repair?.exists;

@@ -98,7 +98,7 @@ export function postToAll(step: Step, name: string, message: DurableMessage): vo
 
 function post(step: Step, peer: PeerId, message: DurableMessage, flow: number): void {
   const { state, effects } = step;
-  // A member that runs version 0.7 would accept rows that belong to another cluster name.
+  // A member with another cluster name or schema has other rows in the database.
   if (hasOtherRows(step, peer)) return;
   if (state.full.has(peer)) effects.drop("peerFull");
   else effects.post(peer, message, flow);

@@ -51,8 +51,8 @@ function nextEpoch({ map, ring }: MapStep, store: MapStore): StateEpoch | undefi
   // The current position's id is not free, because the publication that started the current epoch
   // has the same id as that epoch.
   const nextId = position.id + 1;
-  // A replicated state without an epoch comes from version 0.4. An upgrade loses no commit, so all
-  // values are adopted.
+  // The votes that version 0.4 stored have no epoch. An upgrade loses no commit, so all values
+  // are adopted.
   if (epoch === undefined) return { id: nextId, adopts: "all" };
   if (!hasCheckpoint(store, epoch.checkpoint ?? "")) return { id: nextId, adopts: "none" };
   if (epoch.adopts !== "undecided") return undefined;

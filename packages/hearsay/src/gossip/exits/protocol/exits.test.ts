@@ -310,7 +310,7 @@ describe("a contact", () => {
     expect(linked("").linkUp("a").linkDown("a").retains("a")).toBe(false);
   });
 
-  test("is not made by an introduction without a link, and an old peer is none", () => {
+  test("is not made by an introduction without a link, or by a link without an identity", () => {
     const node = linked("").setRow("a").receive("a", introduction(A, 1));
     node.input({ type: "linkUp", peer: node.peer("a") });
     expect(node.miss(X).effects).toEqual([]);

@@ -82,8 +82,7 @@ export function explainAbsence(
     : remaining.flat().filter((one) => !isPresent(one) && !isRestarted(one));
   const unproven = missing.filter((one) => exitOf(step, one) === undefined);
   if (!areBack) {
-    // A member whose `process` is unknown may have a disk, or may run 0.3 and elect a leader by its
-    // own rules.
+    // A member whose `process` is unknown may have a disk.
     const isCovered = cluster.instances.isExpected && rule !== "none";
     if (!isCovered || remaining.flat().some(({ process }) => process === undefined))
       return undefined;
@@ -159,7 +158,7 @@ export function lostSuccessors(
 }
 
 /**
- * Whether an answer shows that its sender has a replicated state. In all versions, the answer for a
+ * Whether an answer shows that its sender has a replicated state. The answer for a
  * ring that is only stored on disk carries a term or a voter id.
  */
 function showsState(answer: RingStatus | undefined): boolean {
