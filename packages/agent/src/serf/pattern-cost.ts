@@ -3,27 +3,28 @@
  *
  * Compilation cannot be interrupted, and a few bytes can take a second: `(abc…){1000}` is expanded
  * in full, and `(?i)[b-\x{1e900}]` looks up the other case of every letter in the range.
+ * A request that exceeds one of the limits below is refused.
  * @module
  */
 
 /**
- * The maximum size, in bytes, of the regular expressions of one request. More are refused. The
+ * The maximum size, in bytes, of the regular expressions of one request. The
  * limits on regular expressions allow handwritten filters, and keep their compilation short.
  */
 const MAX_PATTERN_TEXT_BYTES = 1024;
 
 /**
  * The maximum number of characters and operators in the regular expressions of one request, with
- * repetitions expanded. More are refused.
+ * repetitions expanded.
  */
 export const MAX_PATTERN_PARTS = 1000;
 
-/** Classes such as `\pL` in the regular expressions of one request. More are refused. */
+/** The maximum number of Unicode classes, such as `\pL`, in one request. */
 const MAX_UNICODE_CLASSES = 8;
 
 /**
  * The maximum number of non-ASCII letters in the character ranges of case-insensitive regular
- * expressions, in one request. More are refused.
+ * expressions, in one request.
  */
 const MAX_FOLDED_LETTERS = 2048;
 

@@ -30,12 +30,12 @@ export interface ArrivalTarget {
    * waiting for the link.
    */
   linkDown(node: PeerId, end: LinkEnd, reason: StreamFailure | "closed"): void;
-  /** Notifies a node, after a delay, that `left`, the other end of its link, is gone. */
-  broken(node: PeerId, end: LinkEnd, left: LinkEnd): void;
+  /** Schedules a connection reset for `node`, because the remote end of its link has closed. */
+  broken(node: PeerId, end: LinkEnd, remoteEnd: LinkEnd): void;
   /**
    * Acts like `broken`, but does nothing if peers notice a dead node only when they use the link.
    */
-  peerDied(node: PeerId, end: LinkEnd, left: LinkEnd): void;
+  peerDied(node: PeerId, end: LinkEnd, remoteEnd: LinkEnd): void;
   /** Schedules a reply. Messages that are sent later from `end` arrive after the reply. */
   reply(arrival: Arrival, end?: LinkEnd): void;
 }
@@ -181,28 +181,28 @@ export class LinkClosed implements Arrival {
   readonly #to: PeerId;
   readonly #end: LinkEnd;
   readonly #reason: StreamFailure | "closed";
-  readonly #left: LinkEnd | undefined;
+  readonly #remoteEnd: LinkEnd | undefined;
 
   /**
    * @param end the end that belongs to the notified node
-   * @param left the other end, which is gone, or `undefined` if there was none. A newer end may
+   * @param remoteEnd the end that has closed, or `undefined` if there was none. A newer end may
    * have replaced it by the time of arrival
    */
   constructor(
     to: PeerId,
     end: LinkEnd,
     reason: StreamFailure | "closed",
-    left: LinkEnd | undefined,
+    remoteEnd: LinkEnd | undefined,
   ) {
     this.#to = to;
     this.#end = end;
     this.#reason = reason;
-    this.#left = left;
+    this.#remoteEnd = remoteEnd;
   }
 
   arrive(target: ArrivalTarget): void {
     const end = this.#end;
-    if (end.gone || (end.other !== undefined && end.other !== this.#left)) return;
+    if (end.gone || (end.other !== undefined && end.other !== this.#remoteEnd)) return;
     target.linkDown(this.#to, end, this.#reason);
   }
 }

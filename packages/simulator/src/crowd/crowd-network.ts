@@ -202,13 +202,13 @@ export class CrowdNetwork implements ArrivalTarget {
     this.#around.deliverAll(node, { type: "linkDown", peer: end.peer, reason });
   }
 
-  broken(node: PeerId, end: LinkEnd, left: LinkEnd): void {
+  broken(node: PeerId, end: LinkEnd, remoteEnd: LinkEnd): void {
     const at = this.#around.now() + this.#brokenAfterMs + this.#latency();
-    this.#around.schedule(at, new LinkClosed(node, end, "reset", left));
+    this.#around.schedule(at, new LinkClosed(node, end, "reset", remoteEnd));
   }
 
-  peerDied(node: PeerId, end: LinkEnd, left: LinkEnd): void {
-    if (this.#noticesAtOnce) this.broken(node, end, left);
+  peerDied(node: PeerId, end: LinkEnd, remoteEnd: LinkEnd): void {
+    if (this.#noticesAtOnce) this.broken(node, end, remoteEnd);
   }
 
   reply(arrival: Arrival, end?: LinkEnd): void {

@@ -75,11 +75,11 @@ export class Timeline {
       next.due();
       this.#passage.event(at, end);
     }
-    this.rest(end);
+    this.advanceTo(end);
   }
 
-  /** Advances to `at`. No event may be due before that time. */
-  rest(at: Instant): void {
+  /** Moves the clock to `at` without running events. No event may be due before that time. */
+  advanceTo(at: Instant): void {
     if (at > this.#now) this.#now = at;
   }
 }

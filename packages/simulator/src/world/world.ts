@@ -333,7 +333,7 @@ export class World<T extends Tenant = Tenant> {
       this.#timeline.step();
       if (predicate()) return true;
     }
-    this.#timeline.rest(end);
+    this.#timeline.advanceTo(end);
     return false;
   }
 

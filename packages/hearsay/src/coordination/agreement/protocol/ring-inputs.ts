@@ -42,7 +42,7 @@ import type { RingCommand } from "./events.ts";
 import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own-claims.ts";
 import { promiseDeadline, reviewPromise } from "./grants/read-lease.ts";
 import { wantReadLease } from "./grants/leases.ts";
-import { inheritEnded, watchHolder } from "./grants/tick-memory.ts";
+import { inheritEnded, watchExistingRing } from "./grants/tick-memory.ts";
 import { isOnlyRestored, keepsState } from "./recovery/kept-states.ts";
 import { noteStateOf } from "./recovery/later-state.ts";
 import { mayKeepState } from "./ring-state.ts";
@@ -206,7 +206,7 @@ export function advance(step: RingStep): void {
   if (ring.hasLeft) return;
   const vote = reviewPromise(step);
   if (vote !== undefined) sendStatus(step, vote.candidate, vote.attempt, true);
-  watchHolder(step);
+  watchExistingRing(step);
   sendSettings(step);
   if (ring.reported.isClosing && hasNoVoteToGiveUp(ring)) {
     endCandidacy(ring);

@@ -21,15 +21,16 @@ export interface CompareAndSwap extends OfKey {
   /** The new value, or `undefined` to delete the key. */
   readonly after?: string | undefined;
   /**
-   * If set, the request writes nothing. `take` reads the values and acquires the turn on the key,
-   * `none` only reads the values, and `pass` gives up the turn.
+   * If set, the request writes nothing. `take` reads the values and locks the key for the caller,
+   * `none` only reads the values, and `pass` releases the lock. The lock is called a _turn_: see
+   * `update-turns.ts`.
    */
   readonly turn?: "take" | "none" | "pass" | undefined;
   /**
    * Whether the call is `map.take`, which must not return a value that may already have been taken.
    */
   readonly isTake?: boolean | undefined;
-  /** Whether the caller has already had a turn in this update, and was too slow to use it. */
+  /** Whether the caller has already locked the key in this update, and did not write in time. */
   readonly isSlow?: boolean | undefined;
 }
 
@@ -41,8 +42,7 @@ export interface ValueAddition extends OfKey {
 export type AskedUpdate = CompareAndSwap | ValueAddition;
 
 /**
- * The answer to a compare-and-swap. If `isDone` is false, the caller now has the turn on
- * the key.
+ * The answer to a compare-and-swap. If `isDone` is false, the key is now locked for the caller.
  */
 export interface SwapResult {
   readonly isDone: boolean;

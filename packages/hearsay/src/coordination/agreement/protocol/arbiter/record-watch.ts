@@ -15,7 +15,7 @@ import { readLeaderRecord, toAsciiJson, touchRecord, UNKNOWN_LEADER } from "./ar
 import { isAhead } from "../replicated-state.ts";
 import { statePositionOf } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
-import { noteHolder } from "../grants/tick-memory.ts";
+import { noteExistingRing } from "../grants/tick-memory.ts";
 import type { RingStatus } from "../wire.ts";
 
 export function onArbiterFailure(step: RingStep): void {
@@ -23,7 +23,7 @@ export function onArbiterFailure(step: RingStep): void {
   arbitration.pausedUntil = later(step.now, step.timing.heartbeatMs / 2);
   arbitration.isDoubted = true;
   arbitration.touchedAt = undefined;
-  noteHolder(step, "arbiter");
+  noteExistingRing(step, "arbiter");
 }
 
 /** Stores the record that a read has returned or that a swap has written. */
@@ -39,7 +39,7 @@ export function observeRecord(step: RingStep, record: ArbiterRecord | undefined)
     arbitration.seenAt = step.now;
     arbitration.touchedAt = undefined;
   }
-  if ((arbitration.leader?.seats.length ?? 0) > 0) noteHolder(step, "arbiter");
+  if ((arbitration.leader?.seats.length ?? 0) > 0) noteExistingRing(step, "arbiter");
 }
 
 /**

@@ -6,7 +6,7 @@ import { ClusterState } from "../cluster-state.ts";
 import type { LeaderRecord } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { noteHolder } from "../grants/tick-memory.ts";
+import { noteExistingRing } from "../grants/tick-memory.ts";
 import { isRowRecorded, recordSharing, tickRouteOf } from "./tick-rows.ts";
 import type { TickRoute } from "./tick-rows.ts";
 
@@ -33,7 +33,7 @@ test.for<[Partial<LeaderRecord> | undefined, TickRoute]>([
 
 test.for<RingCase>([
   ["a follower claims no rows", (step) => step.register("d")],
-  ["another policy is seen", (step) => noteHolder(step.withoutState(), "majority")],
+  ["another policy is seen", (step) => noteExistingRing(step.withoutState(), "majority")],
 ])("the ring is recorded as shared when %s", ([, arrange]) => {
   const step = new LedRing("arbiter");
   step.at(100).ring.claimsRows = true;

@@ -12,7 +12,7 @@ import {
   keepOwnTicks,
   limitMemory,
   mayPredateEnd,
-  onHolderStatus,
+  onExistingRingStatus,
   reportedFloor,
   reportedMemoryMs,
   takenTick,
@@ -56,7 +56,7 @@ test("a new ring inherits the ticks, the highest floor and the shortest memory o
 test("a ring that was seen is a gap in the memory, until the ring announces its end", () => {
   const step = outsider();
   expect(reportedMemoryMs(step)).toBe(0);
-  onHolderStatus(step, step.status("b", { floor: 50 }));
+  onExistingRingStatus(step, step.status("b", { floor: 50 }));
   expect([reportedMemoryMs(step), reportedFloor(step.at(1001))]).toEqual([1, 50 + 1024]);
   inheritEnded(step, {
     rule: "majority",
@@ -66,7 +66,7 @@ test("a ring that was seen is a gap in the memory, until the ring announces its 
     ticks: TICKS,
     lastToken: 70,
   } as never);
-  onHolderStatus(step, step.status("b"));
+  onExistingRingStatus(step, step.status("b"));
   expect([reportedMemoryMs(step), reportedFloor(step), step.ring.ticks]).toMatchObject([
     300,
     70,

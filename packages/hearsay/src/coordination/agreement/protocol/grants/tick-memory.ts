@@ -98,8 +98,11 @@ export function reportedFloor({ ring, now }: RingStep): number {
   return Math.ceil(Math.max(floor, timed));
 }
 
-/** Records evidence that a ring with the policy `rule` uses this ring's name, and may run ticks. */
-export function noteHolder(step: RingStep, rule: string): void {
+/**
+ * Records that other members already run a ring of this name, with the policy `rule`. That ring may
+ * have run ticks that this node does not know of.
+ */
+export function noteExistingRing(step: RingStep, rule: string): void {
   const { ring } = step;
   const { replicated, memory } = ring;
   if (replicated === undefined) noteOtherPolicy(step, rule);
@@ -111,11 +114,11 @@ export function noteHolder(step: RingStep, rule: string): void {
  * Collects evidence, from announcements and from the last election, of a ring with this name that
  * this node is not part of.
  */
-export function watchHolder(step: RingStep): void {
+export function watchExistingRing(step: RingStep): void {
   const { ring, cluster } = step;
   if (ring.replicated !== undefined) return;
   const hint = cluster.hintOf(ring.name);
-  if (hint !== undefined && !cluster.isGone(hint.leaderName)) noteHolder(step, hint.rule);
+  if (hint !== undefined && !cluster.isGone(hint.leaderName)) noteExistingRing(step, hint.rule);
   for (const name of ring.awaited ?? []) ring.memory.awaited.add(name);
 }
 
@@ -123,13 +126,13 @@ export function watchHolder(step: RingStep): void {
  * Collects evidence from a status whose sender has the replicated state of a ring that this node is
  * not part of.
  */
-export function onHolderStatus(step: RingStep, { rule, position, floor }: RingStatus): void {
+export function onExistingRingStatus(step: RingStep, { rule, position, floor }: RingStatus): void {
   const { ring, now } = step;
   const { memory } = ring;
   const { historyId, term } = position;
   if (ring.replicated !== undefined || historyId === 0) return;
   if (historyId === memory.ended.historyId && term <= memory.ended.term) return;
-  noteHolder(step, rule);
+  noteExistingRing(step, rule);
   // If that ring crashes, its last token is unknown, but tokens cannot have grown faster than the
   // wall clock.
   memory.tokenOrigin = Math.max(memory.tokenOrigin, floor - now * DRAWS_PER_MS);
@@ -146,7 +149,7 @@ export function inheritEnded(step: RingStep, announcement: RingAnnouncement): vo
   if (rule !== "all" || ring.rule !== "all") limitMemory(step, later(now, -memoryMs));
   ring.memory.ended = { historyId, term };
   ring.memory.endedAt = now;
-  forgetHolder(step);
+  forgetExistingRing(step);
 }
 
 /**
@@ -188,11 +191,11 @@ export function adoptMemory(step: RingStep, memoryMs: number): void {
   // While this node was away, the ring may have forgotten ticks.
   if (own !== "all" && ring.leaseUntil === undefined && ring.role.lead === undefined)
     keepOwnTicks(step);
-  forgetHolder(step);
+  forgetExistingRing(step);
   ring.memory.heldUnder = own;
 }
 
-export function forgetHolder({ ring: { memory } }: RingStep): void {
+export function forgetExistingRing({ ring: { memory } }: RingStep): void {
   memory.heldUnder = "";
   memory.tokenOrigin = -Infinity;
   memory.awaited.clear();

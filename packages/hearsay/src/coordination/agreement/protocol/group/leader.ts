@@ -21,7 +21,7 @@ import {
   followerOf,
 } from "../consensus/follower-quorums.ts";
 import { nextGrants, inheritRegistration } from "../grants/next-grants.ts";
-import { forgetHolder } from "../grants/tick-memory.ts";
+import { forgetExistingRing } from "../grants/tick-memory.ts";
 import { refuseTries, noteTry } from "../grants/try-claims.ts";
 import { mayBootstrapAgain, outlivesRing } from "../recovery/kept-states.ts";
 import { sendTo, sendToEach } from "../ring-state.ts";
@@ -430,5 +430,5 @@ function announceRingEnd(step: RingStep, lead: LeaderState): void {
   announceTo(step, others, true);
   cluster.forgetHint(ring.name);
   leaveRing(step);
-  forgetHolder(step);
+  forgetExistingRing(step);
 }
