@@ -12,6 +12,7 @@ import {
   DEGRADED_LETTERS,
   DRAIN_LETTERS,
   encodeTags,
+  FORMING,
 } from "../tags.ts";
 import type { DegradedReason, DrainState, Tags } from "../tags.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
@@ -24,6 +25,14 @@ import { StoredClaim } from "./member.ts";
  */
 export const LAST_INCARNATION = 0xffff_ffff;
 
+/** The options of `Membership` that determine the node's first metadata. */
+interface LocalMemberInit {
+  readonly tags?: Tags;
+  readonly cluster?: string | undefined;
+  readonly isForming?: boolean | undefined;
+  readonly knowsDraining?: boolean | undefined;
+}
+
 export class LocalMember {
   readonly member: Member;
   /**
@@ -33,9 +42,33 @@ export class LocalMember {
   hasFirstState = false;
   /** Whether this node has left, after which it no longer refutes claims. */
   isLeaving = false;
+  /** The application's tags. This field and the next three make up the metadata. */
+  tags: Tags;
+  /** The channels of the node's tenants, and whether the node is still forming its cluster. */
+  channels: ChannelSet;
+  drainState: DrainState | undefined;
+  degradedReason: DegradedReason | undefined;
+  readonly #cluster: string | undefined;
 
-  constructor(member: Member) {
+  constructor(member: Member, init: LocalMemberInit = {}) {
     this.member = member;
+    this.tags = new Map(init.tags);
+    this.channels = init.isForming === true ? FORMING : NO_CHANNELS;
+    this.drainState = init.knowsDraining === true ? "serving" : undefined;
+    this.#cluster = init.cluster;
+  }
+
+  /** Whether this node announces that it has not yet found its cluster. */
+  get isForming(): boolean {
+    return (this.channels & FORMING) !== 0;
+  }
+
+  /**
+   * Encodes the metadata that this node should announce, with its current tags or with new tags.
+   * @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE`
+   */
+  encodeMeta(tags: Tags = this.tags): Uint8Array {
+    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.degradedReason);
   }
 
   /**
