@@ -13,7 +13,7 @@ import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts
 import { writeCertificate } from "./test/certificate.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
 import { blockOfManual } from "./test/manual.ts";
-import { recordsOf, runToday, ticksAfter, versionsWith } from "./test/stored-records.ts";
+import { recordsOf, runToday, ticksAfter, SAMPLES } from "./test/stored-records.ts";
 import { until } from "./test/until.ts";
 
 const LEASES = "/apis/coordination.k8s.io/v1/namespaces/shop/leases";
@@ -56,7 +56,7 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
   });
   test.each(cases)("$name", ({ run }) => run());
 
-  test.each(versionsWith("leases.json"))("continues from the Leases of %s", async (version) => {
+  test.each(SAMPLES)("continues from the sample %s", async (sample) => {
     const emptyNamespace = async (): Promise<{
       leases: string;
       server: { kubernetes: object };
@@ -68,7 +68,7 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
       const server = { kubernetes: { server: kubernetes.url, serviceAccountDirectory } };
       return { leases: LEASES.replace("shop", namespace), server };
     };
-    const { token, dump } = await recordsOf(version, "leases.json", async () => {
+    const { token, dump } = await recordsOf(sample, "leases.json", async () => {
       const { leases, server } = await emptyNamespace();
       const read = async (): Promise<string[]> => {
         const { items } = JSON.parse(await kubernetes.call("GET", leases)) as {
@@ -85,7 +85,7 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     for (const lease of dump) await kubernetes.call("POST", leases, lease);
     const today = await runToday(server);
     expect(today.token).toBeGreaterThan(token);
-    expect(today.ran).toEqual(ticksAfter(version));
+    expect(today.ran).toEqual(ticksAfter(sample));
   });
 
   test.each(["127.0.0.1", "::1"])("a pod finds the server at %s, and can end", async (host) => {

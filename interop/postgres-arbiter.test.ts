@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts";
 import { blockOfManual } from "./test/manual.ts";
 import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
-import { ADDRESSES, recordsOf, runToday, ticksAfter, versionsWith } from "./test/stored-records.ts";
+import { ADDRESSES, recordsOf, runToday, ticksAfter, SAMPLES } from "./test/stored-records.ts";
 
 const failure = (words: string): object => ({
   code: "ERR_ARBITER",
@@ -47,13 +47,13 @@ describe.skipIf(lacksPostgres())("PostgreSQL", () => {
     test.each(cases)("$name", ({ run }) => run());
   });
 
-  test.each(versionsWith("postgres.json"))("continues from the tables of %s", async (version) => {
+  test.each(SAMPLES)("continues from the sample %s", async (sample) => {
     const emptyDatabase = async (): Promise<typeof postgres.connection> => {
       const database = `baseline_${++tables}`;
       await admin.query(`CREATE DATABASE ${database}`);
       return { ...postgres.connection, database };
     };
-    const { token, dump } = await recordsOf(version, "postgres.json", async () => {
+    const { token, dump } = await recordsOf(sample, "postgres.json", async () => {
       const source = await emptyDatabase();
       const url = `postgres://${source.user}@${source.host}:${source.port}/${source.database}`;
       const read = async (): Promise<string[]> => {
@@ -69,7 +69,7 @@ describe.skipIf(lacksPostgres())("PostgreSQL", () => {
     const today = await runToday({ postgres: connection });
     expect(today.token).toBeGreaterThan(token);
     expect(today.addresses).toEqual(ADDRESSES);
-    expect(today.ran).toEqual(ticksAfter(version));
+    expect(today.ran).toEqual(ticksAfter(sample));
   });
 
   test("ten connections that miss the table at once all go on, and one creates the record", async () => {

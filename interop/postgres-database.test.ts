@@ -26,17 +26,7 @@ const registration = (address: string) => {
 };
 
 const stored = (path: string): string =>
-  readFileSync(new URL(`../checks/promises/${path}`, import.meta.url), "utf8");
-
-const OLD_STATEMENTS = JSON.parse(stored("schemas/statements-of-0.4.json")) as Record<
-  string,
-  string
->;
-
-/** Sends a statement that was captured from a node of 0.4. */
-async function asOld(pool: Pool, name: string, ...values: string[]): Promise<unknown[]> {
-  return (await pool.query({ text: OLD_STATEMENTS[name]!, values, rowMode: "array" })).rows.flat();
-}
+  readFileSync(new URL(`../checks/promises/samples/${path}`, import.meta.url), "utf8");
 
 describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
   let server: PostgresServer;
@@ -148,32 +138,6 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       await admin.query("DROP SCHEMA two CASCADE");
     });
 
-    test("nodes of 0.4 work before, during and after the migration, which is no restore", async () => {
-      /** Resolves with the fields of each record. The first record starts with the server's time. */
-      const call = async (name: string, ...values: string[]): Promise<string[][]> => {
-        const [result] = await asOld(admin, name, "shop", ...values);
-        return String(result)
-          .split("\u001E")
-          .map((record) => record.split("\t"));
-      };
-      const oldPut = (key: string, ifStamp = "") => `m\t${key}\t\tw\t=AQ==\t\t${ifStamp}\t`;
-      const number = expect.stringMatching(/^\d+$/u);
-      await asOld(admin, "install");
-      const cursor = (await call("changes", "", "1"))[0]!.slice(3).join("\t");
-      const stamp = (await call("write", oldPut("a")))[1]![0];
-      const [swapped] = (await connect().rows.write([put("a", { ifStamp: Number(stamp) })])).items;
-      expect(await column("SELECT version FROM hearsay.migrations ORDER BY 1")).toEqual([1, 2]);
-      const rowOfA = ["m", "a", String(swapped?.row?.stamp), "w", "", "=AQ=="];
-      // A refused write returns the current row, and an accepted write returns its stamp.
-      const written = await call("write", `${oldPut("a", stamp)}\u001E${oldPut("b")}`);
-      expect(written).toEqual([[number], rowOfA, [number, ""]]);
-      const [head, ...rows] = await call("changes", cursor, "100");
-      expect(head?.slice(1, 3), "no further page, and no restore").toEqual(["false", "false"]);
-      expect(rows).toEqual([rowOfA, ["m", "b", number, "w", "", "=AQ=="]]);
-      expect(await call("claimTick", "cron", "noon", "old", "3600000")).toEqual([[number, "true"]]);
-      expect(await claim(connect(), "new")).toBe(false);
-    });
-
     test("a newer version that does not serve this node is neither used nor changed", async () => {
       await connect().rows.write([put("a")]);
       await admin.query(postgresSchema().replaceAll("known < 1", "known < 1000"));
@@ -213,7 +177,7 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       column(`SELECT rolname::text FROM pg_roles WHERE rolname IN ('anon', 'worker', 'chosen') AND (
         has_table_privilege(oid, 'hearsay_arbiter', 'SELECT, UPDATE') OR
         has_table_privilege(oid, 'hearsay_nodes', 'SELECT, UPDATE')) ORDER BY 1`);
-    const installOld = () => asOld(admin, "install");
+    const installOld = () => admin.query(stored("schemas/postgres-1.sql"));
     const ways: [string, () => Promise<unknown>][] = [
       ["postgres(pool)", () => connect().arbiter.read("a")],
       ["postgresSchema()", () => admin.query(postgresSchema())],
@@ -243,18 +207,13 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       expect(await rolesWithAccess()).toEqual([]);
     });
 
-    test.each(ways)("%s closes the views of 0.4, whose nodes keep their access", async (_, use) => {
+    test.each(ways)("%s closes the views of version 1, except to the nodes", async (_, use) => {
       await installOld();
       await admin.query(`GRANT SELECT, INSERT, UPDATE ON hearsay_arbiter TO chosen;
         ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM anon`);
       expect(await rolesWithAccess()).toEqual(["anon", "chosen", "worker"]);
       await use();
       expect(await rolesWithAccess()).toEqual(["chosen", "worker"]);
-      const worker = server.pool({ user: "worker" });
-      await asOld(worker, "createRecord", "", "a", "v1", "1");
-      expect(await asOld(worker, "readRecord", "shop", "a")).toEqual(["false", "", "v1", "1"]);
-      await asOld(worker, "register", "shop", "b:1", "b:1", "3600000");
-      expect(await asOld(worker, "addresses", "shop")).toContain("b:1");
     });
 
     test("views that return after a drop stay closed", async () => {
@@ -298,7 +257,7 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
     );
 
     test("continues from the tables of 0.3, with the arbiter's own cluster", async () => {
-      const { dump } = JSON.parse(stored("baselines/0.3/stored/postgres.json")) as {
+      const { dump } = JSON.parse(stored("arbiters/without-ticks/postgres.json")) as {
         dump: string[];
       };
       await admin.query(dump.join("\n"));

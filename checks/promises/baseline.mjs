@@ -1,12 +1,11 @@
 /**
- * A baseline is a record of what one version offered to its users, stored as data in `baselines/`.
- * This module lists those versions, and installs the packages of the previous release and of the
- * working tree.
+ * The baseline is what the previous release offered to its users, stored in `baseline/`. This module
+ * installs the packages of that release and of the working tree, and runs programs with them.
  * @module
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { manifestOf, pack, place, publishedFolders } from "../packages/packages.mjs";
 import { describe, run } from "../gate/programs.mjs";
@@ -23,20 +22,16 @@ import { root } from "../rules/sources.mjs";
  *   check. It is inside `today`, so that programs in it import the current packages.
  */
 
-export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "baselines");
+export const baselineFolder = fileURLToPath(new URL("baseline", import.meta.url));
 
-/** The folder with the tarballs of the previous release. No code of older versions is kept. */
-export const packagesFolder = join(baselinesFolder, "packages");
+/** The folder with the tarballs of the previous release. */
+export const packagesFolder = join(baselineFolder, "packages");
 
 /**
- * The versions with which the current packages must stay compatible, from oldest to newest.
- * README.md lists their commits.
- * @type {readonly string[]}
+ * The previous release, which is the only version from which a rolling upgrade is supported.
+ * @type {string}
  */
-export const BASELINES = readJson(baselinesFolder, "versions.json");
-
-/** The previous release, which is the only version from which a rolling upgrade is supported. */
-export const PREVIOUS = /** @type {string} */ (BASELINES.at(-1));
+export const PREVIOUS = readJson(baselineFolder, "release.json").version;
 
 const FRAMEWORKS = [
   "express-session",
@@ -145,10 +140,20 @@ export function copyPrograms(folder) {
  * @returns {Promise<any>} The JSON that it prints.
  */
 export async function runProgram(folder, file, args) {
-  const line = [join("programs", file), ...args];
-  const outcome = await run(process.execPath, line, { cwd: folder, timeoutMs: 300_000 });
-  if (outcome.code !== 0) throw new Error(`${file}: ${describe(outcome)}`);
-  return JSON.parse(outcome.stdout);
+  return JSON.parse(await must(process.execPath, [join("programs", file), ...args], folder));
+}
+
+/**
+ * Runs a program that must succeed.
+ * @param {string} command
+ * @param {readonly string[]} args
+ * @param {string} cwd
+ * @returns {Promise<string>} The standard output of the program.
+ */
+export async function must(command, args, cwd) {
+  const outcome = await run(command, args, { cwd, timeoutMs: 300_000 });
+  if (outcome.code !== 0) throw new Error(`${command} ${args.join(" ")}: ${describe(outcome)}`);
+  return outcome.stdout.trim();
 }
 
 /**

@@ -1,6 +1,5 @@
 /**
- * Checks that the current packages keep the promises that earlier versions made to their users. See
- * README.md in this folder.
+ * Checks that the current packages keep the promises to users. See README.md in this folder.
  *
  * The check needs a build. Usage: `node checks/promises/check.mjs`. Arguments select parts, as in
  * `node checks/promises/check.mjs commands`.
@@ -12,17 +11,17 @@ import { join } from "node:path";
 import { each } from "../gate/programs.mjs";
 import { Assertions } from "../gate/report.mjs";
 import { checkAdapters } from "./adapters.mjs";
-import { BASELINES, installOld, installToday, PREVIOUS } from "./baseline.mjs";
+import { copyPrograms, installOld, installToday, PREVIOUS } from "./baseline.mjs";
 import { checkCluster } from "./cluster.mjs";
 import { checkCommands } from "./commands.mjs";
-import { checkExports } from "./exports.mjs";
 import { checkHttp } from "./http.mjs";
 import { checkJobs } from "./jobs.mjs";
+import { checkManual } from "./manual.mjs";
+import { checkNames } from "./names.mjs";
 import { checkNodes } from "./nodes.mjs";
-import { checkPrograms } from "./programs.mjs";
-import { checkRecordings, checkStoredRecordings } from "./recordings.mjs";
+import { checkRecordings } from "./recordings.mjs";
 import { checkRolling } from "./rolling.mjs";
-import { checkScenarios, checkStored } from "./stored.mjs";
+import { checkFiles, checkScenarios, checkVotes } from "./stored.mjs";
 
 /**
  * @typedef {import("./baseline.mjs").Comparison} Comparison
@@ -31,12 +30,6 @@ import { checkScenarios, checkStored } from "./stored.mjs";
  * ]} Job
  *   The first word of the title names the part that the job belongs to.
  */
-
-/** @type {(version: string) => Job} */
-const storedBy = (version) => [
-  `stored files of ${version}`,
-  (...args) => checkStored(version, ...args),
-];
 
 /**
  * Stages run one after the other, so that a real-time cluster never competes with a CPU-bound job.
@@ -51,12 +44,11 @@ const STAGES = [
       ["stored scenarios", checkScenarios],
       ["commands", checkCommands],
       ["recordings", checkRecordings],
-      ["stored recordings", checkStoredRecordings],
-      ["exports", checkExports],
+      ["names", checkNames],
     ],
   },
   // This job runs alone, because some of its programs are CPU-bound and others run clusters.
-  { width: 1, jobs: [["programs", checkPrograms]] },
+  { width: 1, jobs: [["manual", checkManual]] },
   // These jobs run nodes on real sockets, and spend most of their time waiting.
   {
     width: 4,
@@ -66,7 +58,8 @@ const STAGES = [
       ["nodes", checkNodes],
       ["jobs", checkJobs],
       ["adapters", checkAdapters],
-      ...BASELINES.toReversed().map(storedBy),
+      ["stored votes", checkVotes],
+      ["stored files", checkFiles],
       ["http", checkHttp],
     ],
   },
@@ -87,6 +80,7 @@ try {
     installToday(join(work, "today"), assertions),
     installOld(join(work, "old")),
   ]);
+  copyPrograms(old.folder);
   /** @param {Job} job */
   const run = async ([title, check]) => {
     if (chosen.length > 0 && !chosen.includes(partOf(title))) return;

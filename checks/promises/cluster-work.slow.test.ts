@@ -1,6 +1,6 @@
 /** Nodes of the previous release and today's report their work to each other. */
 import { HearsayNode } from "hearsay";
-import { resolveNodeOptions } from "hearsay/runtime";
+import { resolveNodeOptions } from "hearsay/internal";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { previousNodes } from "./simulated.mjs";

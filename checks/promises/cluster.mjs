@@ -58,7 +58,9 @@ export async function checkCluster(comparison, assertions) {
     tell(`agents of ${name} and of today in one encrypted cluster`, (expect) =>
       shareEverything(comparison, encrypt, expect),
     ),
-    tell(`agents of ${name}, replaced by today's`, (expect) => upgrade(comparison, expect)),
+    tell(`agents of ${name}, replaced by today's, and back`, (expect) =>
+      upgrade(comparison, expect),
+    ),
   ]);
 }
 
@@ -162,8 +164,8 @@ async function shareState(agents, expect) {
 }
 
 /**
- * Replaces the old agents one by one. Each new agent takes over the name and the files of the agent
- * that it replaces.
+ * Replaces the old agents one by one, and then rolls back. Each agent takes over the name and the
+ * files of the agent that it replaces.
  * @param {Comparison} comparison
  * @param {Expect} expect
  */
@@ -185,12 +187,14 @@ async function upgrade({ old, today, work }, expect) {
       await ask("/v1/maps/flags/keys/gone", undefined, "DELETE");
       await ask("/v1/counters/hits", { amount: 7 });
     }
-    for (const leaving of agents) {
-      await expect("all have the map", agents, hasKeys("flags", keys));
-      await expect("all have the counter", agents, counts(7));
-      await leaving.end("SIGTERM");
-      agents = agents.filter((agent) => agent !== leaving);
-      await start(today, leaving.name);
+    for (const project of [today, old]) {
+      for (const leaving of agents) {
+        await expect("all have the map", agents, hasKeys("flags", keys));
+        await expect("all have the counter", agents, counts(7));
+        await leaving.end("SIGTERM");
+        agents = agents.filter((agent) => agent !== leaving);
+        await start(project, leaving.name);
+      }
     }
     await expect("the map has survived", agents, hasKeys("flags", keys));
     await expect("the counter has survived", agents, counts(7));

@@ -1,6 +1,6 @@
 /**
- * Promise: every command, argument, option and environment variable of earlier versions works with
- * the current command line.
+ * Promise: every command, argument, option and environment variable of the previous release works
+ * with the current command line.
  *
  * The old and the current signatures are both parsed from the `--help` of each command. An option
  * that the current help does not show may still be accepted, for example as a hidden alias, so the
@@ -8,8 +8,7 @@
  * @module
  */
 import { describe, each, run } from "../gate/programs.mjs";
-import { commandOf } from "./baseline.mjs";
-import { entriesOf, readList, withVersions } from "./lists.mjs";
+import { baselineFolder, commandOf, readJson } from "./baseline.mjs";
 
 /**
  * @typedef {{ required: number, most: number, options: string[], variables: string[] }} Signature
@@ -24,11 +23,12 @@ const ANY_NUMBER = 1000;
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
-export async function checkCommands({ today }, assertions) {
+export async function checkCommands({ name, today }, assertions) {
   const file = commandOf(today);
-  await each(Object.entries(readList("commands")), 2, async ([path, listed]) => {
-    const old = promisedSignature(listed);
-    const claim = `\`${path}\` takes what it has taken since ${Object.keys(listed["most"] ?? {})[0]}`;
+  /** @type {Record<string, Signature>} */
+  const promised = readJson(baselineFolder, "commands.json");
+  await each(Object.entries(promised), 2, async ([path, old]) => {
+    const claim = `\`${path}\` takes what it took in ${name}`;
     const outcome = await ask(file, path, ["--help"]);
     if (!isHelpOf(path, outcome.stdout)) {
       assertions.that(false, claim, `there is no such command\n${describe(outcome)}`);
@@ -37,39 +37,24 @@ export async function checkCommands({ today }, assertions) {
     const broken = await each(brokenPromises(signatureOf(outcome.stdout), old), 1, async (part) =>
       part.startsWith("-") && (await isAccepted(file, path, part)) ? [] : [part],
     );
-    const lost = withVersions(broken.flat(), listed["options"], listed["variables"]);
+    const lost = broken.flat().join("\n");
     assertions.that(lost === "", claim, `not any more:\n${lost}`);
   });
 }
 
 /**
- * The signature that accepts the calls of all versions.
- * @param {import("./lists.mjs").List[string]} listed
- * @returns {Signature}
- */
-export function promisedSignature({ required, most, options, variables }) {
-  return {
-    required: Math.min(...entriesOf(required).map(Number)),
-    most: Math.max(...entriesOf(most).map(Number)),
-    options: entriesOf(options),
-    variables: entriesOf(variables),
-  };
-}
-
-/**
- * Reads the signature of every command of a CLI, as entries for `baselines/commands.json`.
+ * Reads the signature of every command of a CLI, for `baseline/commands.json`.
  * @param {string} file
- * @returns {Promise<import("./lists.mjs").Offer>}
+ * @returns {Promise<Record<string, Signature>>}
  */
 export async function readCommandLine(file) {
-  /** @type {import("./lists.mjs").Offer} */
+  /** @type {Record<string, Signature>} */
   const found = {};
   /** @param {string} path */
   const read = async (path) => {
     const { stdout } = await ask(file, path, ["--help"]);
     if (!isHelpOf(path, stdout)) throw new Error(`no help of ${path}: ${stdout}`);
-    const { required, most, ...names } = signatureOf(stdout);
-    found[path] = { required: [`${required}`], most: [`${most}`], ...names };
+    found[path] = signatureOf(stdout);
     await each(subcommandsOf(stdout), 2, (command) => read(`${path} ${command}`));
   };
   await read("hearsay");
@@ -77,7 +62,7 @@ export async function readCommandLine(file) {
 }
 
 /**
- * Lists what a command accepted in earlier versions and no longer accepts.
+ * Lists what a command accepted before and no longer accepts.
  * @param {Signature} today
  * @param {Signature} old
  * @returns {string[]}

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { brokenPromises, promisedSignature, signatureOf, subcommandsOf } from "./commands.mjs";
+import { brokenPromises, signatureOf, subcommandsOf } from "./commands.mjs";
 
 const help = `Usage: hearsay kv set [options] <map> <key> [value...]
 
@@ -44,18 +44,4 @@ test.each([
   "Everyday commands:\n  agent  run\n  help  help\n\nJob and lock commands:\n  lock  wait\n",
 ])("finds the commands of a help, with or without groups: %#", (lists) => {
   expect(subcommandsOf(`${lists}\nExit status:\n  0  success\n`)).toEqual(["agent", "lock"]);
-});
-
-test("a command must accept the calls of all versions", () => {
-  const listed = {
-    required: { "0.1": ["2"], "0.2": ["1"] },
-    most: { "0.1": ["2"], "0.3": ["1000"] },
-    options: { "0.1": ["--json"], "0.2": ["--yaml"] },
-  };
-  expect(promisedSignature(listed)).toEqual({
-    required: 1,
-    most: 1000,
-    options: ["--json", "--yaml"],
-    variables: [],
-  });
 });

@@ -1,6 +1,6 @@
 /** Nodes of the previous release and today's name the same owners while a member drains or is degraded. */
 import { HearsayNode } from "hearsay";
-import { resolveNodeOptions } from "hearsay/runtime";
+import { resolveNodeOptions } from "hearsay/internal";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { afflict } from "../../packages/simulator/src/test/half-broken.ts";

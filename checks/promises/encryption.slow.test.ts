@@ -1,5 +1,6 @@
 /** A rolling upgrade of an encrypted cluster, with the real code of the previous version and the real ciphers, under a wiretap. */
-import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
+import { HearsayNode } from "hearsay";
+import { resolveNodeOptions } from "hearsay/internal";
 import type { Ports } from "hearsay/runtime";
 import { nodePorts } from "hearsay/node";
 import { VirtualCluster } from "hearsay/sim";

@@ -1,5 +1,5 @@
 /**
- * Promise: a client of any earlier HTTP API works with the current agent, because every route,
+ * Promise: a client of the previous release works with the current agent, because every route,
  * parameter, field, event, error code and metric still exists.
  *
  * The old and the current API are both described as sets of one-line facts, such as
@@ -10,7 +10,7 @@
 import { once } from "node:events";
 import { createSocket } from "node:dgram";
 import { startAgent } from "./agent.mjs";
-import { entriesOf, readList, withVersions } from "./lists.mjs";
+import { baselineFolder, readJson } from "./baseline.mjs";
 
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
@@ -18,39 +18,15 @@ import { entriesOf, readList, withVersions } from "./lists.mjs";
  */
 export async function checkHttp({ today }, assertions) {
   const found = await readHttp(today);
-  for (const [subject, listed] of Object.entries(readList("http"))) {
+  for (const [subject, facts] of Object.entries(readJson(baselineFolder, "http.json"))) {
     const known = found[subject];
-    const broken =
-      known === undefined
-        ? ["there is no such route"]
-        : brokenPromises(known, promisedFacts(listed));
+    const broken = known === undefined ? ["there is no such route"] : brokenPromises(known, facts);
     assertions.that(
       broken.length === 0,
       `the HTTP API keeps its promises about ${subject}`,
-      withVersions(broken, listed["facts"]),
+      broken.join("\n"),
     );
   }
-}
-
-/**
- * Converts the facts of a version into entries for `baselines/http.json`. Once a version accepts a
- * request without a field, the field must stay optional, so the list marks the earlier requirement
- * as `waived`.
- * @param {Record<string, string[]>} found
- * @param {import("./lists.mjs").List} list
- * @returns {import("./lists.mjs").Offer}
- */
-export function httpOffer(found, list) {
-  const subjects = Object.entries(found).map(([subject, facts]) => {
-    const needs = entriesOf(list[subject]?.["facts"]).filter(isNeed);
-    return [subject, { facts, waived: needs.filter((need) => !facts.includes(need)) }];
-  });
-  return Object.fromEntries(subjects);
-}
-
-/** @param {import("./lists.mjs").List[string]} listed */
-export function promisedFacts({ facts, waived }) {
-  return entriesOf(facts).filter((fact) => !entriesOf(waived).includes(fact));
 }
 
 /** @param {string} fact */

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { brokenPromises, httpOffer, promisedFacts, routesOf } from "./http.mjs";
-import { extended } from "./lists.mjs";
+import { brokenPromises, routesOf } from "./http.mjs";
 
 const member = {
   type: "object",
@@ -52,12 +51,4 @@ test.each([
   ["that a parameter may be left out", { query: { required: true } }, ["?copies required"]],
 ])("an API that lost %s breaks a promise", (_, change, broken) => {
   expect(brokenPromises(factsWith(change), old)).toEqual(broken);
-});
-
-test("a parameter that any version made optional must stay optional", () => {
-  const strict = factsWith({ query: { required: true } });
-  const first = extended({}, "0.1", httpOffer({ route: strict }, {}));
-  const second = extended(first, "0.2", httpOffer({ route: old }, first));
-  expect(brokenPromises(strict, promisedFacts(first["route"]!))).toEqual([]);
-  expect(brokenPromises(strict, promisedFacts(second["route"]!))).toEqual(["?copies required"]);
 });

@@ -1,6 +1,6 @@
 /** A cluster with seeds upgrades node by node, and its ring continues. */
 import { HearsayNode } from "hearsay";
-import { resolveNodeOptions } from "hearsay/runtime";
+import { resolveNodeOptions } from "hearsay/internal";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { previousNodes } from "./simulated.mjs";

@@ -2,7 +2,8 @@
  * The checkers of `hearsay sim trials` find planted faults in shared maps, counters and state, and
  * find none in a simulated cluster with nodes of the previous release.
  */
-import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
+import { HearsayNode } from "hearsay";
+import { resolveNodeOptions } from "hearsay/internal";
 import { runTrial, VirtualCluster } from "hearsay/sim";
 import type { MakeNode, Trial } from "hearsay/sim";
 import { expect, test } from "vitest";

@@ -1,7 +1,8 @@
 /** Silent and slow connections, between today's nodes and with the real code of the previous release. */
 import type { NodeOptions } from "hearsay";
 import { nodePorts } from "hearsay/node";
-import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
+import { HearsayNode } from "hearsay";
+import { resolveNodeOptions } from "hearsay/internal";
 import type { Ports } from "hearsay/runtime";
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";

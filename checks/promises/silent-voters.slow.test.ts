@@ -1,6 +1,6 @@
 /** Nodes of the previous version and today's count the same quorums in a view that has a placeholder. */
 import { HearsayNode } from "hearsay";
-import { resolveNodeOptions } from "hearsay/runtime";
+import { resolveNodeOptions } from "hearsay/internal";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { previousNodes } from "./simulated.mjs";

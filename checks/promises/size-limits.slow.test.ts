@@ -1,6 +1,6 @@
 /** The doctor of the previous release examines a member that reports a feature with too many members. */
 import { diagnose, HearsayNode } from "hearsay";
-import { resolveNodeOptions } from "hearsay/runtime";
+import { resolveNodeOptions } from "hearsay/internal";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { previousNodes } from "./simulated.mjs";

@@ -1,7 +1,6 @@
 /**
  * Promise: an upgrade loses no one-time token, and gives none twice. All nodes run in today's simulator.
  */
-import { readFileSync } from "node:fs";
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
@@ -43,27 +42,3 @@ test.each([
     });
   },
 );
-
-// Three nodes of 0.4.1 stored two tokens, took one, and closed, within two seconds of the same virtual clock.
-test("tokens survive on the disks of 0.4.1", async () => {
-  const disks: Record<string, Record<string, string>> = JSON.parse(
-    readFileSync(new URL("snapshots/tokens-of-0.4.1.json", import.meta.url), "utf8"),
-  );
-  const cluster = new VirtualCluster({ seed: 2 });
-  await cluster.run(async () => {
-    await cluster.sleep("2s");
-    const start = async (name: string) => {
-      const node = cluster.createNode({ name, seeds: NAMES, maps: { snapshots: "data" } });
-      const files = Object.entries(disks[name]!);
-      cluster
-        .disk(name)
-        .replace(new Map(files.map(([file, text]) => [file, Buffer.from(text, "base64")])));
-      await node.start();
-      await tokens(node).ready();
-    };
-    await Promise.all(NAMES.map(start));
-    const map = tokens(cluster.node("a"));
-    expect(await map.take("kept")).toBe("kept");
-    expect([await map.take("kept"), await map.take("taken")]).toEqual([undefined, undefined]);
-  });
-});

@@ -1,18 +1,21 @@
 /**
- * Records that earlier versions wrote into PostgreSQL and Kubernetes, from `checks/promises/baselines/<version>/stored/`.
- * The README in `checks/promises` explains how to write those of a new baseline.
+ * The samples of records in PostgreSQL and Kubernetes, from `checks/promises/samples/arbiters/`. The
+ * README in `checks/promises` explains how to write a new sample.
  */
 import { execFile } from "node:child_process";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
-const baselines = join(root, "checks", "promises", "baselines");
+const folder = join(root, "checks", "promises", "samples", "arbiters");
 
-/** As `VERSION=CHECKOUT`: the tests first let this built checkout write the records of its baseline. */
-const [newVersion, checkout] = process.env["HEARSAY_NEW_BASELINE"]?.split("=") ?? [];
+/** As `SAMPLE=CHECKOUT`: the tests first let this built checkout write a new sample. */
+const [newSample, checkout] = process.env["HEARSAY_NEW_RECORDS"]?.split("=") ?? [];
+if (newSample !== undefined) mkdirSync(join(folder, newSample), { recursive: true });
+
+export const SAMPLES: readonly string[] = readdirSync(folder);
 
 /** Takes a lock and claims ticks under an arbiter, and registers in the table of nodes. It runs unchanged with every version. */
 const PROGRAM = `
@@ -75,29 +78,22 @@ export function runToday(server: Server): Promise<Outcome> {
   return runIn(root, { ...server, ...node, wallClock: "2020-01-01" });
 }
 
-/** The ticks that `runToday` must run. The records of 0.3 list no ticks. */
-export function ticksAfter(version: string): string[] {
-  return version === "0.3" ? ["old", "new"] : ["new"];
-}
-
-/** The versions whose baseline has this file. */
-export function versionsWith(file: string): string[] {
-  return readdirSync(baselines).filter((version) => {
-    return version === newVersion || existsSync(join(baselines, version, "stored", file));
-  });
+/** The ticks that `runToday` must run. */
+export function ticksAfter(sample: string): string[] {
+  return sample === "without-ticks" ? ["old", "new"] : ["new"];
 }
 
 /**
- * The records of a version.
- * @param source Is called only for a new baseline: an empty store, and the way to read all that it holds.
+ * The records of a sample.
+ * @param source Is called only for a new sample: an empty store, and the way to read all that it holds.
  */
 export async function recordsOf(
-  version: string,
+  sample: string,
   file: string,
   source: () => Promise<{ server: Server; dump: () => Promise<string[]> }>,
 ): Promise<Records> {
-  const path = join(baselines, version, "stored", file);
-  if (version === newVersion && checkout !== undefined) {
+  const path = join(folder, sample, file);
+  if (sample === newSample && checkout !== undefined) {
     const { server, dump } = await source();
     const node = { name: "old", address: ADDRESSES[0], ticks: ["old"] };
     const { token } = await runIn(checkout, { ...server, ...node });

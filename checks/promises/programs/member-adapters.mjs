@@ -1,8 +1,7 @@
 // The actions of a member that use the adapters whose instances communicate with each other.
 
 /**
- * Imports a module only when it is needed, because 0.1 has no adapters, and frameworks are slow to
- * load.
+ * Imports a module only when it is needed, because frameworks are slow to load.
  * @param {string} name
  * @returns {Promise<any>}
  */

@@ -1,7 +1,7 @@
 // Writes to a large map until the process is killed. Before each save, it prints the count that the
 // previous save has made durable.
 import { createNode } from "hearsay";
-import { SnapshotFiles } from "hearsay/node";
+import { SnapshotFiles } from "hearsay/internal";
 
 const files = new SnapshotFiles(process.argv[2] ?? "");
 const large = "x".repeat(60_000);

@@ -154,9 +154,14 @@ it.each([
   expect(await kv(["import", "cut"], bytes.subarray(0, -3))).toMatchObject({ status: 2 });
 });
 
-it.each(["format-1", "format-2"])("imports the stored sample %s", async (name) => {
-  const sample = new URL(`../../../../checks/promises/backups/${name}.jsonl`, import.meta.url);
-  expect(await kv(["import", name], readFileSync(sample))).toMatchObject({ status: 0, stderr: "" });
+it.each([
+  ["format-1", ""],
+  ["format-2", ""],
+  ["missing-replicas", expect.stringContaining("the writes of missing replicas: b")],
+])("imports the stored sample %s", async (name, stderr) => {
+  const samples = new URL("../../../../checks/promises/samples/backups/", import.meta.url);
+  const sample = readFileSync(new URL(`${name}.jsonl`, samples));
+  expect(await kv(["import", name], sample)).toMatchObject({ status: 0, stderr });
   const map = node.map(name);
   expect([map.size, map.get("Zoë"), map.get("on")]).toEqual([3, { city: "Zürich 😀" }, true]);
   expect(map.getStored("bytes")?.bytes).toEqual(Uint8Array.of(0xff, 0));
