@@ -179,17 +179,10 @@ export const simulator = {
 const terminal = {
   sources: "packages/terminal/src",
   layers: [
-    ["encoding.ts", "lazy-pattern.ts", "shortened.ts"],
-    [
-      "terminal.ts",
-      "printable.ts",
-      "lines.ts",
-      "lab-commands.ts",
-      "display-width.ts",
-      "wrapping.ts",
-    ],
-    ["redaction.ts"],
-    ["tables.ts", "program.ts", "file-text.ts"],
+    ["lazy-pattern.ts", "shortened.ts"],
+    ["terminal.ts", "printable.ts", "lab-commands.ts", "display-width.ts", "wrapping.ts"],
+    ["redaction.ts", "file-text.ts"],
+    ["tables.ts", "program.ts", "lines.ts"],
     ["command-tree.ts"],
   ],
   entries: /./u,

@@ -1,39 +1,46 @@
 import { expect, test } from "vitest";
-import { fileText } from "./file-text.ts";
+import { fileText, NOT_UTF8 } from "./file-text.ts";
 import { readLines } from "./lines.ts";
 
 const text = "zoë\nann\n";
-const utf16 = (mark: string): Buffer => Buffer.from(mark + text, "utf16le");
+const utf16 = (content: string): Buffer => Buffer.from(content, "utf16le");
+
+/** Reads the bytes one by one, so that characters are split between pieces. */
+async function linesOf(bytes: Buffer): Promise<(string | undefined)[]> {
+  const pieces = async function* () {
+    for (const byte of bytes) yield Uint8Array.of(byte);
+  };
+  const lines: (string | undefined)[] = [];
+  for await (const line of readLines("standard input", pieces(), 100)) lines.push(line);
+  return lines;
+}
 
 test.each([
-  ["UTF-8", Buffer.from(text)],
-  ["UTF-8 with a mark", Buffer.from(`\uFEFF${text}`)],
-  ["UTF-16", utf16("\uFEFF")],
-  ["UTF-16 without a mark", utf16("")],
-  ["UTF-16 in the other order", utf16("\uFEFF").swap16()],
-  ["UTF-16 in the other order, without a mark", utf16("").swap16()],
-  ["Windows' line ends", Buffer.from("zoë\r\nann\r\n")],
-  ["line ends of old Macs", Buffer.from("zoë\rann\r")],
-])("reads %s", (_, bytes) => {
-  expect(fileText("names", bytes)).toBe(text);
+  ["UTF-8", text],
+  ["UTF-8 with a byte-order mark", `\uFEFF${text}`],
+  ["Windows line endings", "zoë\r\nann\r\n"],
+])("reads %s", async (_, content) => {
+  expect(fileText("names", Buffer.from(content))).toBe(text);
+  expect(await linesOf(Buffer.from(content))).toEqual(["zoë", "ann"]);
+});
+
+test("a carriage return alone ends a line of a file", () => {
+  expect(fileText("names", Buffer.from("zoë\rann\r"))).toBe(text);
 });
 
 test("reads an empty file", () => {
-  expect(fileText("names", new Uint8Array(0))).toBe("");
+  expect(fileText("names", Buffer.alloc(0))).toBe("");
 });
 
-test("finds the line that has another encoding", () => {
-  const refusal = (names: string) => () => fileText("names", Buffer.from(names, "latin1"));
-  expect(refusal("ann\nbob\nzoë\n")).toThrow("names:3: expected text in UTF-8");
-  expect(refusal("zoë")).toThrow("names:1: expected text in UTF-8");
-});
-
-test("lines on standard input may be in UTF-16, too", async () => {
-  const pieces = async function* () {
-    const bytes = Buffer.from(`\uFEFF${text}`, "utf16le");
-    yield* [bytes.subarray(0, 5), bytes.subarray(5)];
-  };
-  const lines: (string | undefined)[] = [];
-  for await (const line of readLines(pieces(), 100)) lines.push(line);
-  expect(lines).toEqual(["zoë", "ann"]);
+test.each([
+  ["UTF-16", 1, utf16("\uFEFFann\n")],
+  ["UTF-16 without a byte-order mark", 1, utf16("ann\n")],
+  ["big-endian UTF-16", 1, utf16("\uFEFFann\n").swap16()],
+  ["big-endian UTF-16 without a byte-order mark", 1, utf16("ann\n").swap16()],
+  ["a line of UTF-16 that was appended to UTF-8", 2, Buffer.from("ann\nb\0o\0b\0")],
+  ["Latin-1", 3, Buffer.from("ann\nbob\nzoë\n", "latin1")],
+  ["Latin-1 in the last byte", 1, Buffer.from("zoë", "latin1")],
+])("refuses %s", async (_, line, bytes) => {
+  expect(() => fileText("names", bytes)).toThrow(`names:${line}: ${NOT_UTF8}`);
+  await expect(linesOf(bytes)).rejects.toThrow(`standard input: ${NOT_UTF8}`);
 });

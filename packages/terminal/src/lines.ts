@@ -3,20 +3,25 @@
  * @module
  */
 
-import { encodingOf } from "./encoding.ts";
+import { NOT_UTF8, textDecoder } from "./file-text.ts";
+import { UsageError } from "./terminal.ts";
 
 /**
  * Yields each line without its line ending. For a line that is longer than `maxChars`, discards the
  * content and yields `undefined`.
+ * @param name the name of the input, for the error message
+ * @throws UsageError if the input is not text in UTF-8
  */
 export async function* readLines(
+  name: string,
   pieces: AsyncIterable<string | Uint8Array>,
   maxChars: number,
 ): AsyncGenerator<string | undefined> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  const decode = (piece: Uint8Array): string => {
-    decoder ??= new TextDecoder(encodingOf(piece));
-    return decoder.decode(piece, { stream: true });
+  const decodeText = textDecoder();
+  const decode = (piece: Uint8Array, isLast: boolean): string => {
+    const text = decodeText(piece, isLast);
+    if (text === undefined) throw new UsageError(`${name}: ${NOT_UTF8}`);
+    return text;
   };
   let parts: string[] = [];
   let length = 0;
@@ -31,7 +36,7 @@ export async function* readLines(
     return text;
   };
   for await (const piece of pieces) {
-    const text = typeof piece === "string" ? piece : decode(piece);
+    const text = typeof piece === "string" ? piece : decode(piece, false);
     let start = 0;
     for (let end = text.indexOf("\n"); end >= 0; end = text.indexOf("\n", start)) {
       take(text.slice(start, end));
@@ -40,5 +45,6 @@ export async function* readLines(
     }
     take(text.slice(start));
   }
+  take(decode(new Uint8Array(), true));
   if (length > 0) yield line();
 }

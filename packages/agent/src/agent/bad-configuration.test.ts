@@ -55,7 +55,7 @@ function checkPath(option: string, path: string) {
   });
 }
 
-function checkFile(option: string, name: string, text: string) {
+function checkFile(option: string, name: string, text: string | Buffer) {
   writeFileSync(join(folder, name), text, { mode: 0o600 });
   return checkPath(option, join(folder, name));
 }
@@ -82,6 +82,14 @@ it("the table has every option that names a file, except the files that the agen
 });
 
 describe.each(FILES)("%s %s", (option, name, valid) => {
+  it("is refused in UTF-16, with or without a byte-order mark", async () => {
+    for (const text of [valid, `\uFEFF${valid}`]) {
+      expect(await checkFile(option, name, Buffer.from(text, "utf16le"))).toEqual(
+        refused(/:1: expected text in UTF-8.*PowerShell/u),
+      );
+    }
+  });
+
   it("is refused if it is empty, blank or only comments", async () => {
     expect(await checkFile(option, name, valid)).toEqual(STARTS);
     for (const text of ["", " \t\r\n\n", "\uFEFF", "\u00A0\u200B\n", "\0".repeat(64)]) {

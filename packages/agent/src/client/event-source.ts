@@ -49,7 +49,8 @@ export async function* readEvents(
 ): AsyncGenerator<SourceEvent> {
   if (status !== 200) return;
   let id: string | undefined;
-  for await (const line of readLines(watchedPieces(body, onSilence), MAX_LINE_CHARS)) {
+  const pieces = watchedPieces(body, onSilence);
+  for await (const line of readLines("the agent's response", pieces, MAX_LINE_CHARS)) {
     const [, field, value = ""] = /^(\w+): (.*)$/su.exec(line ?? "") ?? [];
     if (field === "id") id = value;
     if (field === "data") yield { id, data: value };

@@ -91,7 +91,7 @@ async function asFingerprint(text: string): Promise<string> {
 }
 
 async function firstLine({ stdin }: Terminal): Promise<string> {
-  for await (const line of readLines(stdin, MAX_KEY_LINE_CHARS)) {
+  for await (const line of readLines("standard input", stdin, MAX_KEY_LINE_CHARS)) {
     if (line !== undefined && line.trim() !== "") return line.trim();
   }
   throw new UsageError("key: expected a key as an argument or on standard input, got none");

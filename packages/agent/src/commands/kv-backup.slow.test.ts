@@ -139,19 +139,21 @@ it.each([false, true])(
   },
 );
 
-it.each([
-  ["UTF-8", (text: string) => Buffer.from(text)],
-  ["UTF-16LE", (text: string) => Buffer.from(text, "utf16le")],
-  ["UTF-16BE", (text: string) => Buffer.from(text, "utf16le").swap16()],
-])("reads %s with CRLF and empty lines, from a file and in pieces", async (name, encode) => {
-  const text = `${GOOD.trim()}\r\n\r\n \n{"key":"a","value":"é\u010A😀"}`;
-  const bytes = encode(`\uFEFF${text}`);
-  await kv(["import", `${name} piped`], ...Array.from(bytes, (byte) => Uint8Array.of(byte)));
-  writeFileSync(file, encode(text));
-  await kv(["import", `${name} file`, file]);
-  for (const map of [`${name} piped`, `${name} file`])
+it("reads a byte-order mark, CRLF and empty lines, from a file and in pieces", async () => {
+  const bytes = Buffer.from(`\uFEFF${GOOD.trim()}\r\n\r\n \n{"key":"a","value":"é\u010A😀"}`);
+  await kv(["import", "piped text"], ...Array.from(bytes, (byte) => Uint8Array.of(byte)));
+  writeFileSync(file, bytes);
+  await kv(["import", "saved text", file]);
+  for (const map of ["piped text", "saved text"])
     expect(Array.from(node.map(map))).toEqual([["a", "é\u010A😀"]]);
   expect(await kv(["import", "cut"], bytes.subarray(0, -3))).toMatchObject({ status: 2 });
+});
+
+it.each([GOOD, `\uFEFF${GOOD}`])("refuses %j in UTF-16", async (text) => {
+  writeFileSync(file, text, "utf16le");
+  expect(await kv(["import", "wide", file])).toMatchObject(
+    failure(2, `${file}: line 1: expected text in UTF-8`),
+  );
 });
 
 it.each([
@@ -271,7 +273,7 @@ it("an empty export names its cluster", async () => {
 
 it.each([
   ["expected one complete JSON object", '{"key":"b","val'],
-  ["expected UTF-8", Buffer.from('{"key":"é","value":1}', "latin1")],
+  ["expected text in UTF-8", Buffer.from('{"key":"é","value":1}', "latin1")],
   ["expected a line of at most", "x".repeat(3 << 20)],
   ["expected either value or base64", '{"key":"b"}'],
   ["expected version 1 or 2", '{"format":"hearsay-map","version":3}'],

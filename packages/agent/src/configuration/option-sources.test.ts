@@ -97,17 +97,10 @@ describe("a configuration file", () => {
     expect(settings(json)).toMatchObject(expected);
   });
 
-  it("is read in the encodings and with the line ends of any system", () => {
+  it("must be UTF-8, and may have a byte-order mark and Windows line endings", () => {
     const text = '{\r\n  "name": "zoë"\r\n}';
-    const encodings = [
-      Buffer.from(`\uFEFF${text}`),
-      Buffer.from(`\uFEFF${text}`, "utf16le"),
-      Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
-    ];
-    for (const bytes of encodings) {
-      writeFileSync(path, bytes);
-      expect(agentConfig({ config: path }, {})?.values).toEqual({ name: "zoë" });
-    }
+    writeFileSync(path, `\uFEFF${text}`);
+    expect(agentConfig({ config: path }, {})?.values).toEqual({ name: "zoë" });
     writeFileSync(path, text, "latin1");
     expect(() => agentConfig({ config: path }, {})).toThrow(`${path}:2: expected text in UTF-8`);
   });

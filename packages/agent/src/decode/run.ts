@@ -87,13 +87,14 @@ async function* inputLines(
 ): AsyncGenerator<string | undefined> {
   for (const packet of packets) yield packet.length > maxChars ? undefined : packet;
   if (packets.length > 0 && file === undefined) return;
-  if (file === undefined || file === "-") yield* readLines(terminal.stdin, maxChars);
+  if (file === undefined || file === "-")
+    yield* readLines("standard input", terminal.stdin, maxChars);
   else yield* fileLines(file, maxChars);
 }
 
 async function* fileLines(file: string, maxChars: number): AsyncGenerator<string | undefined> {
   try {
-    yield* readLines(createReadStream(file), maxChars);
+    yield* readLines(file, createReadStream(file), maxChars);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     throw new CommandError(`--file: cannot read ${file}: ${(error as Error).message}`);

@@ -16,9 +16,7 @@
  * of an empty export has the agent's `cluster`, which is `null` if the agent has no cluster name.
  * @module
  */
-import { isUtf8 } from "node:buffer";
-import { TextDecoder } from "node:util";
-import { encodingOf } from "@hearsay/terminal/encoding";
+import { NOT_UTF8, textDecoder } from "@hearsay/terminal/file-text";
 import { printable } from "@hearsay/terminal/printable";
 import * as z from "zod";
 import { hasOversizedNumber, inexactNumber } from "./exact-numbers.ts";
@@ -140,12 +138,11 @@ function isPlainJson(bytes: Buffer): boolean {
 export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
   let [needsEnd, mayRound, hasRounded] = [false, false, false];
   let [last, entries] = [0, 0];
-  for await (const [number, bytes] of splitLines(asUtf8(pieces))) {
-    if (!isUtf8(bytes) || bytes.includes(0)) {
-      throw invalid(number, "expected UTF-8 or UTF-16 text; decompress the file, or convert it");
-    }
-    // This also removes a byte-order mark and a carriage return.
-    let text = bytes.toString().trim();
+  const decode = textDecoder();
+  for await (const [number, bytes] of splitLines(pieces)) {
+    // Trimming also removes a carriage return.
+    let text = decode(bytes, true)?.trim();
+    if (text === undefined) throw invalid(number, NOT_UTF8);
     if (text === "") continue;
     let parsed: ParsedLine;
     try {
@@ -191,36 +188,6 @@ function emptyWarning(cluster: unknown): string | undefined {
 
 function countWarning(line: number, keys: number, entries: number): string {
   return `line ${line}: the end line has "keys":${keys}, but the backup has ${entries}; unless you have filtered or edited the backup, it is damaged`;
-}
-
-/**
- * Converts UTF-16 input to UTF-8, because Windows PowerShell 5.1 saves the output of a command as
- * UTF-16.
- */
-async function* asUtf8(pieces: Pieces): AsyncGenerator<Uint8Array> {
-  let head: Uint8Array | undefined = new Uint8Array();
-  let decoder: TextDecoder | undefined;
-  for await (let piece of pieces) {
-    if (head !== undefined) {
-      piece = head = Buffer.concat([head, piece]);
-      if (head.length < 2) continue;
-      const encoding = encodingOf(head);
-      if (encoding !== "utf-8") decoder = new TextDecoder(encoding, { fatal: true });
-      head = undefined;
-    }
-    yield decoder === undefined ? piece : transcoded(decoder, piece);
-  }
-  if (head !== undefined) yield head;
-  else if (decoder !== undefined) yield transcoded(decoder, undefined);
-}
-
-/** @param piece `undefined` at the end of the input */
-function transcoded(decoder: TextDecoder, piece: Uint8Array | undefined): Buffer {
-  try {
-    return Buffer.from(decoder.decode(piece, { stream: piece !== undefined }));
-  } catch {
-    throw new InvalidBackup("the backup begins as UTF-16, but is truncated or mixes encodings");
-  }
 }
 
 /**

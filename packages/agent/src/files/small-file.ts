@@ -34,19 +34,17 @@ export interface SmallFile {
  * @returns `undefined` if there is no such file
  * @throws UsageError
  */
-export function readSmallFile(
-  option: string,
-  file: string,
-): (SmallFile & { readonly bytes: Uint8Array }) | undefined {
+export function readSmallFile(option: string, file: string): SmallFile | undefined {
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, "r");
     const { mode, uid } = fstatSync(descriptor);
     const bytes = readUpTo(option, file, MAX_FILE_BYTES, descriptor);
-    const text = fileText(file, bytes);
+    // A crash can leave a file of zeros, which is empty and not in a wrong encoding.
+    const text = bytes.every((byte) => byte === 0) ? "" : fileText(file, bytes);
     refuseEmpty(option, file, text);
     refuseOpeningFence(file, text);
-    return { bytes, text, isExposed: isOpenToOthers(mode, uid) };
+    return { text, isExposed: isOpenToOthers(mode, uid) };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;

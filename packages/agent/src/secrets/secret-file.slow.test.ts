@@ -11,9 +11,7 @@ const TEXT = "Vb8nQ1xw5TzKc7Lr0HsYd3Ge\r\np4JmU9aFi6RoXe2N\r\n";
 
 test.each([
   ["UTF-8", Buffer.from(TEXT)],
-  ["UTF-16", Buffer.from(`\uFEFF${TEXT}`, "utf16le")],
-  ["UTF-16 without a byte-order mark", Buffer.from(TEXT, "utf16le")],
-  ["big-endian UTF-16", Buffer.from(`\uFEFF${TEXT}`, "utf16le").swap16()],
+  ["UTF-8 with a byte-order mark", Buffer.from(`\uFEFF${TEXT}`)],
 ])("with a file in %s, the first join succeeds without an alarm", async (_, bytes) => {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-secret-"));
   const secretFile = join(folder, "secret");

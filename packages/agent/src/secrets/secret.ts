@@ -4,7 +4,6 @@
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
-import { fileText } from "hearsay/internal";
 import { exposure, readSmallFile } from "../files/small-file.ts";
 
 export interface SecretSettings {
@@ -28,6 +27,5 @@ export function readSecret({ secret, secretFile }: SecretSettings): SecretSource
   }
   const content = readSmallFile("--secret-file", secretFile);
   if (content === undefined) throw new UsageError(`--secret-file: ${secretFile} does not exist`);
-  // The library decodes the file, so that a program and an agent cannot derive different keys.
-  return { secret: fileText(content.bytes), warnings: exposure(secretFile, "the secret", content) };
+  return { secret: content.text, warnings: exposure(secretFile, "the secret", content) };
 }

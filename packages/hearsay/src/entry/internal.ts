@@ -182,6 +182,5 @@ export { INERT_STREAM } from "../runtime/host/transport.ts";
 export { adapterTime as realTime } from "../runtime/platform/adapter-time.ts";
 export { nodeAead, PooledNonces } from "../runtime/platform/aead.ts";
 export { NodeClock } from "../runtime/platform/clock.ts";
-export { fileText } from "../runtime/platform/file-text.ts";
 export { inLoadContext } from "../runtime/platform/load-context.ts";
 export { udpTcp } from "../runtime/platform/udp-tcp.ts";

@@ -43,7 +43,11 @@ test("a recording with a large state opens", async () => {
   expect(await run("replay", text)).toEqual({ status: 0, stderr: "" });
 });
 
-test("a large scenario in UTF-16 opens", async () => {
-  const text = `\uFEFFcluster a\r\n${`#${"x".repeat(MIB)}\r\n`.repeat(2)}`;
-  expect(await run("sim run", Buffer.from(text, "utf16le"))).toEqual({ status: 0, stderr: "" });
+test("a large scenario opens in UTF-8, and is refused in UTF-16", async () => {
+  const text = `\uFEFFcluster a\r\n${`#${"é".repeat(MIB)}\r\n`.repeat(3)}`;
+  expect(await run("sim run", text)).toEqual({ status: 0, stderr: "" });
+  expect(await run("sim run", Buffer.from(text, "utf16le"))).toEqual({
+    status: 2,
+    stderr: expect.stringContaining("input:1: expected text in UTF-8"),
+  });
 });

@@ -174,7 +174,7 @@ class Replay {
       const facts = [`${replayer.length} inputs`, ...about].join(", ");
       await this.#say(printable(`${blueprint.name} at ${blueprint.address}: ${facts}`));
     }
-    const questions = readLines(this.#terminal.stdin, MAX_ANSWER_CHARS);
+    const questions = readLines("standard input", this.#terminal.stdin, MAX_ANSWER_CHARS);
     let first: ReplayStep | undefined;
     try {
       for (let step = replayer.step(); step !== undefined; step = replayer.step()) {

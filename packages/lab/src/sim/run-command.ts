@@ -9,7 +9,6 @@ import type { StoryReport } from "hearsay/internal";
 import { ScenarioProgress } from "./scenario-progress.ts";
 import { CommandError, EXIT, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
-import { encodingOf } from "@hearsay/terminal/encoding";
 import { fileText } from "@hearsay/terminal/file-text";
 import { isCrowdScenario, runCrowdScenario } from "../crowds/index.ts";
 import { readInputFile } from "../files/input-file.ts";
@@ -112,7 +111,8 @@ function carriedOut<T>(act: () => T, file: string): T {
 
 function read(file: string): string {
   const checkStart = (block: Buffer): void => {
-    const lines = new TextDecoder(encodingOf(block)).decode(block).split("\n").slice(0, -1);
+    // The block may end in the middle of a line or of a character.
+    const lines = fileText(file, block.subarray(0, block.lastIndexOf("\n") + 1)).split("\n");
     const first = lines.findIndex((line) => /^\s*[^#\s]/u.test(line));
     if (first < 0 || /^\s*(?:cluster|crowd)\b/u.test(lines[first] as string)) return;
     throw new UsageError(

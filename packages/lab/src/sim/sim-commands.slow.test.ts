@@ -53,7 +53,7 @@ describe("hearsay sim run", () => {
       text.trimEnd(),
       `${text}\n  \n`,
       text.replaceAll("\n", "  \r\n"),
-      Buffer.from(`\uFEFF${text}`, "utf16le"),
+      `\uFEFF${text}`,
     ];
     for (const content of saved) {
       writeFileSync(path, content);

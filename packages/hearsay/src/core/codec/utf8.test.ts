@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { HearsayError } from "../kernel/index.ts";
 import { refusal } from "./test/limits.ts";
-import { decodeUtf8, encodeUtf8, utf8Size, writeAscii } from "./utf8.ts";
+import { decodeUtf8, encodeUtf8, utf8Size, writeAscii, writeUtf8 } from "./utf8.ts";
 
 const text = fc.string({
   unit: fc.oneof(
@@ -80,6 +80,25 @@ test.each(["\ud800", "a\udc00", "\ud83d!", "\udc00\ud800"])(
         code = (error as HearsayError).code;
       }
       expect(code).toBe("ERR_OPTION");
+    }
+  },
+);
+
+test.each(["", "\uFEFF", "ü", "𝛑"])(
+  "a string that starts with %j survives at any length",
+  (first) => {
+    for (const length of [2, 63, 64, 65, 200]) {
+      const value = first.padEnd(length, "x");
+      const bytes = encodeUtf8(value);
+      expect(bytes).toEqual(new TextEncoder().encode(value));
+      expect(decodeUtf8(bytes)).toBe(value);
+      const framed = new Uint8Array(bytes.length + 2);
+      expect(writeUtf8(value, framed, 1)).toBe(1 + bytes.length);
+      expect(framed).toEqual(Uint8Array.of(0, ...bytes, 0));
+      expect(decodeUtf8(framed, 1, 1 + bytes.length)).toBe(value);
+      expect(refusal(() => decodeUtf8(Uint8Array.of(...bytes, 0x80)))).toBe("notUtf8");
+      expect(() => encodeUtf8(`${value}\uD800`)).toThrow(HearsayError);
+      expect(() => writeUtf8(`${value}\uD800`, new Uint8Array(300), 0)).toThrow(HearsayError);
     }
   },
 );

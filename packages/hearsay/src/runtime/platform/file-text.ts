@@ -1,26 +1,29 @@
 /**
- * Decodes a file that a person has saved, such as the secret file of a program or an agent. Windows
- * PowerShell 5.1 saves files as UTF-16, with `\r\n` line endings.
+ * Decodes a file that a person has saved, such as a secret file or a list of seeds. The agent must
+ * derive the same key from a secret file, so `fileText` of `@hearsay/terminal` has the same rules.
  * @module
  */
-
-/** Returns the text without a byte-order mark, and with `\n` line endings. */
-export function fileText(bytes: Uint8Array): string {
-  try {
-    const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
-    return text.replaceAll(/\r\n?/gu, "\n");
-  } catch {
-    // The agent refuses a file with invalid text. The library decodes it leniently, because a
-    // program may have a secret of raw bytes, or comments in Latin-1.
-    return new TextDecoder().decode(bytes);
-  }
-}
+import util from "node:util";
+import { ServiceFailure } from "./services/service-failure.ts";
 
 /**
- * Without a byte-order mark, UTF-16 is recognized by the zero byte of an initial ASCII character.
+ * Returns the text without a byte-order mark, and with `\n` line endings.
+ * @throws ServiceFailure if the file is not text in UTF-8
  */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
-  return "utf-8";
+export function fileText(bytes: Uint8Array): string {
+  let cause: unknown;
+  try {
+    const text = new util.TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    // ASCII text in UTF-16 is valid UTF-8, in which every other character is NUL.
+    if (!text.includes("\0")) return text.replaceAll(/\r\n?/gu, "\n");
+  } catch (error) {
+    cause = error;
+  }
+  throw new ServiceFailure({
+    expected: "text in UTF-8",
+    received: "another encoding or binary data",
+    remedy:
+      "save it as UTF-8, in PowerShell with: (Get-Content FILE) | Set-Content -Encoding utf8 FILE",
+    cause,
+  });
 }

@@ -5,8 +5,8 @@ import { crc32 } from "../../core/codec/index.ts";
 import { NEVER } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { IO_TURNS, NodeClock } from "./clock.ts";
-import { nativeCrc32 } from "./crc32.ts";
 import { entropyRng } from "./entropy.ts";
+import { socketPorts } from "./ports.ts";
 import { DnsResolver } from "./resolver.ts";
 import { followFakeTime } from "../../node/platform/test/fake-time.ts";
 
@@ -105,10 +105,10 @@ test("two sources of entropy differ", () => {
   expect(draw(a)).not.toEqual(draw(b));
 });
 
-test.skipIf(nativeCrc32 === undefined)("the system's CRC is the table's", () => {
+test("the system's CRC is the table's", () => {
   for (const text of ["", "123456789", "hearsay".repeat(100)]) {
     const bytes = new TextEncoder().encode(text);
-    expect(nativeCrc32?.(bytes)).toBe(crc32(bytes));
+    expect(socketPorts().crc32?.(bytes)).toBe(crc32(bytes));
   }
 });
 

@@ -2,13 +2,12 @@
  * The services of this machine that a node uses.
  * @module
  */
+import zlib from "node:zlib";
 import type { Ports } from "../host/clock.ts";
 import type { Address } from "../../core/kernel/index.ts";
-import { useNativeUtf8 } from "../../core/codec/index.ts";
 import { withoutOwnAliases } from "./address-families.ts";
 import { nodeAead, PooledNonces } from "./aead.ts";
 import { NodeClock } from "./clock.ts";
-import { nativeCrc32 } from "./crc32.ts";
 import { entropyRng } from "./entropy.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
 import { heapBytes } from "./heap.ts";
@@ -21,11 +20,9 @@ import { toAddress } from "./socket-address.ts";
 import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { warnOfUnencrypted } from "./unencrypted.ts";
-import { nativeUtf8 } from "./utf8.ts";
 
 /** Returns the platform services (`Ports`) that both kinds of node use on Node.js. */
 export function socketPorts(): Ports {
-  useNativeUtf8(nativeUtf8());
   const clock = new NodeClock();
   const { handles } = clock;
   const names = new DnsResolver();
@@ -58,7 +55,7 @@ export function socketPorts(): Ports {
     unref: (onIdle) => handles.unref(onIdle),
     process: hostProcess,
     onExit: beforeProcessExit,
-    crc32: nativeCrc32,
+    crc32: (bytes) => zlib.crc32(bytes),
     heapBytes,
   };
 }

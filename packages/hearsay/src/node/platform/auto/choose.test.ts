@@ -127,19 +127,24 @@ describe("variables", () => {
     expect(() => chosen({ HEARSAY_SECRET_FILE: path })).toThrow("at most 65536 bytes");
   });
 
-  test.each<[string, (text: string) => Buffer]>([
-    ["UTF-8", (text) => Buffer.from(text)],
-    ["UTF-16", (text) => Buffer.from(`\uFEFF${text}`, "utf16le")],
-    ["UTF-16 without a mark", (text) => Buffer.from(text, "utf16le")],
-    ["big-endian UTF-16", (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
-  ])("a secret file from Windows in %s gives the agent's secret, and that of 0.5", (_, encode) => {
+  test("a byte-order mark and Windows line endings do not change the secret of a file", () => {
     const path = join(top, "windows-secret");
-    const bytes = encode(`${HEARSAY_SECRET}\r\nQx7\r\n`);
+    writeFileSync(path, `\uFEFF${HEARSAY_SECRET}\r\nQx7\r\n`);
+    const { secret } = chosen({ HEARSAY_SECRET_FILE: path });
+    expect(secretsIn(secret)).toEqual([`${HEARSAY_SECRET}\nQx7`]);
+  });
+
+  test.each([
+    ["UTF-16", Buffer.from(`\uFEFF${HEARSAY_SECRET}`, "utf16le")],
+    ["UTF-16 without a byte-order mark", Buffer.from(HEARSAY_SECRET, "utf16le")],
+    ["Latin-1", Buffer.from(`${HEARSAY_SECRET}é`, "latin1")],
+  ])("a secret file in %s is refused", (_, bytes) => {
+    const path = join(top, "encoded-secret");
     writeFileSync(path, bytes);
-    expect(secretsIn(chosen({ HEARSAY_SECRET_FILE: path }).secret)).toEqual([
-      `${HEARSAY_SECRET}\nQx7`,
-      new TextDecoder().decode(bytes).trim(),
-    ]);
+    const message = expect.stringMatching(/encoded-secret: .*save it as UTF-8/u);
+    expect(() => chosen({ HEARSAY_SECRET_FILE: path })).toThrow(
+      expect.objectContaining({ code: "ERR_KEY", message }),
+    );
   });
 
   test.each([

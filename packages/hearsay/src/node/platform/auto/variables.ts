@@ -8,9 +8,9 @@ import { HearsayError, optionError } from "../../../core/kernel/index.ts";
 import { secretsIn } from "../../../runtime/options/secret.ts";
 import type { NodeOptions } from "../../options/node-options.ts";
 import { fileText } from "../../../runtime/platform/file-text.ts";
+import type { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
 import { systemCode } from "../../../runtime/platform/socket-error.ts";
 import type { Variables } from "./platforms.ts";
-import { withSecretsOf05 } from "./secret-file-0.5.ts";
 
 /**
  * The size in bytes of the file that `HEARSAY_SECRET_FILE` names. The agent has the same limit. A
@@ -50,10 +50,19 @@ function secretOf(env: Variables): string | undefined {
   const given = env["HEARSAY_SECRET"];
   if (given !== undefined) secretsIn(given, "HEARSAY_SECRET");
   if (given !== undefined || !path) return given;
-  const bytes = readSecret(path);
-  const secret = fileText(bytes);
+  const secret = secretText(path, readSecret(path));
   secretsIn(secret, "HEARSAY_SECRET_FILE");
-  return withSecretsOf05(secret, bytes);
+  return secret;
+}
+
+function secretText(path: string, bytes: Uint8Array): string {
+  try {
+    return fileText(bytes);
+  } catch (error) {
+    const option = "HEARSAY_SECRET_FILE";
+    const { message, expected } = error as ServiceFailure;
+    throw new HearsayError("ERR_KEY", `${option}: ${path}: ${message}`, { option, expected });
+  }
 }
 
 /** A pipe or a device has no size and may have no end, so reading stops at the limit. */

@@ -5,13 +5,23 @@ import { expect, onTestFinished, test } from "vitest";
 import { queryOf } from "../test/discovery-query.ts";
 import { fileDiscovery } from "./file.ts";
 
-test.each([
-  ["UTF-16", Buffer.from("\uFEFF# Zoë's\r\n10.0.0.1\r\n10.0.0.2\r\n", "utf16le")],
-  ["Latin-1", Buffer.from("# Zoë's\n10.0.0.1\n10.0.0.2\n", "latin1")],
-])("a list in %s is read", async (_, bytes) => {
+const LIST = "# Zoë's\r\n10.0.0.1\r\n10.0.0.2\r\n";
+
+async function find(bytes: Buffer): Promise<unknown> {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, "list"), bytes);
-  const found = await fileDiscovery(join(folder, "list")).find(queryOf());
-  expect(found).toEqual(["10.0.0.1", "10.0.0.2"]);
+  return fileDiscovery(join(folder, "list")).find(queryOf());
+}
+
+test("a list may have a byte-order mark and Windows line endings", async () => {
+  expect(await find(Buffer.from(`\uFEFF${LIST}`))).toEqual(["10.0.0.1", "10.0.0.2"]);
+});
+
+test.each([
+  ["UTF-16", Buffer.from(`\uFEFF${LIST}`, "utf16le")],
+  ["UTF-16 without a byte-order mark", Buffer.from("10.0.0.1", "utf16le")],
+  ["Latin-1", Buffer.from(LIST, "latin1")],
+])("a list in %s is refused", async (_, bytes) => {
+  await expect(find(bytes)).rejects.toThrow("save it as UTF-8");
 });

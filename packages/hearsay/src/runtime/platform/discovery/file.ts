@@ -18,7 +18,8 @@ const MAX_LIST_FILE_BYTES: number = 1 << 20;
 
 /**
  * Discovers instances from a file, which is read again for each lookup. The file lists
- * `host[:port]` addresses, separated by newlines, spaces or commas. `#` starts a comment.
+ * `host[:port]` addresses, separated by newlines, spaces or commas. `#` starts a comment. The file
+ * must be UTF-8.
  * @throws HearsayError `ERR_OPTION`
  */
 export function fileDiscovery(path: string): Discovery {
@@ -46,6 +47,7 @@ async function textOf(path: string): Promise<string> {
     if (isSound) return fileText(await disk.readFile(path));
     received = stats.isFile() ? `${stats.size} bytes` : "no regular file";
   } catch (cause) {
+    if (cause instanceof ServiceFailure) throw cause;
     received = systemCode(cause);
   }
   throw new ServiceFailure({ expected, received, remedy });
