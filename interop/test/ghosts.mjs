@@ -19,7 +19,7 @@ import {
   nodeAead,
   PING,
   PlainEnvelope,
-  PooledNonces,
+  CountingNonces,
   readLayers,
   SealedEnvelope,
   writeCompoundHeader,
@@ -33,7 +33,7 @@ const PROBE_MS = 100;
 
 const sealing = {
   keyring: new Keyring(nodeAead, [key]),
-  nonces: new PooledNonces(),
+  nonces: new CountingNonces(),
   version: /** @type {const} */ (1),
   verifyIncoming: true,
   verifyOutgoing: true,

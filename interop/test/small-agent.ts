@@ -69,7 +69,17 @@ export class SmallAgent {
       "/v1/self": members[0],
       "/v1/members": { members },
       "/v1/history": { since: start, changes, events },
-      "/v1/examination": { ...report, pauses: [], members: reported },
+      "/v1/examination": {
+        ...report,
+        pauses: [],
+        snapshots: [],
+        brokenLinks: [],
+        halts: [],
+        seeds: [],
+        clockOffMs: 0,
+        examinedMs: 10_000,
+        members: reported,
+      },
     };
     for (const member of members) {
       const { name, state, since: at, reason } = member;

@@ -11,7 +11,7 @@ import {
   labelBytes,
   NO_BYTES,
   nodeAead,
-  PooledNonces,
+  CountingNonces,
   StreamEnvelope,
   TYPE_BYTE,
 } from "hearsay/internal";
@@ -31,7 +31,7 @@ const HELLO = Uint8Array.of(0xe1, 1, 2, 3);
 
 function envelopeWith(noise: Noise | undefined): StreamEnvelope {
   const keyring = new Keyring(nodeAead, [new Uint8Array(KEY_BYTES).fill(1)]);
-  const nonces = new PooledNonces();
+  const nonces = new CountingNonces();
   return new StreamEnvelope(
     { label: labelBytes("orders"), skipInboundCheck: false },
     { keyring, nonces, noise, version: 1, verifyIncoming: true, verifyOutgoing: true },

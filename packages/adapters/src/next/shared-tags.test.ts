@@ -139,7 +139,7 @@ test("what Next.js has revalidated before it had the handler reaches the others,
   });
 });
 
-test("the entries of the map have the format that instances of the previous release read", async () => {
+test("the entries of the map have the format that instances of 0.8 read", async () => {
   await inVirtualTime(async (cluster) => {
     const one = await open(cluster, "one");
     const old = await cluster.launch({ name: "old", seeds: ["one"] });

@@ -6,7 +6,7 @@ import type { NetworkOptions } from "hearsay/sim";
 import { sized } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
 import { countingInstances } from "./counting-instances.ts";
-import { handlerOf, SharedHits } from "./shared-hits.ts";
+import { SharedHits } from "./shared-hits.ts";
 
 const LIMIT = 100;
 const WINDOW_MS = 60_000;
@@ -258,22 +258,6 @@ test.each([0, 1, 3, 6, 10])("counts survive when all but one close, %i ms apart"
     expect(troubles).toEqual([]);
   }),
 );
-
-test("instances that close together give all counts to an instance of 0.7", () =>
-  withInstances(4, { latencyMs: [1, 5] }, async (instances, cluster) => {
-    const closing = cluster.nodes;
-    await hitAll(instances.get("web-0")!);
-    const old = await cluster.launch({ name: "old", seeds: ["web-0"] });
-    const received = new Set<string>();
-    // The answers of 0.7 do not say whether the instance is closing.
-    old.handle(handlerOf("api"), ({ time }: { time: unknown }) => ({ time }));
-    old.channel<[key: string][]>("rate limit api", {
-      message: (copies) => copies.forEach(([key]) => received.add(key)),
-    });
-    await cluster.sleep("3s");
-    await Promise.all(closing.map((node) => node.close()));
-    expect(received).toEqual(new Set(CLIENTS));
-  }));
 
 test("a paused instance delays a close by a second more than the channel waits", () =>
   withInstances(3, { latencyMs: 1 }, async (instances, cluster) => {

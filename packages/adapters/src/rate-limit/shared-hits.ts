@@ -40,12 +40,9 @@ interface SentRequest extends CountRequest {
 
 interface CountAnswer extends Outcome {
   readonly time: WindowTime;
-  /** How far the instance's wall clock has stepped forward. Instances up to 0.5 never send it. */
+  /** How far the instance's wall clock has stepped forward. It is absent if 0. */
   readonly stepMs?: number | undefined;
-  /**
-   * Whether the instance is closing. Only the response to a read has this field, and instances up
-   * to 0.7 never send it.
-   */
+  /** Whether the instance is closing. Only the response to a read has this field. */
   readonly isClosing?: boolean | undefined;
 }
 

@@ -17,10 +17,7 @@ import type { WindowTable } from "./window-table.ts";
 
 type Copy = readonly [key: string, window: HitWindow, time: WindowTime];
 type Notice = readonly Copy[] | "reset all";
-/**
- * Asks whether an instance is closing. Resolves with `undefined` if the instance does not respond,
- * or runs version 0.7 or older.
- */
+/** Asks whether an instance is closing. Resolves with `undefined` if it does not respond. */
 type AskIfClosing = (instance: string) => Promise<boolean | undefined>;
 
 /**

@@ -17,7 +17,7 @@ test("a strict program passes the id of a listed session to destroy", () => {
   expectTypeOf(logOutAll).toBeFunction();
 });
 
-test("callers and implementations of all that 0.6 accepted still compile", () => {
+test("`all` is interchangeable with that of express-session's `Store`", () => {
   expectTypeOf<NonNullable<Store["all"]>>().toExtend<ExpressSessionStore["all"]>();
   expectTypeOf<ExpressSessionStore>().toExtend<Store>();
   const paths = async (store: ExpressSessionStore, data: SessionData): Promise<unknown[]> => {

@@ -18,7 +18,7 @@ export const mapsSchema = z.object({
       /** The number of keys that have several values. */
       conflicts: z.number(),
       deleted: z.number(),
-      bytes: z.number().optional(),
+      bytes: z.number(),
       holders: z.array(z.string()),
       writes: z.number(),
       changes: z.number(),

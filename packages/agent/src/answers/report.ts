@@ -16,9 +16,9 @@ export const reportSchema = z.object({
       name: z.string(),
       address: z.string(),
       state: z.enum(["alive", "suspect", "dead", "left"]),
-      /** How long the member has been in this state. Agents of 0.1 do not report it. */
-      agoMs: z.number().optional(),
-      tags: z.record(z.string(), z.string()).optional(),
+      /** How long the member has been in this state. */
+      agoMs: z.number(),
+      tags: z.record(z.string(), z.string()),
       /**
        * The result of a TCP connection attempt, for a member that has been dead too long to be
        * tested with pings.
@@ -70,36 +70,34 @@ export const reportSchema = z.object({
     z.object({
       reason: z.string(),
       from: z.string(),
-      ports: z.array(z.number()).optional(),
+      ports: z.array(z.number()),
       count: z.number(),
       agoMs: z.number(),
     }),
   ),
   pauses: z.array(z.object({ ms: z.number(), agoMs: z.number() })),
   /** The live members that the agent can reach only through a relay. */
-  brokenLinks: z.array(z.object({ member: z.string(), relay: z.string() })).optional(),
+  brokenLinks: z.array(z.object({ member: z.string(), relay: z.string() })),
   /** The maps whose snapshots currently cannot be read or written. */
-  snapshots: z
-    .array(z.object({ map: z.string(), act: z.enum(["read", "write"]), reason: z.string() }))
-    .optional(),
+  snapshots: z.array(
+    z.object({ map: z.string(), act: z.enum(["read", "write"]), reason: z.string() }),
+  ),
   /**
    * The rings that have halted and the jobs that have no runner, on the members that the agent has
    * queried.
    */
-  halts: z
-    .array(
-      z.object({
-        member: z.string(),
-        kind: z.enum(["ring", "job"]),
-        name: z.string(),
-        why: z.string(),
-        words: z.string(),
-        cure: z.string(),
-        missing: z.array(z.string()),
-        forMs: z.number(),
-      }),
-    )
-    .optional(),
+  halts: z.array(
+    z.object({
+      member: z.string(),
+      kind: z.enum(["ring", "job"]),
+      name: z.string(),
+      why: z.string(),
+      words: z.string(),
+      cure: z.string(),
+      missing: z.array(z.string()),
+      forMs: z.number(),
+    }),
+  ),
   /**
    * The jobs that keep failing on the members that the agent has queried. The field is absent if
    * there are none.
@@ -110,14 +108,14 @@ export const reportSchema = z.object({
     )
     .optional(),
   /** Seeds that the agent has not been able to join. */
-  seeds: z
-    .array(z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }))
-    .optional(),
+  seeds: z.array(
+    z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }),
+  ),
   /**
    * How far the agent's clock is ahead of the other replicas of its maps, or behind them if
    * negative. The value is 0 while the offset is harmless.
    */
-  clockOffMs: z.number().optional(),
+  clockOffMs: z.number(),
   /** The degraded members. The field is absent if there are none. */
   degraded: z
     .array(z.object({ name: z.string(), reason: z.string(), isAvoided: z.boolean() }))
@@ -150,7 +148,7 @@ export const reportSchema = z.object({
     )
     .optional(),
   /** How long the network tests took. */
-  examinedMs: z.number().optional(),
+  examinedMs: z.number(),
 });
 
 export type ReportJson = z.output<typeof reportSchema>;

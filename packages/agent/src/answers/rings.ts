@@ -39,8 +39,6 @@ export type OwnersJson = z.output<typeof ownersSchema>;
 
 const jobSchema = z.object({ name: z.string(), runner: z.string().nullable(), halt: haltSchema });
 
-export type JobJson = z.output<typeof jobSchema>;
-
 export const leaseEventSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("waiting"), name: z.string() }),
   z.object({
@@ -65,17 +63,13 @@ const heldMs = z
   .optional()
   .describe("for how long it has been held; absent unless the holder has answered");
 
-/**
- * The additional fields of jobs and rings are optional, because commands also display the lists
- * from older agents, which lack those fields.
- */
 export const workSchema = z.lazy(() =>
   z.object({
     jobs: z.array(
       jobSchema.extend({
-        ring: z.string().optional(),
+        ring: z.string(),
         heldMs,
-        waiting: z.array(z.string()).optional().describe("the other members that take part"),
+        waiting: z.array(z.string()).describe("the other members that take part"),
         failure: z
           .object({
             member: z.string(),
@@ -100,8 +94,8 @@ export const workSchema = z.lazy(() =>
     rings: z.array(
       ringSchema.extend({
         halt: haltSchema.describe("why the ring has halted at the member seenBy"),
-        seenBy: z.string().optional().describe("the member whose view of the ring this is"),
-        haltedAt: z.array(z.string()).optional().describe("the members at which it has halted"),
+        seenBy: z.string().describe("the member whose view of the ring this is"),
+        haltedAt: z.array(z.string()).describe("the members at which it has halted"),
       }),
     ),
     unanswered: z

@@ -10,7 +10,7 @@ export const topicsSchema = z.object({
       name: z.string(),
       open: z.boolean(),
       published: z.number(),
-      waiting: z.number().optional(),
+      waiting: z.number(),
       delivered: z.number(),
       subscribers: z.number(),
       missed: z.number(),
@@ -28,7 +28,7 @@ export const overlaySchema = z.object({
   node: z.string(),
   overlay: z.string(),
   neighbours: z.array(
-    z.object({ ...peer, push: z.enum(["eager", "lazy"]), backlogBytes: z.number().optional() }),
+    z.object({ ...peer, push: z.enum(["eager", "lazy"]), backlogBytes: z.number() }),
   ),
   passive: z.array(z.object(peer)),
 });

@@ -2,12 +2,9 @@ import { expect, test } from "vitest";
 import { topicMessageSchema, topicsSchema } from "./topics.ts";
 import { parsed } from "./validation.ts";
 
-const topic = { name: "a", open: true, published: 1, delivered: 1, subscribers: 0, missed: 0 };
-
-test.for([
-  ["an older agent, which lacks a field", { topics: [topic] }],
-  ["a newer agent, with unknown fields", { topics: [{ ...topic, waiting: 0, age: 1 }], next: "b" }],
-] as const)("the answer of %s is accepted unchanged", ([, answer]) => {
+test("an answer with unknown fields is accepted unchanged", () => {
+  const counts = { published: 1, waiting: 0, delivered: 1, subscribers: 0, missed: 0 };
+  const answer = { topics: [{ name: "a", open: true, ...counts, age: 1 }], next: "b" };
   expect(parsed(JSON.stringify(answer), topicsSchema)).toEqual(answer);
 });
 

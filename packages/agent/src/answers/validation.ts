@@ -1,9 +1,9 @@
 /**
  * Validates an agent's responses against the schemas of its routes.
  *
- * A command may talk to an agent of another version. A field that is added to a response must
- * therefore be optional, and unknown fields are kept for `--json`. These functions return the
- * original value, so a response schema must have no defaults and no transforms.
+ * A command may talk to an agent of the previous or the next release. A new field of a response is
+ * therefore optional for one release, and unknown fields are kept for `--json`. These functions
+ * return the original value, so a response schema must have no defaults and no transforms.
  * @module
  */
 import * as z from "zod";

@@ -3,7 +3,7 @@
  * @module
  */
 import type { NodeReport } from "hearsay";
-import { CommandError, UsageError } from "@hearsay/terminal";
+import { UsageError } from "@hearsay/terminal";
 import type * as z from "zod";
 import { aggregateSchema, aggregatesSchema } from "../answers/aggregates.ts";
 import type { AggregateJson } from "../answers/aggregates.ts";
@@ -45,7 +45,6 @@ import { anything } from "../answers/validation.ts";
 import type { PageQuery } from "../http/routes/maps/key-pages.ts";
 import type { SerfQueryBody } from "../http/routes/serf-routes.ts";
 import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
-import { ignoresConditions, upgradeMessage } from "./agents-0.2.ts";
 import { readPages } from "./key-pages.ts";
 import { AnswerTimeout } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
@@ -175,7 +174,7 @@ export class AgentClient extends AgentConnection {
       const { entries, next } = await this.call("GET", path, entriesSchema);
       return { items: entries, next };
     };
-    const { items, next } = await readPages<EntryJson>(which, ({ key }) => key, read);
+    const { items, next } = await readPages<EntryJson>(which, read);
     return { map, entries: items, next };
   }
 
@@ -188,7 +187,6 @@ export class AgentClient extends AgentConnection {
     key: string,
     how: MapQuery & { readonly latest: true | undefined },
   ): Promise<[z.output<typeof valueSchema>, etag: string | undefined]> {
-    if (how.latest) await this.#requireUpdates();
     const answer = await this.request("GET", `${keyPath(map, key)}${queryText(how)}`);
     return [await this.read(answer, valueSchema), answer.etag];
   }
@@ -205,7 +203,6 @@ export class AgentClient extends AgentConnection {
     conditions: Readonly<Record<string, string>> = {},
   ): Promise<z.output<typeof writtenSchema>> {
     const path = `${keyPath(map, key)}${queryText(how)}`;
-    if (Object.keys(conditions).length > 0) await this.#requireUpdates();
     const body = value === undefined ? undefined : Buffer.from(JSON.stringify(value));
     const method = body === undefined ? "DELETE" : "PUT";
     return this.read(await this.request(method, path, body, undefined, conditions), writtenSchema);
@@ -245,7 +242,7 @@ export class AgentClient extends AgentConnection {
       const { elements, next } = await this.call("GET", path, setSchema);
       return { items: elements, next };
     };
-    const { items, next } = await readPages<string>(which, (element) => element, read);
+    const { items, next } = await readPages<string>(which, read);
     return { set, elements: items, next };
   }
 
@@ -328,14 +325,6 @@ export class AgentClient extends AgentConnection {
 
   leave(): Promise<{ told: boolean }> {
     return this.call("POST", "/v1/leave", leftSchema);
-  }
-
-  /** @throws CommandError if the agent would ignore a condition */
-  async #requireUpdates(): Promise<void> {
-    const get = (path: string, headers: Readonly<Record<string, string>>): Promise<AgentAnswer> => {
-      return this.request("GET", path, undefined, undefined, headers);
-    };
-    if (await ignoresConditions(get)) throw new CommandError(upgradeMessage(this.at));
   }
 }
 

@@ -5,8 +5,8 @@
 import { roomSchema } from "../answers/presence.ts";
 import type { RoomJson } from "../answers/presence.ts";
 import { answerValueSchema } from "../answers/requests.ts";
-import { jobsSchema, onceSchema, ownersSchema, ringsSchema, workSchema } from "../answers/rings.ts";
-import type { JobJson, OwnersJson, RingJson, WorkJson } from "../answers/rings.ts";
+import { onceSchema, ownersSchema, workSchema } from "../answers/rings.ts";
+import type { OwnersJson, WorkJson } from "../answers/rings.ts";
 import { serfEventSchema } from "../answers/serf.ts";
 import { anything } from "../answers/validation.ts";
 import type { ValueJson } from "../http/routes/request-values.ts";
@@ -29,14 +29,6 @@ export class HeldCalls {
 
   work(): Promise<WorkJson> {
     return this.#agent.call("GET", "/v1/work", workSchema);
-  }
-
-  jobs(): Promise<{ jobs: JobJson[] }> {
-    return this.#agent.call("GET", "/v1/jobs", jobsSchema);
-  }
-
-  rings(): Promise<{ rings: RingJson[] }> {
-    return this.#agent.call("GET", "/v1/rings", ringsSchema);
   }
 
   changeRing(method: "PUT" | "DELETE", ring: string, options: object = {}): Promise<unknown> {

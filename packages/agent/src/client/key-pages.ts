@@ -4,7 +4,6 @@
  */
 import { CommandError } from "@hearsay/terminal";
 import type { PageQuery } from "../http/routes/maps/key-pages.ts";
-import { isSelected } from "./agents-0.2.ts";
 
 export interface Page<T> {
   readonly items: T[];
@@ -20,7 +19,6 @@ const [LARGE_PAGE, SMALL_PAGE] = [10_000, 500];
 
 export async function readPages<T>(
   { prefix, after, limit = Infinity }: PageQuery,
-  keyOf: (item: T) => string,
   read: (query: PageQuery) => Promise<Page<T>>,
 ): Promise<Page<T>> {
   const items: T[] = [];
@@ -31,9 +29,9 @@ export async function readPages<T>(
       size = SMALL_PAGE;
     });
     if (page === undefined) continue;
-    for (const item of page.items) if (isSelected(keyOf(item), { prefix, after })) items.push(item);
-    next = items.length > limit ? keyOf(items[limit - 1] as T) : page.next;
-    if (next === undefined || items.length >= limit) return { items: items.slice(0, limit), next };
+    items.push(...page.items);
+    next = page.next;
+    if (next === undefined || items.length >= limit) return { items, next };
   }
 }
 

@@ -19,8 +19,8 @@ import { readEvents, REOPEN_MS, SILENT } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /**
- * The error codes of agents without Serf events: an agent of 0.2, and an agent in the cluster of
- * another application.
+ * The error codes of servers without Serf events: a program's `createHandler`, and an agent in the
+ * cluster of another application.
  */
 const WITHOUT_SERF: ReadonlySet<unknown> = new Set(["ERR_NOT_FOUND", "ERR_STATE"]);
 

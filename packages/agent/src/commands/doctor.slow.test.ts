@@ -61,7 +61,13 @@ describe("hearsay doctor", () => {
 
   it("says what it cannot see of members that were not asked", async () => {
     const members = ["a", "b", "c"].map((name, at) => {
-      return { name, address: `10.0.0.${at}:1` as Path["address"], state: "alive" as const };
+      return {
+        name,
+        address: `10.0.0.${at}:1` as Path["address"],
+        state: "alive" as const,
+        agoMs: 0,
+        tags: {},
+      };
     });
     node.report = { ...node.report, members };
     expect((await doctor()).stdout).toMatch(
@@ -73,11 +79,21 @@ describe("hearsay doctor", () => {
     const largePackets = { sent: 10, answered: 0 };
     const members = ["c", "d"].map((name, at) => {
       const address = `10.0.0.${at}:1` as Path["address"];
-      return { name, address, state: "dead", tags: { az: "1b" }, port: "silent" } as const;
+      return {
+        name,
+        address,
+        state: "dead",
+        agoMs: 0,
+        tags: { az: "1b" },
+        port: "silent",
+      } as const;
     });
     node.report = {
       ...node.report,
-      members: [...members, { name: "b", address: WELL.address, state: "alive" }],
+      members: [
+        ...members,
+        { name: "b", address: WELL.address, state: "alive", agoMs: 0, tags: {} },
+      ],
       paths: [{ ...WELL, largePackets, fittingBytes: 800 }],
       seeds: [{ address: "10.9.9.9:7946", reason: "timedOut" }],
     };
@@ -106,7 +122,13 @@ describe("hearsay doctor", () => {
 
   it("ends with 0 when there are only notes: an old death is no new alarm", async () => {
     const member = (name: string, state: "alive" | "dead", agoMs: number) => {
-      return { name, address: `10.0.0.2:${name.charCodeAt(0)}` as Path["address"], state, agoMs };
+      return {
+        name,
+        address: `10.0.0.2:${name.charCodeAt(0)}` as Path["address"],
+        state,
+        agoMs,
+        tags: {},
+      };
     };
     const live = ["a", "b", "d"].map((name) => member(name, "alive", 1));
     node.report = { ...node.report, members: [...live, member("c", "dead", 2 * 3_600_000)] };

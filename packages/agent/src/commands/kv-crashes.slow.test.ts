@@ -1,4 +1,4 @@
-/** Backups after a crash, and backups of 0.5. The nodes run in virtual time, and the command uses a real socket. */
+/** Backups after a crash, and backups of format 1. The nodes run in virtual time, and the command uses a real socket. */
 import { setImmediate } from "node:timers/promises";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import type { HearsayNode } from "hearsay";
@@ -118,7 +118,7 @@ it("an import with --copies still fails without those copies", async () => {
   expect(await kv(["import", "m", "--copies", "1"], LINE)).toMatchObject({ status: 1 });
 });
 
-it("an agent with a database imports format 1 into a new map in memory, as 0.5 did", async () => {
+it("an agent with a database imports format 1 into a new map in memory", async () => {
   const cluster = newCluster();
   const [agent] = await cluster.form(["agent"], { database: new VirtualDatabase(cluster) });
   const kv = await commandOf(cluster, agent);
@@ -135,7 +135,7 @@ it("an agent with a database imports format 1 into a new map in memory, as 0.5 d
   });
 });
 
-it("format 1 rounds the numbers that 0.5 rounded, and refuses those that 0.5 refused", async () => {
+it("format 1 rounds long fractions, and refuses integers that a float cannot hold", async () => {
   const { mapAt, kv } = await scene(["agent"]);
   const backup = (value: string) => formatOne(`{"key":"n","value":${value}}\n`.repeat(2));
   const rounded = "[0.10000000000000001,12345678901234567.89,1e-999,1263469353043492864]";

@@ -5,8 +5,6 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
-import { jsonAnswer } from "../http/server/exchange.ts";
-import type { ApiRequest } from "../http/server/exchange.ts";
 import { serveHttp } from "../http/server/server.ts";
 import type { HttpServer } from "../http/server/server.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
@@ -204,24 +202,6 @@ describe("hearsay kv", () => {
     expect(stale.stderr).toContain("If-Match: the key has a different value");
     expect(await kv(0, "delete", "seats", "1a", "--if-match", second)).toMatchObject({ status: 0 });
     expect((await kv(1, "get", "seats", "1a", "--latest")).stderr).toContain('no key "1a"');
-  });
-
-  it("chooses keys itself, and writes nothing on a condition, with an agent that ignores both", async () => {
-    const methods: string[] = [];
-    const entries = ["a", "b1", "b2", "c"].map((key) => ({ key, value: 1 }));
-    const handle = ({ method }: ApiRequest) => {
-      methods.push(method);
-      return jsonAnswer({ map: "m", entries });
-    };
-    const old = await serveHttp({ handle }, { host: "127.0.0.1", port: 0 });
-    servers.push(old);
-    const at = ["--http", old.address];
-    const { stdout } = await kv(0, "list", "m", "--prefix", "b", "--limit", "1", "--json", ...at);
-    expect(JSON.parse(stdout)).toEqual({ map: "m", entries: [entries[1]], next: "b1" });
-    expect((await kv(0, "set", "m", "x", "1", "--if-absent", ...at)).stderr).toContain(
-      "upgrade it",
-    );
-    expect(methods).toEqual(["GET", "GET"]);
   });
 
   it("opens nothing by reading", async () => {

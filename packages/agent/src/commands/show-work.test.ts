@@ -3,7 +3,6 @@ import type { ClusterWork } from "hearsay";
 import { expect, it } from "vitest";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
-import { ApiError } from "../http/server/errors.ts";
 import { serveHttp } from "../http/server/server.ts";
 import { FakeNode } from "../test/fake-node.ts";
 
@@ -75,18 +74,5 @@ it("only the admin token shows the locks of reserved rings", async () => {
     locks: [WORK.locks[0], { ...WORK.locks[1], holder: null }],
     unanswered: WORK.unanswered,
     truncated: ["b"],
-  });
-});
-
-it("an agent without the route shows its own jobs, and no locks", async () => {
-  const old = { work: () => Promise.reject(new ApiError("ERR_NOT_FOUND", "no route")) };
-  expect(await run("jobs", old)).toMatchObject({
-    status: 0,
-    rows: ["mail|b|-"],
-    stderr: expect.stringContaining("only its own jobs"),
-  });
-  expect(await run("locks", old)).toMatchObject({
-    status: 1,
-    stderr: expect.stringContaining("upgrade it"),
   });
 });

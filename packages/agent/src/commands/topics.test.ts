@@ -159,8 +159,8 @@ describe("topics and overlay", () => {
       node: 'q"uote',
       overlay: "hyparview",
       neighbours: [
-        { name: "b", address: "10.0.0.2:1", push: "eager" },
-        { name: "c\\d", address: "10.0.0.3:1", push: "lazy" },
+        { name: "b", address: "10.0.0.2:1", push: "eager", backlogBytes: 0 },
+        { name: "c\\d", address: "10.0.0.3:1", push: "lazy", backlogBytes: 0 },
       ],
       passive: [{ name: "e", address: "10.0.0.4:1" }],
     });

@@ -30,11 +30,8 @@ export async function scriptFor(
   return SCRIPTS[shell as keyof typeof SCRIPTS](placesOf({ ...tree, commands }));
 }
 
-/**
- * The lab package is optional, and its version 0.1 exports no command trees. In both cases, the
- * lab's commands are completed without their options.
- */
+/** The lab package is optional. Without it, its commands are completed without their options. */
 async function labTrees(terminal: Terminal): Promise<readonly CommandTree[]> {
   const lab = await import("@hearsay/lab").catch(() => undefined);
-  return lab !== undefined && "commandTrees" in lab ? lab.commandTrees(terminal) : [];
+  return lab?.commandTrees(terminal) ?? [];
 }

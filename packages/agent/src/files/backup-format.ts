@@ -12,8 +12,8 @@
  * An export is ASCII, because shells re-encode other characters. Version 1 was UTF-8, and had
  * neither `durable` nor `keys`.
  *
- * The header of an incomplete export has `missingReplicas`, which hearsay 0.6 ignores. The header
- * of an empty export has the agent's `cluster`, which is `null` if the agent has no cluster name.
+ * The header of an incomplete export has `missingReplicas`. The header of an empty export has the
+ * agent's `cluster`, which is `null` if the agent has no cluster name.
  * @module
  */
 import { NOT_UTF8, textDecoder } from "@hearsay/terminal/file-text";
@@ -84,8 +84,8 @@ export function backupEnd(keys: number): string {
 }
 
 /**
- * Returns a backup without keys. It uses format version 1, so that agents of hearsay 0.5 can read
- * it too.
+ * Returns a backup without keys. It has format version 1, because only that version can leave the
+ * durability unstated.
  */
 export function emptyBackup(durable: Durability): string {
   return `${JSON.stringify({ format: FORMAT, version: 1, durable })}\n{"end":true}\n`;

@@ -26,8 +26,8 @@ export function inexactNumber(
 }
 
 /**
- * Whether hearsay 0.5 would have rejected a number in this JSON text. That version accepted and
- * rounded fractions, and integers that a float represents exactly.
+ * Whether this JSON text has a number that a backup of format 1 must not have. That format allows
+ * fractions, which are rounded, and integers that a float represents exactly.
  */
 export function hasOversizedNumber(json: string): boolean {
   return (json.match(TEXT_OR_NUMBER) ?? []).some((token) => {

@@ -48,7 +48,7 @@ const GUARD_ERRORS: readonly RouteErrorCode[] = [
   "ERR_TOO_MANY_REQUESTS",
 ];
 
-/** The admin scheme is named `token`, because clients generated for hearsay 0.3 use that name. */
+/** Generated clients use these names, so they must not change. */
 const SCHEMES: Readonly<Record<TokenRole, string>> = {
   read: "readToken",
   app: "appToken",

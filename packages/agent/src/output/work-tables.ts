@@ -33,7 +33,7 @@ export function workWarnings({ unanswered, truncated }: WorkJson): string[] {
 }
 
 function jobRows({ jobs }: WorkJson): string[][] {
-  const rows = jobs.map(({ name, runner, halt, heldMs, waiting = [], failure }) => [
+  const rows = jobs.map(({ name, runner, halt, heldMs, waiting, failure }) => [
     name,
     runner ?? "-",
     haltText(halt),
@@ -56,7 +56,7 @@ function lockRows({ locks }: WorkJson): string[][] {
 }
 
 function ringRows({ rings }: WorkJson): string[][] {
-  const rows = rings.map(({ name, policy, coordinator, voters, halt, haltedAt = [] }) => [
+  const rows = rings.map(({ name, policy, coordinator, voters, halt, haltedAt }) => [
     name,
     policy,
     coordinator ?? "-",

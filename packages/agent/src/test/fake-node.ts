@@ -236,6 +236,12 @@ export class FakeNode implements ApiNode {
     conflicts: [],
     refusals: [],
     pauses: [],
+    snapshots: [],
+    brokenLinks: [],
+    halts: [],
+    seeds: [],
+    clockOffMs: 0,
+    examinedMs: 10_000,
   };
 
   async examine(): Promise<NodeReport> {
@@ -243,7 +249,7 @@ export class FakeNode implements ApiNode {
   }
 
   async halts(): Promise<ReportedHalt[]> {
-    return [...(this.report.halts ?? [])];
+    return [...this.report.halts];
   }
 
   async close(): Promise<void> {}

@@ -180,7 +180,7 @@ export { jsonText } from "../runtime/encoding/topic-encoding.ts";
 export { Emitter } from "../runtime/events/emitter.ts";
 export { INERT_STREAM } from "../runtime/host/transport.ts";
 export { adapterTime as realTime } from "../runtime/platform/adapter-time.ts";
-export { nodeAead, PooledNonces } from "../runtime/platform/aead.ts";
+export { nodeAead, CountingNonces } from "../runtime/platform/aead.ts";
 export { NodeClock } from "../runtime/platform/clock.ts";
 export { inLoadContext } from "../runtime/platform/load-context.ts";
 export { udpTcp } from "../runtime/platform/udp-tcp.ts";

@@ -26,7 +26,7 @@ export function JobsAndRings() {
           what="jobs"
           heads={["Job", "Runner", "Waiting"]}
           rows={problemsFirst(jobs, ({ halt, failure }) => halt ?? failure?.isFailing)}
-          row={({ name, ring, runner, halt, heldMs, waiting = [], failure }) => (
+          row={({ name, ring, runner, halt, heldMs, waiting, failure }) => (
             <tr key={JSON.stringify([name, ring])}>
               <th scope="row" title={`in the ring ${ring}`}>
                 {name}
@@ -63,8 +63,8 @@ export function JobsAndRings() {
         <PagedTable
           what="rings"
           heads={["Ring", "Policy", "State"]}
-          rows={problemsFirst(rings, ({ haltedAt }) => haltedAt?.length)}
-          row={({ name, policy, coordinator, voters, halt, haltedAt = [] }) => (
+          rows={problemsFirst(rings, ({ haltedAt }) => haltedAt.length)}
+          row={({ name, policy, coordinator, voters, halt, haltedAt }) => (
             <tr key={name}>
               <th scope="row">{name}</th>
               <td title={nameList(voters)}>

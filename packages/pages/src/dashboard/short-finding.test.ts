@@ -10,7 +10,20 @@ it("keeps one long name of those that the doctor lists for a zone", () => {
     return { name: `${"long-".repeat(10)}${i}`, address, state, agoMs: 1000, tags: { az } };
   });
   const own = { name: members[0]!.name, address: members[0]!.address, tcpOnly: false };
-  const report = { ...own, members, paths: [], conflicts: [], refusals: [], pauses: [] };
+  const report = {
+    ...own,
+    members,
+    paths: [],
+    conflicts: [],
+    refusals: [],
+    pauses: [],
+    snapshots: [],
+    brokenLinks: [],
+    halts: [],
+    seeds: [],
+    clockOffMs: 0,
+    examinedMs: 10_000,
+  };
   const [finding] = diagnose({ reports: [report], silent: [] });
   expect(shortSentence(finding!)).toContain(`${members[40]?.name} and 19 more`);
 });

@@ -4,7 +4,7 @@ import { SEED, seeds } from "../../../../scripts/gate.mjs";
 import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
 import type { NoiseCipher } from "../../../hearsay/src/core/codec/index.ts";
 import { NoiseHandshake } from "../../../hearsay/src/core/codec/index.ts";
-import { nodeAead, PooledNonces } from "../../../hearsay/src/runtime/platform/aead.ts";
+import { nodeAead, CountingNonces } from "../../../hearsay/src/runtime/platform/aead.ts";
 import { nodeNoise } from "../../../hearsay/src/runtime/platform/noise.ts";
 import { Nonces } from "../checkers/nonces.ts";
 import { CountedNonces } from "../secrets/virtual-aead.ts";
@@ -87,7 +87,7 @@ const errorOf = async (change?: Change) => {
 };
 
 test("the real ciphers and nonces repeat no pair across restarts", async () => {
-  const real: Change = () => ({ aead: nodeAead, noise: nodeNoise, nonces: new PooledNonces() });
+  const real: Change = () => ({ aead: nodeAead, noise: nodeNoise, nonces: new CountingNonces() });
   expect(await errorOf(real)).toBeUndefined();
 });
 

@@ -312,7 +312,7 @@ export class Recovery {
 
   #reportUnstamped(): void {
     this.report(
-      "is suspended while a server lacks the option connectionStateRecovery or runs hearsay 0.3: " +
+      "is suspended while a server lacks the option connectionStateRecovery: " +
         "set the option on all servers with this key, also on those that only emit",
     );
   }

@@ -37,7 +37,7 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     conditions: report.conditions && [...report.conditions],
     members: [...report.members],
     paths: [...report.paths],
-    seeds: [...(report.seeds ?? [])],
+    seeds: [...report.seeds],
     conflicts: [...report.conflicts],
     refusals: Array.from(report.refusals, ({ ports = [], ...others }) => ({
       ...others,
@@ -45,8 +45,8 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     })),
     pauses: [...report.pauses],
     degraded: report.degraded && [...report.degraded],
-    brokenLinks: [...(report.brokenLinks ?? [])],
-    snapshots: [...(report.snapshots ?? [])],
-    halts: Array.from(report.halts ?? [], (halt) => ({ ...halt, missing: [...halt.missing] })),
+    brokenLinks: [...report.brokenLinks],
+    snapshots: [...report.snapshots],
+    halts: Array.from(report.halts, (halt) => ({ ...halt, missing: [...halt.missing] })),
   };
 }

@@ -146,7 +146,7 @@ test("arbitrary bytes end in messages and drops, never in an error", () => {
   );
 });
 
-test("a compound of more messages than old peers can count, or of none, is our own mistake", () => {
+test("a compound of more messages than memberlist before 0.2.4 can count, or of none, is our own mistake", () => {
   const target = new Uint8Array(1000);
   const sizes = (count: number) => Array.from({ length: count }, () => 1);
   expect(writeCompoundHeader(sizes(MAX_COMPOUND_PARTS), target, 0)).toBe(256);

@@ -1,7 +1,7 @@
 /**
  * The first handshake message, the offer, is sent as an extra field of memberlist's TCP ping.
  *
- * Serf, memberlist and hearsay 0.3 skip the field and answer with an ack. So they log no error, and
+ * Serf and memberlist skip the field and answer with an ack. So they log no error, and
  * the dialer gets authenticated proof that the peer does not support the handshake.
  * @see docs/wire/handshake.md
  * @module

@@ -1,7 +1,7 @@
 /** Two stream envelopes with the handshake, without a network. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { nodeAead, PooledNonces } from "../../runtime/platform/aead.ts";
+import { nodeAead, CountingNonces } from "../../runtime/platform/aead.ts";
 import { nodeNoise } from "../../runtime/platform/noise.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
@@ -172,7 +172,7 @@ describe("a dialer that still encrypts with the old secret of a rotation", () =>
       nodeAead,
       numbers.map((number) => testKey(number)),
     );
-    return node(undefined, { keyring, nonces: markedNonces(new PooledNonces(), keyring) });
+    return node(undefined, { keyring, nonces: markedNonces(new CountingNonces(), keyring) });
   };
 
   function refuse(from: StreamEnvelope, to: StreamEnvelope) {

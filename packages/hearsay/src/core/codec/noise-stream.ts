@@ -3,7 +3,7 @@
  *
  *     dialer                                 acceptor
  *        ── [label] 0A offer ──────────────▶   in memberlist's frame, under the primary key
- *        ◀───────────────────── E3 message ──  or an old node's ack, which declines the offer
+ *        ◀───────────────────── E3 message ──  or memberlist's ack, which declines the offer
  *        ◀──────── frame frame … ──────────▶
  *
  * The acceptor's state machine is not told about the connection before the first frame arrives. The

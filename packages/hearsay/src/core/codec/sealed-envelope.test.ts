@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { PooledNonces } from "../../runtime/platform/aead.ts";
+import { CountingNonces } from "../../runtime/platform/aead.ts";
 import { NONCE_BYTES } from "./aead.ts";
 import { CompressingEnvelope } from "./compressing-envelope.ts";
 import { crc32 } from "./crc32.ts";
@@ -248,7 +248,7 @@ test("a packet is compressed when that makes it shorter, and not otherwise", () 
 });
 
 test("nonces count up from a random start, also across a carry", () => {
-  const nonces = new PooledNonces();
+  const nonces = new CountingNonces();
   const seen: bigint[] = [];
   for (let i = 0; i < 2000; i++) {
     const nonce = new Uint8Array(14);
@@ -258,6 +258,6 @@ test("nonces count up from a random start, also across a carry", () => {
   }
   expect(seen).toEqual(seen.map((_, i) => seen[0]! + BigInt(i)));
   const other = new Uint8Array(12);
-  new PooledNonces().write(other, 0);
+  new CountingNonces().write(other, 0);
   expect(seen).not.toContain(BigInt(`0x${toHex(other)}`));
 });

@@ -56,10 +56,10 @@ class AesGcmKey implements AeadKey {
 
 /**
  * Nonces that count up from a random 96-bit start. Two processes repeat a nonce only if their
- * ranges overlap. The name dates from 0.3, which drew each nonce from a pool of random bytes.
+ * ranges overlap.
  * @see docs/internals/encryption.md
  */
-export class PooledNonces implements NonceSource {
+export class CountingNonces implements NonceSource {
   /**
    * The start is chosen on first use, so that a start-up snapshot of the process does not contain
    * it.

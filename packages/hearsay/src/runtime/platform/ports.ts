@@ -6,7 +6,7 @@ import zlib from "node:zlib";
 import type { Ports } from "../host/clock.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { withoutOwnAliases } from "./address-families.ts";
-import { nodeAead, PooledNonces } from "./aead.ts";
+import { nodeAead, CountingNonces } from "./aead.ts";
 import { NodeClock } from "./clock.ts";
 import { entropyRng } from "./entropy.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
@@ -34,7 +34,7 @@ export function socketPorts(): Ports {
       resolve: async (...call) => withoutOwnAliases(await names.resolve(...call), listensAt),
     },
     aead: nodeAead,
-    nonces: new PooledNonces(),
+    nonces: new CountingNonces(),
     noise: checkedNoise(),
     keyOfSecret,
     advertisable: advertisableAddress,

@@ -198,7 +198,7 @@ function isExpired(ttlMs: number | undefined): boolean {
 
 /**
  * Returns the map to import into. A new in-memory map is opened only if the data cannot belong in
- * the database, or if the backup has version 1, as in hearsay 0.5.
+ * the database, or if the backup has version 1, which does not state the durability.
  * @param durability the durability stated in the backup's header
  * @throws ApiError `ERR_NOT_FOUND`
  */

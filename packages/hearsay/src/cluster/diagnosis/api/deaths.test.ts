@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { Address } from "../../../core/kernel/index.ts";
 import { diagnose } from "./diagnose.ts";
 import type { NodeReport, ReportedMember } from "./report.ts";
+import { QUIET } from "./test/quiet-report.ts";
 
 const MINUTE = 60_000;
 
@@ -16,8 +17,7 @@ function report(
     const tags = { az: `1${"abc"[at % 3]}`, role: "web", id: `${at}` };
     return { name: `n${at}`, address, state: "alive", agoMs: 0, tags, ...change(at) };
   });
-  const quiet = { tcpOnly: false, paths: [], conflicts: [], refusals: [], pauses: [] };
-  return { name: "n0", address: members[0]!.address, members, ...quiet };
+  return { name: "n0", address: members[0]!.address, members, ...QUIET };
 }
 
 const dead = (agoMs: number, more: Partial<ReportedMember> = {}): Partial<ReportedMember> => {
@@ -56,10 +56,10 @@ test("deaths at different times are different findings, and all old ones one not
   expect(findings.map(({ sentence }) => sentence).join()).not.toMatch(/have/u);
 });
 
-test("reports without tags, as earlier agents send them, are grouped by machine and subnet", () => {
+test("members without tags are grouped by machine and subnet", () => {
   const at = (address: (i: number) => string): string | undefined => {
     const change = (i: number) => i > 6 && dead(1, { address: address(i) as Address });
-    return found(report(10, (i) => ({ tags: undefined, ...change(i) })))[0]?.sentence;
+    return found(report(10, (i) => ({ tags: {}, ...change(i) })))[0]?.sentence;
   };
   expect(at((i) => `10.0.7.1:${i}`)).toContain("all have the host 10.0.7.1:");
   expect(at((i) => `10.0.7.${i}:1`)).toContain("all have an address in 10.0.7.0/24:");
@@ -73,17 +73,4 @@ test("a third of 1,000 members is one short finding", () => {
   expect(JSON.stringify(findings.map(({ sentence, cure }) => sentence + cure)).length).toBeLessThan(
     500,
   );
-});
-
-test("a packet that an earlier agent took for a plain one does not hide the wrong key", () => {
-  const refusal = (reason: string, count: number) => ({
-    reason,
-    from: "10.9.9.9",
-    count,
-    agoMs: count,
-  });
-  const refusals = [refusal("undecryptable", 130), refusal("notEncrypted", 1)];
-  expect(found({ ...report(3, () => false), refusals }).map(({ sentence }) => sentence)).toEqual([
-    "n0 refused traffic from 10.9.9.9, most recently 130 ms ago: none of the receiver's keys decrypts it.",
-  ]);
 });

@@ -118,7 +118,13 @@ function lostTo({ members, paths }: NodeReport): Lost[] {
   const unlisted = paths.filter(({ name }) => !known.has(name));
   return [
     ...members,
-    ...unlisted.map(({ name, address }): ReportedMember => ({ name, address, state: "alive" })),
+    ...unlisted.map(({ name, address }): ReportedMember => ({
+      name,
+      address,
+      state: "alive",
+      agoMs: 0,
+      tags: {},
+    })),
   ]
     .flatMap((member): Lost[] => {
       const stream = silent.get(member.name);
@@ -126,7 +132,7 @@ function lostTo({ members, paths }: NodeReport): Lost[] {
       const isDead = member.state === "dead";
       if (!isDead && !isTried) return [];
       const port = stream === "refused" || stream === "silent" ? stream : stream && "open";
-      const agoMs = isDead ? (member.agoMs ?? 0) : 0;
+      const agoMs = isDead ? member.agoMs : 0;
       return [{ ...member, port: port ?? member.port, agoMs, isTried }];
     })
     .toSorted((a, b) => a.agoMs - b.agoMs);

@@ -6,6 +6,7 @@ import { diagnose } from "./diagnose.ts";
 import { FINDING_CODES } from "./finding.ts";
 import { RECENT_MS } from "../../../runtime/driver/recent-troubles.ts";
 import type { NodeReport, ReportedHalt, TriedPath } from "./report.ts";
+import { QUIET } from "./test/quiet-report.ts";
 
 const addressOf = (name: string): Address => `10.0.0.${name.charCodeAt(0) - 96}:7946` as Address;
 
@@ -25,10 +26,9 @@ function path(name: string, changes: Partial<TriedPath> = {}): TriedPath {
 
 function report(name: string, changes: Partial<NodeReport> = {}): NodeReport {
   const members = ["a", "b", "c"].map((each) => {
-    return { name: each, address: addressOf(each), state: "alive" as const };
+    return { name: each, address: addressOf(each), state: "alive" as const, agoMs: 0, tags: {} };
   });
-  const quiet = { tcpOnly: false, paths: [], conflicts: [], refusals: [], pauses: [] };
-  return { name, address: addressOf(name), members, ...quiet, ...changes };
+  return { name, address: addressOf(name), members, ...QUIET, ...changes };
 }
 
 /** `code about…` of what these say. */
@@ -83,7 +83,9 @@ describe("a path that was tried", () => {
   });
 
   test("a dead member's successor at its address is no mistake", () => {
-    const members = [{ name: "b", address: addressOf("b"), state: "dead" as const }];
+    const members = [
+      { name: "b", address: addressOf("b"), state: "dead" as const, agoMs: 0, tags: {} },
+    ];
     const closed = path("b", { packets: NONE, largePackets: NONE, heard: false, stream: "closed" });
     expect(found(report("a", { members, paths: [closed] }))).toEqual(["member-dead b"]);
   });
@@ -160,8 +162,8 @@ describe("a node's own troubles", () => {
 
   test("two at one address, unless one of them is dead; and an agent that does not answer", () => {
     const members = (state: "alive" | "dead") => [
-      { name: "a", address: addressOf("a"), state: "alive" as const },
-      { name: "b", address: addressOf("a"), state },
+      { name: "a", address: addressOf("a"), state: "alive" as const, agoMs: 0, tags: {} },
+      { name: "b", address: addressOf("a"), state, agoMs: 0, tags: {} },
     ];
     expect(found(report("a", { members: members("alive") }))).toEqual(["duplicate-address a b"]);
     expect(found(report("a", { members: members("dead") }))).toEqual(["member-dead b"]);
@@ -173,7 +175,7 @@ describe("a node's own troubles", () => {
 describe("the dead", () => {
   const HOUR = 3_600_000;
   const member = (name: string, state: "alive" | "dead" | "left", agoMs = HOUR / 2) => {
-    return { name, address: addressOf(name), state, agoMs };
+    return { name, address: addressOf(name), state, agoMs, tags: {} };
   };
   const live = [member("a", "alive"), member("c", "alive")];
 

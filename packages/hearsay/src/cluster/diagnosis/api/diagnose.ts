@@ -176,7 +176,7 @@ function agentSilent(at: string): Finding {
  * Whether the node was paused for more than 5 s of its examination. Pauses below 1 s are not
  * counted, because the path tests outlast them.
  */
-function isStalled({ pauses: all, examinedMs = 10_000 }: NodeReport): boolean {
+function isStalled({ pauses: all, examinedMs }: NodeReport): boolean {
   const during = all.filter(({ ms, agoMs }) => ms >= 1000 && agoMs < examinedMs);
   return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;
 }
@@ -241,7 +241,7 @@ function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
  * refuses, are covered by other findings.
  */
 function failedJoins(
-  { name, members, refusals, seeds = [] }: NodeReport,
+  { name, members, refusals, seeds }: NodeReport,
   refused: ReadonlySet<string>,
 ): Finding[] {
   const failed = seeds.filter((seed) => {
@@ -308,7 +308,7 @@ function jobFindings(reports: readonly NodeReport[]): Finding[] {
   );
 }
 
-function wrongClock({ name, clockOffMs = 0 }: NodeReport): Finding[] {
+function wrongClock({ name, clockOffMs }: NodeReport): Finding[] {
   if (clockOffMs === 0) return [];
   const way = `${time(Math.abs(clockOffMs))} ${clockOffMs > 0 ? "ahead of" : "behind"}`;
   return [
@@ -321,7 +321,7 @@ function wrongClock({ name, clockOffMs = 0 }: NodeReport): Finding[] {
   ];
 }
 
-function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
+function failingSnapshots({ name, snapshots }: NodeReport): Finding[] {
   const [first] = snapshots;
   if (first === undefined) return [];
   const maps = snapshots.length === 1 ? "a map" : `${snapshots.length} maps`;

@@ -69,7 +69,7 @@ function traitsOf(member: ReportedMember): string[] {
       ? [`${ip.slice(0, 3).join(".")}.0/24`, `${ip[0]}.${ip[1]}.0.0/16`]
       : [`${[0, 2, 4, 6].map(word).join(":")}::/64`];
   return [
-    ...Object.entries(member.tags ?? {}).map(([key, value]) => `${key}=${value}`),
+    ...Object.entries(member.tags).map(([key, value]) => `${key}=${value}`),
     `the host ${host}`,
     ...nets.map((net) => `an address in ${net}`),
   ];

@@ -15,7 +15,7 @@ import { namesOf, shellWord, time } from "./format.ts";
 type Alike = [ReportedHalt, ...ReportedHalt[]];
 
 export function haltFindings(reports: readonly NodeReport[]): Finding[] {
-  const all = reports.flatMap(({ halts = [] }) => halts).toSorted(byKnowledge);
+  const all = reports.flatMap(({ halts }) => halts).toSorted(byKnowledge);
   const byName = groupBy(all, ({ kind, name }) => `${kind} ${name}`);
   const byCause = groupBy(byName, ([{ kind, why, missing, words }]) => {
     return JSON.stringify(missing.length > 0 ? [kind, ...missing.toSorted()] : [kind, why, words]);

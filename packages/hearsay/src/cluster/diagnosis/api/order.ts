@@ -34,7 +34,7 @@ const CAUSES: ReadonlySet<FindingCode> = new Set([
 
 export function ordered(findings: readonly Finding[], reports: readonly NodeReport[]): Finding[] {
   const absent = absentMembers(findings, reports);
-  const halted = new Set(reports.flatMap(({ halts = [] }) => halts.map(({ member }) => member)));
+  const halted = new Set(reports.flatMap(({ halts }) => halts.map(({ member }) => member)));
   const isCause = ({ code, about }: Finding): boolean =>
     CAUSES.has(code) &&
     about.some((name) => absent.has(name) || (code === "snapshots-fail" && halted.has(name)));
@@ -55,7 +55,7 @@ function absentMembers(findings: readonly Finding[], reports: readonly NodeRepor
   const alone = findings.flatMap(({ code, about, isNote }) =>
     code === "join-failed" && isNote !== true ? about : [],
   );
-  const halts = reports.flatMap((report) => report.halts ?? []);
+  const halts = reports.flatMap((report) => report.halts);
   const unjoined = [
     ...halts.flatMap(({ member, why }) => (why === "notReady" ? member : [])),
     ...reports.flatMap(({ name, members, halts: own = [] }) =>

@@ -5,6 +5,7 @@ import { diagnose } from "./diagnose.ts";
 import { RecentTroubles } from "../../../runtime/driver/recent-troubles.ts";
 import { refusalSentence } from "./refusal.ts";
 import type { ReportedMember, TriedPath, TriedStream } from "./report.ts";
+import { QUIET } from "./test/quiet-report.ts";
 
 const at = (port: number): Address => `10.0.0.2:${port}` as Address;
 const NONE = { sent: 10, answered: 0 };
@@ -25,8 +26,11 @@ function sentences(
   for (const [i, stream] of streams.entries()) {
     const who = { name: `m${i + 1}`, address: at(i + 1) };
     const packets = stream === "answered" ? { sent: 10, answered: 10 } : NONE;
+    const member = { ...who, agoMs: 0, tags: {} };
     members.push(
-      stream === "open" ? { ...who, state: "dead", port: stream } : { ...who, state: "alive" },
+      stream === "open"
+        ? { ...member, state: "dead", port: stream }
+        : { ...member, state: "alive" },
     );
     if (stream === "open") continue;
     paths.push({ ...who, packets, largePackets: packets, rttMs: undefined, stream, heard: false });
@@ -34,9 +38,7 @@ function sentences(
   const own = {
     name: "a",
     address: "10.0.0.1:1" as Address,
-    tcpOnly: false,
-    conflicts: [],
-    pauses: [],
+    ...QUIET,
   };
   const report = { ...own, members, paths, refusals: refusalsOf(...senders) };
   return diagnose({ reports: [report], silent: [] })

@@ -7,7 +7,6 @@ import { groupBy, hostOf, isLive } from "./groups.ts";
 import { REJECTIONS } from "./paths.ts";
 import type { NodeReport } from "./report.ts";
 import type { ReportedRefusal } from "../../../runtime/driver/recent-troubles.ts";
-import { isMisread } from "./reports-0.2.ts";
 import { namesOf, time } from "./format.ts";
 import type { RefusalDescription } from "../../../runtime/driver/refusal-reasons.ts";
 import { describeRefusal } from "../../../runtime/driver/refusal-reasons.ts";
@@ -29,9 +28,7 @@ function relevantRefusals(
     const described = refusal.agoMs <= RECENT_MS && describeRefusal(refusal.reason);
     return described ? [{ ...refusal, ...described }] : [];
   });
-  return recent
-    .filter((refusal) => !isMisread(refusal, recent))
-    .toSorted((a, b) => a.agoMs - b.agoMs);
+  return recent.toSorted((a, b) => a.agoMs - b.agoMs);
 }
 
 /**
@@ -135,7 +132,7 @@ function sendersOf(
   if (only !== undefined && only.state !== "dead") return [{ name: only.name, isGuess: true }];
   const live = new Set(members.filter(isLive).map(({ name }) => name));
   const unjoined = reports.filter((one) => {
-    const hasTrouble = one.seeds?.length || relevantRefusals(one.refusals).length;
+    const hasTrouble = one.seeds.length || relevantRefusals(one.refusals).length;
     return hasTrouble && hostOf(one) === host && !live.has(one.name);
   });
   return [

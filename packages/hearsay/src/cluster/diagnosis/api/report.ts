@@ -34,24 +34,24 @@ export interface NodeReport {
   readonly refusals: readonly ReportedRefusal[];
   /** Recent pauses of the node's process. */
   readonly pauses: readonly ReportedPause[];
-  /** Maps whose snapshots the node currently cannot read or write. Absent in 0.1. */
-  readonly snapshots?: readonly ReportedSnapshot[];
-  /** Live members that the node reaches only through a relay. Absent before 0.3. */
-  readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
-  /** The node's own halts, and the halts of the members that it asked. Absent before 0.3. */
-  readonly halts?: readonly ReportedHalt[];
+  /** Maps whose snapshots the node currently cannot read or write. */
+  readonly snapshots: readonly ReportedSnapshot[];
+  /** Live members that the node reaches only through a relay. */
+  readonly brokenLinks: readonly { readonly member: string; readonly relay: string }[];
+  /** The node's own halts, and the halts of the members that it asked. */
+  readonly halts: readonly ReportedHalt[];
   /**
    * The jobs that keep failing on the node, or on the members that it asked. Absent if there are
    * none.
    */
   readonly failingJobs?: readonly ReportedJob[] | undefined;
-  /** Seeds that the node could not join, with the reasons. Absent before 0.3. */
-  readonly seeds?: readonly ReportedSeed[];
+  /** Seeds that the node could not join, with the reasons. */
+  readonly seeds: readonly ReportedSeed[];
   /**
    * How far the node's clock is ahead of the other replicas of its maps, or behind if negative. It
    * is 0 while the difference is harmless.
    */
-  readonly clockOffMs?: number;
+  readonly clockOffMs: number;
   /**
    * The degraded members, including those that died during the examination. Absent if there are
    * none.
@@ -61,13 +61,10 @@ export interface NodeReport {
     | undefined;
   /** The capacities that are at least 80% full. Absent if there are none. */
   readonly nearlyFull?: readonly ReportedCapacity[] | undefined;
-  /**
-   * The local problems of the node and of the members that it asked. Absent if there are none, and
-   * in version 0.5.
-   */
+  /** The local problems of the node and of the members that it asked. Absent if there are none. */
   readonly conditions?: readonly ReportedCondition[] | undefined;
-  /** How long the path tests took. Absent before 0.3. */
-  readonly examinedMs?: number;
+  /** How long the path tests took. */
+  readonly examinedMs: number;
 }
 
 /** A local problem that a member reports about itself. */
@@ -142,9 +139,9 @@ export interface ReportedMember {
   readonly address: Address;
   readonly state: "alive" | "suspect" | "dead" | "left";
   /** How long the member has been in this state. */
-  readonly agoMs?: number | undefined;
-  /** The member's tags. Absent before 0.3. */
-  readonly tags?: Readonly<Record<string, string>> | undefined;
+  readonly agoMs: number;
+  /** The member's tags. */
+  readonly tags: Readonly<Record<string, string>>;
   /**
    * The result of connecting to the member's port, if the member has been dead too long for a full
    * path test.
@@ -187,10 +184,7 @@ export interface TriedPath {
   readonly stream: TriedStream;
   /** Whether any datagram arrived from the member during the test. */
   readonly heard: boolean;
-  /**
-   * A packet size that got through, or 0 if none did. It is set only if large pings were lost, and
-   * is absent before 0.3.
-   */
+  /** A packet size that got through, or 0 if none did. It is set only if large pings were lost. */
   readonly fittingBytes?: number | undefined;
   /** Set if small TCP segments reach the member, but large segments do not. */
   readonly isStalled?: boolean | undefined;

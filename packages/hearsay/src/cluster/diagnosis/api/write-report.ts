@@ -37,6 +37,12 @@ interface KnownMember extends Pick<ReportedMember, "name" | "address" | "state">
   readonly tags: ReadonlyMap<string, string>;
 }
 
+const USUAL_EXAMINATION_MS = 10_000;
+
+/**
+ * Reports what the membership protocol knows. A whole node replaces the fields about its other
+ * features, and the duration of the tests.
+ */
 export function reportOf(
   membership: ReportedMembership,
   troubles: Pick<RecentTroubles, "refusals" | "pauses">,
@@ -63,6 +69,12 @@ export function reportOf(
     }),
     refusals: troubles.refusals(now),
     pauses: troubles.pauses(now),
+    snapshots: [],
+    brokenLinks: [],
+    halts: [],
+    seeds: [],
+    clockOffMs: 0,
+    examinedMs: USUAL_EXAMINATION_MS,
   };
 }
 
