@@ -34,7 +34,7 @@ export function utf8Size(text: string): number {
 
 /** Writes `text` at offset `at` and returns the end offset. Needs `utf8Size(text)` bytes. */
 export function writeUtf8(text: string, target: Uint8Array, at: number): number {
-  if (writeShortAscii(text, target, at)) return at + text.length;
+  if (copyAscii(text, target, at)) return at + text.length;
   const end = at + utf8Size(text);
   textCoders().encoder.encodeInto(text, target.subarray(at, end));
   return end;
@@ -42,7 +42,7 @@ export function writeUtf8(text: string, target: Uint8Array, at: number): number 
 
 /** Fills `target`, which is as long as `text`. Returns `false` if `text` is not ASCII. */
 export function writeAscii(text: string, target: Uint8Array): boolean {
-  if (text.length <= SHORT_BYTES) return writeShortAscii(text, target, 0);
+  if (text.length <= SHORT_BYTES) return copyAscii(text, target, 0);
   // A non-ASCII character needs more than one byte, so the string would not fit.
   return textCoders().encoder.encodeInto(text, target).read === text.length;
 }
@@ -63,7 +63,9 @@ export function encodeUtf8(text: string): Uint8Array {
  */
 export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
   const length = end - start;
-  const ascii = readShortAscii(bytes, start, length);
+  // Within a large array, the native call is already faster at half the length.
+  const isShort = bytes.length <= SHORT_BYTES || length <= SHORT_BYTES / 2;
+  const ascii = isShort ? readShortAscii(bytes, start, length) : undefined;
   if (ascii !== undefined) return ascii;
   const { decoder } = textCoders();
   try {
@@ -73,8 +75,7 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
   }
 }
 
-function writeShortAscii(text: string, target: Uint8Array, at: number): boolean {
-  if (text.length > SHORT_BYTES) return false;
+function copyAscii(text: string, target: Uint8Array, at: number): boolean {
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     if (unit >= 0x80) return false;
