@@ -117,6 +117,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   "j cancel": { id: 1 },
   multicast: { to: "bob", until: "eve", packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
   digest: { since: 7, marks: Uint8Array.of(0, 9), isAnswer: false },
+  "v beat": { isAnswer: true },
   bundle: { packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
   "m changes": { id: 1, reach: 1 << 30, changes: { ...row, base: 7, closed: ["sm"] } },
   "m echo": { id: 1, versions: [row] },

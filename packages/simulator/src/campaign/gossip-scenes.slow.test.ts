@@ -1,5 +1,5 @@
 /**
- * Short histories of the gossip campaign. With each of them, a checker found a bug of 0.6.
+ * Short histories of the gossip campaign. With each of them, a checker has found a bug.
  * @see docs/campaigns.md
  */
 import { expect, test } from "vitest";

@@ -416,7 +416,7 @@ describe("on the wire", () => {
     [{ type: "wake", aggregate: "x".repeat(64) }, 0x30],
     [{ type: "referral", peer: entry("a") }, 0x31],
     [{ type: "referral", peer: entry("a"), hops: 0 }, 0x31],
-  ])("message %# keeps the prefix of 0.6, and is decoded", ([message, kind]) => {
+  ])("message %# keeps its prefix, and is decoded", ([message, kind]) => {
     const codec = new Relay().machine.wire.messages.find(({ type }) => type === message.type)!;
     const bytes = encode(codec, message);
     expect([...bytes.subarray(0, 3)]).toEqual([0x08, 0x63, kind]);

@@ -37,8 +37,7 @@ export interface Referral {
   readonly peer: PeerEntry;
   /**
    * The remaining hops of a random walk that `peer` started; absent in a plain referral. The value
-   * 0 marks the reply to `peer` from the last node of the walk. A node of version 0.6 ignores this
-   * field, which ends the walk.
+   * 0 marks the reply to `peer` from the last node of the walk.
    */
   readonly hops?: number | undefined;
 }

@@ -356,7 +356,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       case "disconnect":
         return this.#onDisconnect(peer, now, rng, effects);
       case "beat":
-        return message.isAnswer === true ? undefined : this.#answerHeartbeat(peer, effects);
+        return message.isAnswer ? undefined : this.#answerHeartbeat(peer, effects);
       case "bridges":
         return this.#bias?.onReport(peer, message.bridges);
       default:

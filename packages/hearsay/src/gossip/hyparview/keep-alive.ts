@@ -2,8 +2,7 @@
  * Heartbeats on the links of the active view. TCP alone does not detect a host that has lost power.
  *
  * The node with the lower name sends a heartbeat in every second period, and its neighbour answers
- * immediately. The answer also carries the TCP acknowledgement, and satisfies the link watchdog. A
- * node that runs version 0.5 does not answer, but sends a heartbeat in every period.
+ * immediately. The answer also carries the TCP acknowledgement, and satisfies the link watchdog.
  * @module
  */
 import { earlier, later, NEVER } from "../../core/kernel/index.ts";
@@ -46,11 +45,11 @@ export class KeepAlive {
    */
   onMessage(neighbour: PeerId, message: HyParViewMessage, now: Instant): void {
     const pulse = this.pulses.get(neighbour) ?? { silentAt: now, periodsSinceBeat: 1 };
-    const isExchange = message.type === "beat" && message.isAnswer !== undefined;
+    const isExchange = message.type === "beat";
     const periods = isExchange ? SILENT_PERIODS.afterExchange : SILENT_PERIODS.afterOtherMessage;
     const silentAt = later(now, periods * this.#periodMs);
-    if (message.type === "beat" || silentAt > pulse.silentAt) pulse.silentAt = silentAt;
-    if (message.type === "beat") pulse.periodsSinceBeat = 0;
+    if (isExchange || silentAt > pulse.silentAt) pulse.silentAt = silentAt;
+    if (isExchange) pulse.periodsSinceBeat = 0;
     this.pulses.set(neighbour, pulse);
   }
 

@@ -9,7 +9,7 @@
  *     08 76 05 [newcomer, hops]         forwardJoin   a random walk
  *     08 76 06 [origin, hops, entries]  shuffle       a random walk
  *     08 76 07 [entries]                shuffleReply  from the walk's last node to the origin
- *     08 76 08 [isAnswer?]              beat          a heartbeat
+ *     08 76 08 [isAnswer]               beat          a heartbeat
  *     08 76 09 [bridges]                bridges       only to a neighbour that has stated a zone
  *
  * @module
@@ -62,8 +62,7 @@ interface Disconnect {
 
 interface NeighbourBeat {
   readonly type: "beat";
-  /** This field is missing if the sender runs version 0.5 or older. */
-  readonly isAnswer?: boolean | undefined;
+  readonly isAnswer: boolean;
 }
 
 /** A link from the sender's zone to `zone`, which starts `hops` links away from the sender. */
@@ -107,7 +106,7 @@ export type HyParViewMessage =
   | ShuffleReply
   | ContactMessage;
 
-/** Defines a message whose last field is unknown to version 0.5, and is omitted when empty. */
+/** Defines a message whose last field is omitted when empty. */
 function extended<M extends HyParViewMessage>(
   kind: number,
   type: M["type"],
@@ -133,7 +132,7 @@ export const HYPARVIEW_MESSAGES: readonly MessageType<HyParViewMessage>[] = [
   channelMessage<ShuffleReply>(HYPARVIEW_CHANNEL, 7, "shuffleReply", {
     entries: list(ZONED_ENTRY, MAX_SHUFFLED),
   }),
-  extended<NeighbourBeat>(8, "beat", { isAnswer: optional(bool()) }),
+  channelMessage<NeighbourBeat>(HYPARVIEW_CHANNEL, 8, "beat", { isAnswer: bool() }),
   channelMessage<BridgeReport>(HYPARVIEW_CHANNEL, 9, "bridges", {
     bridges: list(
       record<Bridge>({ zone: uint32(), rank: uint32(), hops: uint8() }),

@@ -202,14 +202,6 @@ describe("the last node", () => {
     expect(mayExit(node.shutDown().linkDown("a", "refused").run(2000))).toBe(expected);
   });
 
-  test("waits two seconds for a node of 0.6 that has asked to join", () => {
-    const node = writer();
-    node.known.onAsked(undefined, node.now);
-    expect(node.shutDown().run(3000).timeline("mapsHandedOver")).toEqual([
-      "mapsHandedOver at 2025",
-    ]);
-  });
-
   test.for([
     ["refused", true],
     ["malformed", true],

@@ -220,7 +220,7 @@ describe("the maps that a node holds", () => {
   });
 });
 
-test("the messages keep the prefixes of 0.6", () => {
+test("the messages keep their prefixes", () => {
   const prefixes = new ScriptedRelay().machine.wire.messages.map(({ type, prefix }) => [
     type,
     prefix,

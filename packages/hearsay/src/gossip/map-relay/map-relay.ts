@@ -594,7 +594,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   #reviewHandOver(handOver: MapHandOver): void {
-    const isLast = this.neighbours.size === 0 && this.#options.known.isAlone(this.#context.now);
+    const isLast = this.neighbours.size === 0 && this.#options.known.isAlone();
     this.isClosed = handOver.advance(this.stores, this.#context) || isLast;
     if (this.isClosed) notifyMaps(this.#context, { type: "mapsHandedOver" });
   }

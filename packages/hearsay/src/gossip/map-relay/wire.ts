@@ -31,8 +31,8 @@ import type { AntiEntropyMessage, ClockReading, RelayedClock } from "../anti-ent
 import type { Route } from "../spanning-tree/index.ts";
 
 /**
- * The channel letter that gossip nodes advertise since version 0.6. The relay does not use
- * anti-entropy's own letter, because a program can run `AntiEntropy` as one of its tenants.
+ * The relay does not use anti-entropy's own channel letter, because a program can run `AntiEntropy`
+ * as one of its tenants.
  */
 export const RELAY_CHANNEL: Channel = registeredChannel("addressed");
 
@@ -45,10 +45,7 @@ export interface ReplicaStatus {
   readonly hasSource: boolean;
   /** Whether the replica has become ready without a complete copy. */
   readonly isPartial: boolean;
-  /**
-   * Whether the map is large enough that waiting for a source in the same zone pays off. Version
-   * 0.6 ignores this field.
-   */
+  /** Whether the map is large enough that waiting for a source in the same zone pays off. */
   readonly isLarge?: boolean | undefined;
 }
 
@@ -80,7 +77,6 @@ export interface Clocks {
 interface Status {
   readonly type: "status";
   readonly replicas: readonly ReplicaStatus[];
-  /** Version 0.6 ignores `clocks` and `route`. */
   readonly clocks?: Clocks | undefined;
   readonly route?: Route | undefined;
 }

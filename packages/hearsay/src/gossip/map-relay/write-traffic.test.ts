@@ -35,7 +35,7 @@ test("a rare write floods although another map has frequent writes", () => {
   expect(receivers(node.set("k", {}, "other"))).toBe("abcd");
 });
 
-test("a neighbour of 0.6, which announces no route, gets frequent writes", () => {
+test("a neighbour that has not announced a route yet gets frequent writes", () => {
   expect(receivers(burst(inTree().join("e")).set("k"))).toBe("abe");
 });
 

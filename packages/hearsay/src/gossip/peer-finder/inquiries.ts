@@ -137,21 +137,16 @@ export class PeerInquiries {
     const isReply = message.type === "inquiryReply";
     const sender = isReply ? message : message.sender;
     if (known.departures.add(message.departures, now)) known.version++;
-    if (sender !== undefined) known.onSignOfLife(sender, now, message.run);
+    known.onSignOfLife(sender, now, message.run);
     if (askedAt !== undefined) this.replyMs = now - askedAt;
     if (isReply) return this.#end(id, message, context);
     const peers = message.peers.filter((peer) => !known.isGone(peer));
     if (message.receiver === self.name && peers.length > 0)
       notify(context, { type: "introduced", peers });
-    if (sender === undefined) known.onAsked(undefined, now);
-    else if (
-      message.joins === overlay &&
-      sender.name !== self.name &&
-      sender.address !== self.address
-    )
+    if (message.joins === overlay && sender.name !== self.name && sender.address !== self.address)
       known.onAsked(sender, now);
     this.#exchanges.delete(id);
-    const identity = this.#identity(sender === undefined ? 0 : DEPARTURES.few, now);
+    const identity = this.#identity(DEPARTURES.few, now);
     send(
       id,
       REPLY,

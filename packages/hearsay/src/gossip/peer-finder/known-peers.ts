@@ -6,7 +6,7 @@
  * process answers at its address. After any other failure, the peer may still be running.
  * @module
  */
-import { OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
+import { OUTAGE_MS } from "../../core/kernel/index.ts";
 import type {
   Address,
   Instant,
@@ -44,11 +44,6 @@ interface KnownPeersOptions {
 type Notifier = Pick<TenantEffects, "notify">;
 
 /**
- * The time that a 0.6 node needs to become a neighbour. Its inquiry has no name, so it cannot be
- * tracked as a peer until then.
- */
-const JOIN_MS = 2 * RESPONSE_MS;
-/**
  * The maximum number of senders of inquiries that a gossip node notifies when it closes. Beyond the
  * limit, the oldest sender is forgotten.
  */
@@ -70,7 +65,6 @@ export class KnownPeers {
    * yet.
    */
   #joiningSince = -Infinity;
-  #joinExpectedUntil = -Infinity;
   #hasHadPeer = false;
   /** The result of `hasPeer` that `PeerFinder` has last seen. */
   #isReviewedWithPeer = false;
@@ -156,10 +150,9 @@ export class KnownPeers {
   }
 
   /** Whether there is evidence that no other node is running. */
-  isAlone(now: Instant): boolean {
+  isAlone(): boolean {
     if (this.hasPeer() || this.#options.findings().mayFindPeer()) return false;
-    const areGone =
-      now >= this.#joinExpectedUntil && this.remembered.every((peer) => this.isGone(peer));
+    const areGone = this.remembered.every((peer) => this.isGone(peer));
     return areGone && (this.hasHadPeer || this.isFirst);
   }
 
@@ -199,9 +192,7 @@ export class KnownPeers {
   }
 
   /** Records that a node is about to join this node. */
-  onAsked(requester: PeerEntry | undefined, now: Instant): void {
-    if (requester === undefined) return void (this.#joinExpectedUntil = now + JOIN_MS);
-    const { name, address } = requester;
+  onAsked({ name, address }: PeerEntry, now: Instant): void {
     const others = this.#requesters.filter((one) => one.address !== address);
     this.#requesters = [...others, { name, address, at: now }].slice(-MAX_REQUESTERS);
   }

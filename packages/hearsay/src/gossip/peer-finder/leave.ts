@@ -66,7 +66,7 @@ export class Leave {
       };
       this.#inquiries.ask(question, context, (result) => {
         this.#open.delete(address);
-        if (typeof result === "string" || result.run === 0) return;
+        if (typeof result === "string") return;
         if (!this.#known.departures.has(result.run)) this.#staying.push(address);
       });
     }

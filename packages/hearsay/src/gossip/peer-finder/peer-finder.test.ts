@@ -311,7 +311,7 @@ describe("a departure", () => {
     ).toHaveLength(64);
   });
 
-  test.for([FIRST, REPEATED])("fits the inquiries that a node of 0.7 accepts: %j", (counts) => {
+  test.for([FIRST, REPEATED])("fits the size limit of an inquiry: %j", (counts) => {
     const [inquiry] = joined().command({ type: "leave" }).asked;
     const largest = { ...departure(1, 2 ** 40), run: 2 ** 31 };
     const departures = hosts(counts.departures).map(() => largest);

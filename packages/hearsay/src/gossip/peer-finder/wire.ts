@@ -1,13 +1,11 @@
 /**
- * An inquiry and its reply, which share one stream. Both reveal whether their sender runs version
- * 0.5.
+ * An inquiry and its reply, which share one stream.
  *
  *     [origin, epoch, first, last, reads maps, sender, joins, run, departures, receiver, peers] ──▶
  *             ◀── [name, address, overlay, has all, time, maps, phase, run, departures]
  *
- * The first four fields and `has all` are unused. They preserve the field positions that version
- * 0.6 expects. Version 0.6 neither reads nor sends the fields after `reads maps` and after `maps`.
- * Version 0.7 skips `receiver` and `peers`.
+ * The first five fields and `has all` are never read. They are sent because version 0.8 expects
+ * them, and refuses a sender without `reads maps` or with the time 0.
  * @module
  */
 import {
@@ -16,7 +14,6 @@ import {
   channelMessage,
   int,
   list,
-  optional,
   record,
   text,
   uint32,
@@ -29,7 +26,7 @@ import type { Departure } from "./departures.ts";
 
 /**
  * The phase that a node reports. `searched` means that the node is not ready, but is no longer
- * waiting for any listed address. A 0.6 node counts as ready.
+ * waiting for any listed address.
  */
 export const PHASE = { ready: 0, searching: 1, searched: 2 } as const;
 /**
@@ -44,10 +41,7 @@ export const DEPARTURES = { few: 32, most: 256 } as const;
 export const MAX_INTRODUCED = 8;
 
 export interface Identity {
-  /**
-   * The id of the sender's process, which is a hash of its origin id. It is 0 if the sender runs
-   * version 0.6.
-   */
+  /** The id of the sender's process, which is a hash of its origin id. */
   readonly run: number;
   readonly departures: readonly Departure[];
 }
@@ -68,9 +62,8 @@ interface Inquiry extends Identity, Introduction {
   readonly epoch: number;
   readonly first: number;
   readonly last: number;
-  /** This field is false only if the sender runs version 0.5. */
   readonly readsMaps: boolean;
-  readonly sender: PeerEntry | undefined;
+  readonly sender: PeerEntry;
   /** The sender's overlay, if the sender will join whichever node answers. */
   readonly joins: string;
 }
@@ -79,7 +72,7 @@ export interface InquiryReply extends PeerEntry, Identity {
   readonly type: "inquiryReply";
   readonly overlay: string;
   readonly hasAll: boolean;
-  /** A timestamp of the cluster clock. It is 0 only if the sender runs version 0.5. */
+  /** A timestamp of the cluster clock. */
   readonly time: number;
   /** The maps that a joining node must wait for. */
   readonly maps: readonly string[];
@@ -121,7 +114,7 @@ export const INQUIRY: MessageType<Inquiry> = /* @__PURE__ */ channelMessage<Inqu
     first: uint32(),
     last: uint32(),
     readsMaps: bool(),
-    sender: optional(PEER_ENTRY),
+    sender: PEER_ENTRY,
     joins: text(MAX_NAME_BYTES),
     run: uint32(),
     departures: list(DEPARTURE, DEPARTURES.most),

@@ -208,7 +208,7 @@ describe("a burst", () => {
     return { type: "batch", origin, epoch, number, topic, hops, tree, askAfterMs, payloads };
   };
 
-  test("is sent as one message behind its first, to neighbours of earlier versions one by one", () => {
+  test("is sent as one message behind its first, and one by one to neighbours that cannot read batches", () => {
     const bench = new Bench("ab", {}, "a");
     expect(bench.publish("1")).toHaveLength(3);
     expect(bench.publish("2")).toEqual(["delivered t self2 at 0"]);
@@ -508,7 +508,7 @@ describe("with a tree for each origin", () => {
     expect(bench.hears("b", gossip(1, 1, "p", "o"))).toEqual(["drop repeated"]);
   });
 
-  test("a neighbour of an earlier version prunes and grafts all trees", () => {
+  test("a prune or graft that names no tree applies to all trees", () => {
     const bench = new Bench("ab", each);
     bench.hears("a", gossip(1, 1, "o"));
     bench.hears("a", gossip(1, 1, "p"));

@@ -334,7 +334,7 @@ describe("a peer that has exited", () => {
   ])("counts again once it %s", ([, act]) => {
     const node = lastNode();
     act(node);
-    expect(node.known.isAlone(0 as Instant)).toBe(false);
+    expect(node.known.isAlone()).toBe(false);
     expect(node.confirm().events).toEqual([]);
   });
 

@@ -125,7 +125,7 @@ export class HandOverSearch {
 
     // A seed function can return no seeds for a while, so a short-lived node that has seeds
     // configured waits for its first peer.
-    if ((known.hasHadPeer || isStandalone) && known.isAlone(now)) {
+    if ((known.hasHadPeer || isStandalone) && known.isAlone()) {
       return obligations.phase === "closing"
         ? this.#finish(context)
         : effects.notify({ type: "noPeerLeft" });

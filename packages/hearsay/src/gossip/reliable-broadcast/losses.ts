@@ -104,8 +104,8 @@ export class Losses {
   learn(row: PublisherRow, { now }: RepairContext): Ranges {
     const { log, clock } = this.#shared;
     const known = log.find(row.origin, row.epoch);
-    // Two nodes have different stamps for a message only if the stamps are estimates. Logs can
-    // still hold estimates after an upgrade from 0.5 to 0.6.
+    // Two nodes have different stamps for a message only if the stamps are estimates, as they
+    // are for a message of a hand-composed protocol, which has no stamp.
     if (known !== undefined && highestOf(known.settled) === highestOf(row.numbers)) {
       // Limit the stamp to the current time: a valid estimate is never in the future, and this
       // node's next message would inherit a future stamp.

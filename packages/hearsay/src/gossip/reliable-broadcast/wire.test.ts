@@ -17,7 +17,7 @@ import type { ReliableMessage } from "./wire.ts";
 /** So many ranges of one number each. */
 const scattered = (count: number) => upTo(count).flatMap((i) => [2 * i, 2 * i]);
 
-test("each message has the bytes of 0.6", () => {
+test("each message keeps its bytes", () => {
   const rows = [rowOf("p", [2, 9], 8, { first: 3, last: 4, firstStamp: 5, lastStamp: 6 })];
   const ranges = [{ from: 4, to: 5, count: 6, hash: 7 }];
   const messages: ReliableMessage[] = [
@@ -47,7 +47,7 @@ test("each message has the bytes of 0.6", () => {
   ]);
 });
 
-test("a node has the fingerprints and the order of publishers of 0.6", () => {
+test("the fingerprints and the order of publishers are fixed, because peers compare them", () => {
   const node = agedNode([1, 2, 4]);
   const summary = node.summary();
   const { ranges } = node.receive({ ...summary, recent: { count: 1, hash: 1 } }).only("compare");

@@ -45,8 +45,8 @@ import { HASHES } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
 /**
- * Peers assume that a gossip node without this capability runs version 0.5. All capability letters
- * are in use, so this capability reuses a letter that version 0.5 never advertises.
+ * A node of version 0.8 refuses the link of a gossip node that does not advertise this capability.
+ * The letter is shared with `MapRelay`, which does not run on every node.
  */
 export const READS_SUMMARIES: Channel = /* @__PURE__ */ registeredChannel("addressed");
 

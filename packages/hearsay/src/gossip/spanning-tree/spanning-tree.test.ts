@@ -67,7 +67,7 @@ test("the tree has the parent, the children, and every link that is in doubt", (
   route(1, {});
   route(2, { hops: 2 });
   run(500);
-  // Neighbour 3 has announced nothing, like a node of 0.6.
+  // Neighbour 3 has announced nothing yet.
   expect(included()).toEqual([1, 3]);
   route(3, { root: 5 });
   run(500);

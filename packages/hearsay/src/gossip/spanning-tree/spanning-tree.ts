@@ -44,10 +44,7 @@ export interface TreeEffects {
 
 interface Link {
   readonly isRemote: boolean;
-  /**
-   * The neighbour's route, or `undefined` until it announces one. Version 0.6 never announces a
-   * route.
-   */
+  /** The neighbour's route, or `undefined` until it announces one. */
   route: Route | undefined;
 }
 

@@ -1,7 +1,7 @@
 /** A gossip node finds its peers through `discovery` and `join`. */
 import { describe, expect, test, vi } from "vitest";
-import { postgresDiscovery } from "../../../../hearsay/src/entry/index.ts";
-import type { Discovery } from "../../../../hearsay/src/entry/discovery.ts";
+import { postgresDiscovery } from "../../../../hearsay/src/entry/discovery.ts";
+import type { Discovery } from "../../../../hearsay/src/entry/index.ts";
 import { createGossip } from "../../../../hearsay/src/entry/gossip.ts";
 import { GossipStage } from "../../test/gossip-stage.ts";
 import type { Listener } from "../../test/gossip-stage.ts";

@@ -77,14 +77,14 @@ describe.for(["last-writer-wins", "observed-remove", "set"] as const)("%s", (kin
     expect(rowsOf(slow)).toEqual([]);
   });
 
-  test("a row that a node of 0.6 has kept is kept everywhere, so that the replicas agree", () => {
-    const [scene, a, old] = pair();
+  test("a row whose flag one replica has cleared is kept everywhere, so that the replicas agree", () => {
+    const [scene, a, b] = pair();
     const { rows } = a.store.codec.readDelta(set(scene, a, "k", 1000));
-    old.store.takeRows([{ ...(rows[0] as Row<unknown>), isDisposable: undefined }], scene.turn);
-    scene.pass(80 * SECOND, a, old);
-    scene.compare(a, old);
-    scene.pass(80 * SECOND, a, old);
-    expect([rowsOf(a), rowsOf(old)]).toEqual([["k a 1"], ["k a 1"]]);
+    b.store.takeRows([{ ...(rows[0] as Row<unknown>), isDisposable: undefined }], scene.turn);
+    scene.pass(80 * SECOND, a, b);
+    scene.compare(a, b);
+    scene.pass(80 * SECOND, a, b);
+    expect([rowsOf(a), rowsOf(b)]).toEqual([["k a 1"], ["k a 1"]]);
   });
 
   test("a live key that a wrong clock has dropped returns, and is not deleted everywhere", () => {

@@ -6,9 +6,8 @@
  *
  * A row is dropped only if it has the flag `isDisposable`, which means that every older value that
  * the row hides has expired too. The flag is replicated with the row, so all replicas drop the same
- * rows. A replica that knows of a longer-lived value clears the flag, and so does a node of version
- * 0.6. The other replicas then fetch the row again, and keep it for `forgetAfterMs` like any other
- * tombstone.
+ * rows. A replica that knows of a longer-lived value clears the flag. The other replicas then fetch
+ * the row again, and keep it for `forgetAfterMs` like any other tombstone.
  *
  * A writer cannot know of an older value on the other side of a partition. In a last-writer-wins
  * map, it therefore sets the flag only if the map has no capacity for the row's tombstone

@@ -76,8 +76,8 @@ interface RowHead {
    */
   readonly total?: string | undefined;
   /**
-   * This field is always true. Without it, a node of version 0.6 would use neither pipelines nor
-   * the compact encoding of ranges.
+   * This field is never read. It keeps the later fields at the positions where version 0.8 reads
+   * them.
    * @internal
    */
   readonly canPipeline?: boolean | undefined;

@@ -282,7 +282,7 @@ export function makeGossipMachine(
 
 /**
  * Returns the relay, unless one of the application's protocols uses its channel letter. The
- * application has precedence, because the letter was free in version 0.5.
+ * node then starts without the relay, and emits `trouble` for the borrowed letter.
  */
 function unlessTaken<T extends Tenant>(own: readonly Tenant[], relay: T): T | undefined {
   const { channel } = relay.wire;

@@ -92,7 +92,6 @@ export class GossipPublications {
   async flush(): Promise<void> {
     const {
       known,
-      ports,
       reliable: { log },
     } = this.#node;
     const count = this.count + this.#queue.size;
@@ -102,7 +101,7 @@ export class GossipPublications {
     try {
       for (let flushed = 0; log.confirmed < last();) {
         if (this.#node.signal.aborted) throw this.#node.signal.reason;
-        if (flushed > 0 && known.isAlone(ports.clock.now()) && this.count >= last()) return;
+        if (flushed > 0 && known.isAlone() && this.count >= last()) return;
         const progress = this.#progress.wait();
         if (flushed < Math.min(this.count, count)) this.#confirm(true);
         flushed = this.count;
@@ -212,10 +211,10 @@ export class GossipPublications {
   }
 
   #hasNoPeerToWaitFor(): boolean {
-    const { view, known, ports, reliable } = this.#node;
+    const { view, known, reliable } = this.#node;
     const hasGivenUp = !known.hasHadPeer || this.#gaveUpAt === reliable.log.confirmed;
     if (known.isFirst && view.size === 0 && hasGivenUp) return true;
-    return (known.isFirst || this.#flushes > 0) && known.isAlone(ports.clock.now());
+    return (known.isFirst || this.#flushes > 0) && known.isAlone();
   }
 
   #send(command: PublishCommand): void {

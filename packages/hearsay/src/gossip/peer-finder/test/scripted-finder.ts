@@ -97,7 +97,7 @@ export class ScriptedFinder {
   }
 
   get isAlone(): boolean {
-    return this.known.isAlone(this.now);
+    return this.known.isAlone();
   }
 
   timesOf(type: FinderEvent["event"]["type"]): number[] {

@@ -251,8 +251,8 @@ function emptyingRow(row: Row<number>, nowMs: number): Row<number> | undefined {
 }
 
 /**
- * Version 0.1 stripped the timestamps from the rows that it relayed, so the sequence number also
- * marks a row as emptied.
+ * The sequence number also marks a row as emptied, because rows in a snapshot of version 0.1 can
+ * lack their timestamps.
  */
 function isEmptied({ value, arrived, number }: Row<number>): boolean {
   return value === 0 && (arrived !== undefined || number % EMPTYING_STEP === 0);

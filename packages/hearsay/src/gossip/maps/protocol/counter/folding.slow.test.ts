@@ -253,7 +253,7 @@ test("a store that is restored goes on as the saved one does", () => {
   expect(valueOf(ann)).toBe(scene.total + 2);
 });
 
-describe("sums of earlier versions", () => {
+describe("sums in snapshots of 0.1", () => {
   test("are never folded", () => {
     const { scene, ann } = cluster();
     ann.store.takeRows([sumRow("old", 1, 5)], scene.turn);

@@ -6,7 +6,7 @@
  *     +0t80a1cq3f9a     a later sum of the same process
  *     =0t7w000,2n9,-5   the total of all sums that began before a time: that time, the number
  *                       of additions, and their value
- *     q3f9a             a sum of version 0.1, which is never folded
+ *     q3f9a             a sum in a snapshot of version 0.1, which is never folded
  *
  * All numbers are in base 36.
  * @module
