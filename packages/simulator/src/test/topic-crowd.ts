@@ -71,7 +71,7 @@ export class TopicCrowd implements TopicStage {
     const { topics, queue } = this.#programs.get(node) as Program;
     const known = topics.get(name);
     if (known !== undefined) return known;
-    const opened = new Topic<number>(name, resolveTopicOptions({ history: false }, "none"), {
+    const opened = new Topic<number>(name, resolveTopicOptions({ history: false }), {
       publications: {
         publish: (topic, payload) => {
           queue.push({ type: "publish", topic, payload });

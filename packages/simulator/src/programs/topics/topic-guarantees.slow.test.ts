@@ -203,10 +203,10 @@ describe("the options of a topic", () => {
     const topic = node.topic("t", { order: "sender", askAfterMs: 100 });
     expect(node.topic("t")).toBe(topic);
     expect(node.topic("t", { order: "sender" })).toBe(topic);
-    expect(() => node.topic("t", { order: "none" })).toThrow(
-      /t is already open with a different order/,
+    expect(node.topic("t", { order: "none" })).toBe(topic);
+    expect(() => node.topic("t", { history: false })).toThrow(
+      /t is already open with a different history/,
     );
-    expect(() => node.topic("t", { history: false })).toThrow(/a different history/);
     expect(() => node.topic("u", { oder: "none" } as object)).toThrow(/did you mean order/);
     expect(() => node.topic("u", { askAfterMs: 0 })).toThrow(/askAfterMs/);
   });

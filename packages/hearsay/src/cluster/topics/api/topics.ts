@@ -35,7 +35,6 @@ import type { TopicOptions } from "../../../gossip/topic/api/topic-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CheckedNetworkOptions } from "../../../runtime/options/network-options.ts";
-import type { TopicsOptions } from "./delivery-options.ts";
 import type { Tracing } from "../../../runtime/options/tracing.ts";
 
 /**
@@ -52,7 +51,6 @@ type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbo
 
 interface Options extends Pick<CheckedNetworkOptions, "name" | "discovery"> {
   readonly eventBuffer: EventBuffer;
-  readonly topics: TopicsOptions | undefined;
   readonly tracing: Tracing | undefined;
 }
 
@@ -65,7 +63,6 @@ export class Topics implements Subsystem, TopicOwner {
   readonly buffer: EventBuffer;
   readonly tracing: Options["tracing"];
   readonly undecodable: TopicOwner["undecodable"];
-  readonly #defaultOrder: "none" | "sender";
   /**
    * The readiness of the node. Topics wait for it because, with discovery, the first members that a
    * node meets may all be starting nodes too.
@@ -91,7 +88,7 @@ export class Topics implements Subsystem, TopicOwner {
   #cancelLoneWarning: (() => void) | undefined;
 
   constructor(
-    { name, eventBuffer, topics, discovery, tracing }: Options,
+    { name, eventBuffer, discovery, tracing }: Options,
     ports: Ports,
     host: TopicsHost,
     undecodable: TopicOwner["undecodable"],
@@ -107,7 +104,6 @@ export class Topics implements Subsystem, TopicOwner {
     this.calls = host.calls;
     this.buffer = eventBuffer;
     this.undecodable = undecodable;
-    this.#defaultOrder = topics?.order ?? "none";
     this.#readiness = readiness;
     this.#hasDiscovery = discovery !== undefined;
   }
@@ -128,7 +124,7 @@ export class Topics implements Subsystem, TopicOwner {
       checkSameOptions(name, known.options, options);
       return known;
     }
-    const resolved = resolveTopicOptions(options, this.#defaultOrder);
+    const resolved = resolveTopicOptions(options);
     checkTopicCount(this.#open.size, this.calls);
     const topic = new Topic<T>(name, resolved, this);
     this.#open.set(name, topic);

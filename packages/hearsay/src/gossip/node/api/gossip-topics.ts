@@ -54,7 +54,7 @@ export class GossipTopics {
       return known;
     }
     checkTopicCount(this.#open.size, this.#owner.calls);
-    const topic = new Topic<T>(name, resolveTopicOptions(options, "none"), this.#owner);
+    const topic = new Topic<T>(name, resolveTopicOptions(options), this.#owner);
     this.#open.set(name, topic as Topic);
     if (this.#endReason === undefined) topic.begin();
     else topic.end(this.#endReason);

@@ -20,7 +20,7 @@ function setUp() {
   };
   const encoding = { encode: () => MEGABYTE, decode: (bytes: Uint8Array) => bytes[0] };
   const open = (count: number, payload = MEGABYTE) => {
-    const topic = new Topic("news", resolveTopicOptions({ encoding }, "none"), owner as never);
+    const topic = new Topic("news", resolveTopicOptions({ encoding }), owner as never);
     topic.begin();
     for (let number = 1; number <= count; number++)
       topic.deliver({ origin: "a", number, hops: 1, payload, ageMs: 1000 } as never);

@@ -34,8 +34,8 @@ export interface TopicOptions<T> {
    */
   readonly encoding?: TopicEncoding<T>;
   /**
-   * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
-   * arrive in order. @default the node's option `topics.order`, which is "none"
+   * Has no effect: with the delivery `tree`, the messages of one publisher always arrive in order.
+   * @default "none"
    */
   readonly order?: "none" | "sender";
   /**
@@ -80,12 +80,8 @@ export const TOPIC_OPTIONS: OptionTable<ResolvedTopicOptions<unknown>> = callOpt
 );
 
 /** @throws HearsayError `ERR_OPTION` */
-export function resolveTopicOptions<T>(
-  options: TopicOptions<T>,
-  nodeOrder: "none" | "sender",
-): ResolvedTopicOptions<T> {
-  const { order = nodeOrder } = checkOptions(options);
-  return TOPIC_OPTIONS.resolve({ ...options, order }) as ResolvedTopicOptions<T>;
+export function resolveTopicOptions<T>(options: TopicOptions<T>): ResolvedTopicOptions<T> {
+  return TOPIC_OPTIONS.resolve({ ...checkOptions(options) }) as ResolvedTopicOptions<T>;
 }
 
 /**
@@ -100,7 +96,7 @@ export function checkSameOptions<T>(
 ): void {
   checkNames(asked, TOPIC_OPTIONS.rows, "topic");
   for (const name of Object.keys(TOPIC_OPTIONS.rows) as (keyof TopicOptions<T>)[]) {
-    if (asked[name] === undefined || asked[name] === open[name]) continue;
+    if (name === "order" || asked[name] === undefined || asked[name] === open[name]) continue;
     if (name === "encoding" && isSameEncoding(asked.encoding, open.encoding)) continue;
     const shown = (value: unknown): string => (typeof value === "object" ? "another" : `${value}`);
     const message =
