@@ -133,14 +133,14 @@ export class StoreRows {
   }
 
   /** Resolves when the other instances have the row. */
-  set([rowKey, bytes]: EncodedRow, ttlMs: number): Promise<void> {
+  set([rowKey, bytes]: EncodedRow, ttlMs: number): Promise<unknown> {
     const options = ttlMs > YEAR_MS ? EVERYWHERE : { copies: EVERYWHERE.copies, ttlMs };
     const isEverywhere = this.#map.set(rowKey, bytes, options);
     this.#eviction.written();
     return isEverywhere;
   }
 
-  delete(rowKey: string): Promise<void> {
+  delete(rowKey: string): Promise<unknown> {
     return this.#map.delete(rowKey, EVERYWHERE);
   }
 

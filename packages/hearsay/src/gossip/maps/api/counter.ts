@@ -44,10 +44,7 @@ export class ReplicatedCounter extends SharedValue<CounterChange> {
    * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
    * others.
    */
-  add(
-    amount: number,
-    options: WriteOptions & { readonly copies: "all" },
-  ): Promise<WriteResult & void>;
+  add(amount: number, options: WriteOptions & { readonly copies: "all" }): Promise<WriteResult>;
   /**
    * Adds an integer, which may be negative.
    * @throws HearsayError `ERR_OPTION` if `amount` is not an integer; `ERR_TIMEOUT` if too few

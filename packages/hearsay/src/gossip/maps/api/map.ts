@@ -159,7 +159,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     key: string,
     value: Written<V, Input>,
     options: SetOptions & { readonly copies: "all" },
-  ): Promise<WriteResult & void>;
+  ): Promise<WriteResult>;
   /**
    * Sets the value of a key. By default, the promise resolves as soon as this node has the write.
    * With `copies`, it resolves when that many other replicas have confirmed the write, and in a
@@ -199,10 +199,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
    * others.
    */
-  delete(
-    key: string,
-    options: WriteOptions & { readonly copies: "all" },
-  ): Promise<WriteResult & void>;
+  delete(key: string, options: WriteOptions & { readonly copies: "all" }): Promise<WriteResult>;
   /**
    * Deletes a key. In a last-writer-wins map, the deletion overrides all earlier writes on any
    * node, even if this node has not seen the key. In an observed-remove map, it removes only the
@@ -405,7 +402,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   scan(after: string | undefined): Promise<ScannedPage<V>> {
     return this.ports.calls.run(async () => {
       this.checkOpen();
-      const page = await this.ports.scan?.(after);
+      const page = await this.ports.scan(after);
       if (page === undefined) return { entries: [...this], next: undefined };
       const entries = page.entries.flatMap(([key, bytes]) =>
         this.#readable(key, [this.#decode(bytes)]).map((value) => [key, value] as const),

@@ -50,10 +50,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
    * others.
    */
-  add(
-    element: string,
-    options: SetOptions & { readonly copies: "all" },
-  ): Promise<WriteResult & void>;
+  add(element: string, options: SetOptions & { readonly copies: "all" }): Promise<WriteResult>;
   /**
    * Adds an element. Adding an existing element again protects it from concurrent removals.
    * @throws HearsayError `ERR_OPTION` if the element is not a string or is too long;
@@ -74,10 +71,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
    * others.
    */
-  delete(
-    element: string,
-    options: WriteOptions & { readonly copies: "all" },
-  ): Promise<WriteResult & void>;
+  delete(element: string, options: WriteOptions & { readonly copies: "all" }): Promise<WriteResult>;
   /**
    * Removes an element. A concurrent addition that this node has not seen wins over the removal.
    * @throws HearsayError as `add` does

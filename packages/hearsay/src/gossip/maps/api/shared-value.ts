@@ -97,15 +97,10 @@ export interface SharedPorts {
    * @throws HearsayError as `updates` does
    */
   isLinearizable(): boolean;
-  /** @internal */
-  isPartial?(): boolean;
-  /** @internal */
-  trouble?(error: HearsayError): void;
-  /**
-   * @internal Reads a page of rows from the database. Returns `undefined` if the map is not
-   * durable.
-   */
-  scan?(after: string | undefined): Promise<ScannedPage> | undefined;
+  isPartial(): boolean;
+  trouble(error: HearsayError): void;
+  /** Reads a page of rows from the database. Returns `undefined` if the map is not durable. */
+  scan(after: string | undefined): Promise<ScannedPage> | undefined;
   /** The rows of a durable map, which has no `store`. */
   table(): MapTable | undefined;
   /** Whether the map is migrating to the database, or `undefined` if the map is not durable. */
@@ -114,14 +109,11 @@ export interface SharedPorts {
   holders(): readonly string[];
   ready(options: AbortOptions): Promise<void>;
   /**
-   * @internal Returns the error if the replica has refused an oversized key or value in the last
-   * few seconds.
+   * Returns the error if the replica has refused an oversized key or value in the last few seconds.
    */
-  tooLarge?(): HearsayError | undefined;
-  /** @internal */
-  isLoading?(): boolean;
-  /** @internal */
-  useAsCache?(maxBytes: number): void;
+  tooLarge(): HearsayError | undefined;
+  isLoading(): boolean;
+  useAsCache(maxBytes: number): void;
   /** Closes this node's replica. */
   close(options: CloseOptions): Promise<void>;
   /** Reports that the encoding cannot decode the value of a key. */
@@ -183,7 +175,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** @internal Whether only the database has all rows, as for durable sessions. */
   get isPartial(): boolean {
-    return this.#ended === undefined && this.ports.isPartial?.() === true;
+    return this.#ended === undefined && this.ports.isPartial();
   }
 
   /**
@@ -191,7 +183,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * then lose old values.
    */
   useAsCache(maxBytes: number): void {
-    if (this.#ended === undefined) this.ports.useAsCache?.(maxBytes);
+    if (this.#ended === undefined) this.ports.useAsCache(maxBytes);
   }
 
   /** Calls `handler` for every future change, until you call the returned function. */
@@ -257,7 +249,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     const type = ports.kind === "set" ? "Set" : ports.kind === "counter" ? "Counter" : "Map";
     if (this.#ended !== undefined)
       return inspection(`Replicated${type}`, { name, state: "closed" });
-    const state = ports.isLoading?.() === true ? "loading" : "ready";
+    const state = ports.isLoading() ? "loading" : "ready";
     const size = type === "Counter" ? undefined : (this.contents?.size ?? 0);
     return inspection(`Replicated${type}`, { name, state, size });
   }
@@ -350,7 +342,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if (this.isPartial && !this.#hasReportedPartial) {
       this.#hasReportedPartial = true;
       const message = `iterating ${JSON.stringify(this.name)} yields only recently used sessions, because only the database has all sessions: use all() or clear() of the session store`;
-      this.ports.trouble?.(new HearsayError("ERR_OPTION", message));
+      this.ports.trouble(new HearsayError("ERR_OPTION", message));
     }
     return this.#keysWith(prefix);
   }
@@ -390,7 +382,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   async #removeScanned(prefix: string, remove: (key: string) => Promise<unknown>): Promise<void> {
     let after: string | undefined;
     do {
-      const page = (await this.ports.scan?.(after)) as ScannedPage;
+      const page = (await this.ports.scan(after)) as ScannedPage;
       await Promise.all(
         page.entries.flatMap(([key]) => (key.startsWith(prefix) ? remove(key) : [])),
       );
@@ -405,7 +397,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     await this.ports.ready(options);
     const { store } = this;
     if (store === undefined) this.checkOpen();
-    const tooLarge = complete ? this.ports.tooLarge?.() : undefined;
+    const tooLarge = complete ? this.ports.tooLarge() : undefined;
     if (tooLarge !== undefined) throw tooLarge;
     const gap = store?.search.gap;
     // A store that was full completes its copy once it has free capacity again.

@@ -40,10 +40,7 @@ export interface WriteOptions extends AbortOptions {
   readonly timeoutMs?: number;
 }
 
-/**
- * The result of a write with `copies: "all"`. Methods declare it as `WriteResult & void`, so that
- * their promise is still assignable to `Promise<void>`, as in 0.3.
- */
+/** The result of a write with `copies: "all"`. */
 export interface WriteResult {
   /** The number of other replicas that have confirmed the write. */
   readonly copies: number;
