@@ -415,7 +415,6 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       delta === undefined ? 0 : this.changes.start(name, delta, hops, wanted, false, context);
     this.searches.loaded(name, context);
     if (store.copies?.isEnding !== wasEnding) this.#reviewHandOvers(name, context);
-    if (store.copies?.isEnding === true) this.handOvers.beginIfRequested(name, context);
     notifyApplication(context, { type: "mutated", id, store: name, told: notified });
   }
 
@@ -476,11 +475,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       const capacity = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
       const turn = this.#turn(store, context, capacity);
       const { comparison } = this.hosted.find(store);
-      const payload =
-        comparison.beginWith === undefined
-          ? comparison.begin(turn)
-          : comparison.beginWith(this.#peers.channelsOf(peer), turn);
-      if (payload !== undefined) parts.push({ store, step: 0, words: payload });
+      if (comparison.mayBegin?.(turn) === false) continue;
+      parts.push({ store, step: 0, words: comparison.begin(turn) });
     }
     this.throttled.sendParts(parts, peer, isPosted, context.effects);
   }

@@ -269,7 +269,7 @@ export class ChangeMulticasts {
     const copies = present.length - unconfirmed.length;
     if (copies === 0) unconfirmed.push(...lost.namesOf(store, context.now));
     const offering = stores.get(store)?.store.copies?.offering;
-    offering?.everywhere?.(ticket, turn(store, context), copies, unconfirmed.sort());
+    offering?.everywhere(ticket, turn(store, context), copies, unconfirmed.sort());
   }
 }
 

@@ -32,7 +32,6 @@ import {
   LazyMap,
   NEVER,
   NO_PEER,
-  OUTAGE_MS,
   RESPONSE_MS,
   ROUND_TRIP_MS,
 } from "../../core/kernel/index.ts";
@@ -162,16 +161,9 @@ export class HandOvers {
     if (state === undefined)
       return notifyApplication(context, { type: "storeHandedOver", id, store });
     state.ids.push(id);
-    this.#run(store, state, silentMs, copyingMs, context);
-  }
-
-  /** Starts a hand-over that a mutation has requested, as programs written for version 0.3 do. */
-  beginIfRequested(store: string, context: InputContext): void {
-    const succession = this.#successionOf(store);
-    if (succession?.isRequested() !== true) return;
-    const state = this.#stateFor(store, context.now);
-    if (state === undefined) succession.ended(this.#parts.turn(store, context));
-    else this.#run(store, state, OUTAGE_MS, OUTAGE_MS, context);
+    state.silentUntil = earlier(state.silentUntil, later(context.now, silentMs));
+    state.copyingUntil = earlier(state.copyingUntil, later(context.now, copyingMs));
+    this.#advance(store, context);
   }
 
   /** Resumes the hand-overs that have waited for the replicas of their store to be known. */
@@ -305,18 +297,6 @@ export class HandOvers {
     };
     this.states.set(store, state);
     return state;
-  }
-
-  #run(
-    store: string,
-    state: HandOverState,
-    silentMs: number,
-    copyingMs: number,
-    context: InputContext,
-  ): void {
-    state.silentUntil = earlier(state.silentUntil, later(context.now, silentMs));
-    state.copyingUntil = earlier(state.copyingUntil, later(context.now, copyingMs));
-    this.#advance(store, context);
   }
 
   /** Records the answer of a peer. If `answer` is `undefined`, the peer counts as not yet asked. */
@@ -548,7 +528,6 @@ export class HandOvers {
     this.due.delete(store);
     state.isFinished = isFinished;
     if (isFinished) state.answers.clear();
-    this.#successionOf(store)?.ended(this.#parts.turn(store, context));
     const first = mayBeLost ? state.ids.shift() : undefined;
     for (const id of state.ids.splice(0)) {
       notifyApplication(context, { type: "storeHandedOver", id, store });

@@ -308,7 +308,7 @@ export class Searches {
       if (state.hasCompared && !isPosted) return;
       state.hasCompared = true;
       if (sharesIncompleteness) state.sourceIncompleteness = inherited(gap);
-      search.expect?.(rows);
+      search.expect(rows);
       return this.#parts.compare([store], peer, context, isPosted);
     }
     const next = state.queue.pop();
@@ -504,7 +504,7 @@ export class Searches {
     this.closed(store);
     this.#parts.lost.setOrphaned(store, false, context.now);
     const search = this.#searchOf(store) as StoreSearch;
-    const gap = feared === "lost" && search.hasInherited?.() === true ? undefined : feared;
+    const gap = feared === "lost" && search.hasInherited() ? undefined : feared;
     const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
     if (search.isOn() || gap !== undefined)
       search.end(this.#parts.turn(store, context), lostRows, gap);
@@ -523,7 +523,7 @@ export class Searches {
     const asked = [...new Set([...state.unanswered.keys(), ...state.answers.keys()])];
     const awaited = asked.filter((peer) => replicas.isMember(peer) && !lacksContents(state, peer));
     const names = awaited.map((peer) => peers.nameOf(peer));
-    if (names.length > 0) search.waits?.(turn(state.store, context), names);
+    if (names.length > 0) search.waits(turn(state.store, context), names);
   }
 
   #answerRequesters({ store, requesters }: SearchState, context: InputContext): void {
@@ -559,7 +559,7 @@ export class Searches {
     const own = this.states.get(store);
     const state = own === undefined ? "complete" : SHOWN_STATE[own.phase];
     const ended =
-      own && suspectedIncompleteness(own) === "unread" ? "unread" : (search?.gap?.() ?? "");
+      own && suspectedIncompleteness(own) === "unread" ? "unread" : (search?.gap() ?? "");
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
     const rows = Math.max(writesOf(search), state === "opening" ? unread : 0);
     return { type: "sought", store, state, rows, gap };
@@ -604,8 +604,8 @@ function isOpeningSnapshot({ answers }: SearchState, peer: PeerId): boolean {
  * snapshot, also the writes that the snapshot has seen but no longer contains.
  */
 function writesOf(search: StoreSearch | undefined): number {
-  const rank = search?.isOn() === true && search.hasInherited?.() === true ? INHERITED_RANK : 0;
-  return (search?.rows() ?? 0) + (search?.history?.() ?? 0) + rank;
+  const rank = search?.isOn() === true && search.hasInherited() ? INHERITED_RANK : 0;
+  return (search?.rows() ?? 0) + (search?.history() ?? 0) + rank;
 }
 
 /** Returns the `SearchGap` that a copy inherits from a source that has reported `gap`. */

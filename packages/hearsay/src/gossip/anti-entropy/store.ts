@@ -19,7 +19,6 @@
  * @module
  */
 import type {
-  ChannelSet,
   Fingerprint,
   Instant,
   NodeEvent,
@@ -120,12 +119,10 @@ export interface WantedCopies {
   /** The number of other nodes that must confirm the change. */
   readonly copies: number;
   /**
-   * Whether the change also waits for all replicas. This requires `StoreOffering.everywhere`.
+   * Whether the change also waits for all replicas.
    * @default false
    */
   readonly isForAll?: boolean;
-  /** @deprecated It has no effect: a closing store uses the command `handOver`. */
-  readonly isLast?: boolean;
 }
 
 /**
@@ -183,12 +180,7 @@ export interface StoreOffering {
    * Called when every responsive replica has the change with this ticket. `copies` is the number of
    * these replicas, and `unconfirmed` names the other replicas.
    */
-  everywhere?(
-    ticket: number,
-    turn: StoreTurn,
-    copies?: number,
-    unconfirmed?: readonly string[],
-  ): void;
+  everywhere(ticket: number, turn: StoreTurn, copies: number, unconfirmed: readonly string[]): void;
 }
 
 /** A summary of a store in a few bytes, so that one fingerprint can cover many stores. */
@@ -233,15 +225,13 @@ export interface StoreSearch {
    * The number of further writes that the store's snapshot has seen but no longer contains. They
    * add to the store's rank, so that an old snapshot does not outrank a newer snapshot with
    * deletions.
-   * @default 0
    */
-  history?(): number;
+  history(): number;
   /**
    * Whether a replica that had finished its own search has handed all of its contents over to this
    * store.
-   * @internal
    */
-  hasInherited?(): boolean;
+  hasInherited(): boolean;
   /**
    * The number of nodes that a comparison has shown to be searching too, with no additional
    * contents.
@@ -253,15 +243,12 @@ export interface StoreSearch {
    * called even after a comparison has already ended the search.
    */
   end(turn: StoreTurn, lostRows?: number, gap?: SearchGap): void;
-  /**
-   * Returns the reason why the contents may be incomplete after the search.
-   * @default none
-   */
-  gap?(): SearchGap | undefined;
-  /** Called when a transfer of about this many rows begins. @internal */
-  expect?(rows: number): void;
+  /** Returns the reason why the contents may be incomplete after the search. */
+  gap(): SearchGap | undefined;
+  /** Called when a transfer of about this many rows begins. */
+  expect(rows: number): void;
   /** Called when the search has waited a minute for these members. The search continues. */
-  waits?(turn: StoreTurn, members: readonly string[]): void;
+  waits(turn: StoreTurn, members: readonly string[]): void;
 }
 
 /** Tracks whether a store may have the only copy of some writes. */
@@ -290,10 +277,6 @@ export interface StoreSuccession {
   isNeeded(): boolean;
   /** Whether the store's snapshot is still being read or merged. */
   isLoading(): boolean;
-  /** Whether a mutation, rather than the command `handOver`, has requested a hand-over. */
-  isRequested(): boolean;
-  /** Called when the store's hand-over has ended. */
-  ended(turn: StoreTurn): void;
   /** A fingerprint that is equal on two nodes with the same contents. */
   fingerprint(): Fingerprint;
   /**
@@ -315,11 +298,10 @@ export interface Comparison {
   /** Returns the first message of a comparison. */
   begin(turn: StoreTurn): Uint8Array;
   /**
-   * Replaces `begin`. Returns the first message for a peer with these capabilities, or `undefined`
-   * to send no message this time.
-   * @default every peer gets the result of `begin`
+   * Whether a comparison may begin now.
+   * @default true
    */
-  beginWith?(peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined;
+  mayBegin?(turn: StoreTurn): boolean;
   /**
    * Merges the contents of the message, and returns the answer, or `undefined` to end the
    * comparison.

@@ -20,8 +20,6 @@ export interface Contact {
   readonly name?: string;
   /** The only name that is trusted at this address. @internal */
   readonly expects?: string;
-  /** @deprecated It has no effect, because a closing gossip node hands over its peers. @internal */
-  readonly isBridge?: boolean;
 }
 
 /** A contact or a lost peer. */

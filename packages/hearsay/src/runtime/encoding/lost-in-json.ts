@@ -6,7 +6,7 @@
  *
  * An object with `toJSON` chooses its own representation, and an instance of a class is encoded as
  * its fields. Functions, symbols and `undefined` inside a value are not data: they get JSON's usual
- * treatment, as programs written for version 0.3 expect.
+ * treatment, so that an object can have optional fields and methods.
  * @module
  */
 import { shortenedValue } from "../../core/kernel/index.ts";

@@ -8,7 +8,7 @@ import { option, optionError, callOptionTable } from "../../core/kernel/index.ts
 import type { TopicEncoding } from "../encoding/topic-encoding.ts";
 import { SchemaEncoding } from "./schema-encoding.ts";
 import type { Schema } from "./schema.ts";
-import { Validator, valueOf } from "./validator.ts";
+import { Validator } from "./validator.ts";
 
 export type { Written } from "./schema.ts";
 
@@ -28,16 +28,6 @@ export interface RequestDefinition<
   readonly valueSchema: Validator<Value> | undefined;
   /** @internal */
   readonly answerSchema: Validator<Answer> | undefined;
-  /**
-   * @internal
-   * @deprecated Kept for version 0.3. It refuses an asynchronous schema, so use the schema itself.
-   */
-  readonly checkValue: (value: unknown) => Value;
-  /**
-   * @internal
-   * @deprecated Kept for version 0.3. It refuses an asynchronous schema, so use the schema itself.
-   */
-  readonly checkAnswer: (answer: unknown) => Answer;
   /** Exists only for type checking. */
   readonly types?: (value: Value, answer: Answer) => [Value, Answer];
   /** Exists only for type checking. */
@@ -96,8 +86,7 @@ export function defineRequest<
   const of = `request ${JSON.stringify(name)}`;
   const valueSchema = value === undefined ? undefined : new Validator(value, "value", of);
   const answerSchema = answer === undefined ? undefined : new Validator(answer, "answer", of);
-  const [checkValue, checkAnswer] = [checkOf(valueSchema), checkOf(answerSchema)];
-  return { kind: "request", name, valueSchema, answerSchema, checkValue, checkAnswer };
+  return { kind: "request", name, valueSchema, answerSchema };
 }
 
 /**
@@ -127,15 +116,6 @@ export function defineMap<V = unknown, Input = any>(
   schema?: Schema<V, Input>,
 ): ValueDefinition<"map", V, Input> {
   return { kind: "map", name, encoding: encodingOf(schema, `map ${JSON.stringify(name)}`) };
-}
-
-function checkOf<T>(validator: Validator<T> | undefined): (value: unknown) => T {
-  return (value) => {
-    if (validator === undefined) return value as T;
-    const validated = validator.validateNow(value);
-    if (validated !== undefined) return valueOf(validated);
-    throw optionError(`the schema of ${validator.of}`, "a synchronous schema", "asynchronous");
-  };
 }
 
 function encodingOf<T>(schema: Schema<T> | undefined, of: string): TopicEncoding<T> | undefined {

@@ -101,13 +101,6 @@ test("what is not a schema is refused", () => {
   expect(() => defineTopic("a", { type: "string" } as never)).toThrow("a Standard Schema");
 });
 
-test("checkValue and checkAnswer of 0.3 apply a synchronous schema", () => {
-  expect([total.checkValue(GOOD), defineRequest("a").checkAnswer(1)]).toEqual([GOOD, 1]);
-  expect(() => total.checkAnswer("3")).toThrow("answer");
-  const late = defineRequest("a", { value: z.string().refine(async () => true) });
-  expect(() => late.checkValue("text")).toThrow("a synchronous schema");
-});
-
 test("a schema that throws refuses the value, with a trouble", () =>
   withPair(async (a, b) => {
     const troubles: string[] = [];

@@ -66,7 +66,7 @@ test.each([
   },
 );
 
-test("the deprecated leaving hands the last writes on, and flush saves them", async () => {
+test("handOn transfers the last writes, and save writes their snapshot", async () => {
   const started = startedMaps();
   const cluster = new VirtualCluster();
   const [a, b] = await cluster.form(["a", "b"], {
@@ -76,9 +76,9 @@ test("the deprecated leaving hands the last writes on, and flush saves them", as
   await cluster.run(async () => {
     await Promise.all([a, b].map((node) => node.map("flags").ready()));
     await a.map("flags").set("dark", true);
-    await maps.leaving();
+    await maps.handOn(1000);
     expect([b.map("flags").get("dark"), cluster.disk(a).files]).toEqual([true, []]);
-    await maps.flush();
+    await maps.save();
     expect(cluster.disk(a).files).toEqual([expect.stringContaining("flags")]);
   });
 });

@@ -361,17 +361,6 @@ export class Maps<Services = unknown> implements Subsystem {
     await this.snapshots?.close();
   }
 
-  /** @deprecated Use `handOn`. */
-  async leaving(): Promise<void> {
-    await this.handOn(1000);
-  }
-
-  /** @deprecated Use `handOn`, then `save`. */
-  async flush(): Promise<void> {
-    await this.handOn(250);
-    await this.save();
-  }
-
   close(error: Error): void {
     this.#open.close(error);
     this.#backends.stop(error);

@@ -171,8 +171,8 @@ export class DirectoryLock {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "ENOENT") return "gone";
-      // A socket that version 0.3 or earlier created under another user cannot be queried. It is
-      // almost always a leftover from an earlier process of that user.
+      // A directory of version 0.3 or earlier can hold a socket that only another user may query.
+      // The socket is almost always a leftover from an earlier process of that user.
       if (code === "EACCES" || code === "EPERM") return "gone";
       if (code === "ECONNREFUSED") {
         if (await this.#mayBePaused(other)) return "held";

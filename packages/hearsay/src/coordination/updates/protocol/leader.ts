@@ -284,7 +284,7 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
       const known = drafts.get(key)?.values ?? liveValues(step, store, call.asked, wallMs);
       const { answer, isWrite, value } = decide(step, call, known);
       if (isWrite) {
-        const row = store.draft({ key, value, ttlMs }, step.parts.maps.clusterMs(wallMs, now), now);
+        const row = store.draft({ key, value, ttlMs }, step.parts.maps.clusterMs(wallMs, now));
         drafts.set(key, { row, values: value === undefined ? [] : [value] });
       }
       calls.push({ outcome: { type: "updateSettled", id, answer }, isWrite });

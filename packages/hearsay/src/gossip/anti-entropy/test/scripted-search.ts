@@ -49,6 +49,7 @@ export class ScriptedSearch {
       isStalled: () => this.isStalled,
       hasInherited: () => this.hasInherited,
       rows: () => this.rows,
+      history: () => 0,
       others: () => this.others,
       gap: () => this.gap,
       expect: (rows) => this.#record("expect", rows),

@@ -20,7 +20,6 @@ export type { ObservedRemoveMap } from "./kinds/observed-remove.ts";
 export type {
   AwaitedCopies,
   CommittedRow,
-  HandedOn,
   MapEvent,
   MapMutation,
   MapRowChange,
@@ -52,6 +51,5 @@ export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions, MergedDelta } from "./map-store.ts";
 export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
-export { RecentWrites } from "./api-0.2.ts";
 export { bytesOfMaps, mapsWithin } from "./map-room.ts";
 export type { ByteLimits } from "./map-room.ts";

@@ -96,27 +96,6 @@ export type MapMutation =
   | { readonly type: "takeUp"; readonly keepsSearching?: boolean; readonly isNextStep?: boolean }
   /** Sends the batched writes. `isMany` is set if there are many, possibly in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
-  /**
-   * Marks the store as ending, and starts its hand-over. `mapHandedOn` follows. The fields are not
-   * read.
-   * @deprecated Use the mutation `ending`, then the command `handOver`.
-   */
-  | { readonly type: "handOn"; readonly needsHolder: boolean; readonly isSliced?: boolean }
-  /**
-   * Makes the current rows of a key wait for copies. They are sent with the next `offer`.
-   * @deprecated Use the command `handOver`.
-   */
-  | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
-  /**
-   * Resends these writes. `peers` is ignored.
-   * @deprecated The state machine asks further members automatically.
-   */
-  | { readonly type: "offer"; readonly tickets: readonly number[]; readonly peers?: number }
-  /**
-   * Reports that the application no longer waits for `mapHandedOn`.
-   * @deprecated The command `handOver` has a time limit.
-   */
-  | { readonly type: "giveUp" }
   /** Sets whether the store is about to close. */
   | { readonly type: "ending"; readonly isEnding: boolean }
   /** Reports that the application no longer waits for the copies of this write. */
@@ -134,14 +113,6 @@ export interface AwaitedCopies {
    * @default false
    */
   readonly isForAll?: boolean;
-}
-
-/** The outcome of the mutation `handOn`. */
-export interface HandedOn {
-  /** Whether a replica that is not closing has confirmed that it has all rows. */
-  readonly isComplete: boolean;
-  /** The value is 1 if this node has writes that no other node is known to have, and else 0. */
-  readonly unconfirmed: number;
 }
 
 /** A changed key, with its encoded values. */
@@ -175,8 +146,6 @@ export type MapEvent =
       readonly copies?: number;
       readonly unconfirmed?: readonly string[];
     }
-  /** The hand-over that the mutation `handOn` started has ended. */
-  | ({ readonly type: "mapHandedOn"; readonly map: string } & HandedOn)
   /**
    * The store has merged a part of its snapshot, and waits for the host to ask for the next step.
    */

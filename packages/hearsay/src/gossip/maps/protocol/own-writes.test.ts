@@ -2,8 +2,6 @@
 import { expect, test } from "vitest";
 import type { WantedCopies } from "../../anti-entropy/index.ts";
 import { Sfc32 } from "../../../core/kernel/index.ts";
-import type { Instant } from "../../../core/kernel/index.ts";
-import { RecentWrites } from "./api-0.2.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import { KINDS, kindOf } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
@@ -80,17 +78,6 @@ test("a counter has a value, and no keys", () => {
   expect([...store.keys()]).toEqual([]);
 });
 
-test("a program of 0.2 can wait for the copy of an earlier write, and offer it again", () => {
-  const { scene, node, sent, mutate, confirm, kept } = writerOf();
-  scene.write(node, "x");
-  mutate({ type: "await", key: "x", awaited: { ticket: 7, copies: 1 } });
-  mutate({ type: "await", key: "missing", awaited: { ticket: 8, copies: 1 } });
-  mutate({ type: "offer", tickets: [7, 8] });
-  expect([sent, kept()]).toMatchObject([[{ keys: ["x"] }], [{ ticket: 8 }]]);
-  confirm();
-  expect(kept()).toMatchObject([{ ticket: 8 }, { ticket: 7 }]);
-});
-
 test("groups of writes that no longer wait are dropped, and a group with a waiting one stays", () => {
   const awaited = new AwaitedWrites();
   awaited.add({ ticket: 1, copies: 1 });
@@ -102,13 +89,4 @@ test("groups of writes that no longer wait are dropped, and a group with a waiti
   }
   expect(awaited["groups"].size).toBeLessThan(1100);
   expect(awaited.confirmed(group, "b")).toEqual([1]);
-});
-
-test("`RecentWrites` of 0.2 has the keys of the last seconds, until they are taken", () => {
-  const recent = new RecentWrites();
-  const times = { old: 0, earlier: 10_000, next: 12_000, latest: 14_000 };
-  for (const [key, at] of Object.entries(times)) recent.add(key, at as Instant);
-  expect([17_000, 17_001].map((at) => recent.hasAny(at as Instant))).toEqual([true, false]);
-  expect([...recent.take()]).toEqual(["earlier", "next", "latest"]);
-  expect([recent.take().size, recent.hasAny(14_000 as Instant)]).toEqual([0, false]);
 });

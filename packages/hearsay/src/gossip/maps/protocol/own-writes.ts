@@ -69,8 +69,6 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   wanted: StoreCopies["wanted"];
   isEnding = false;
   readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites();
-  /** Whether a caller of the deprecated mutation `handOn` is waiting for `mapHandedOn`. */
-  isFlushing = false;
   readonly offering: StoreOffering = this;
   readonly #store: WrittenMap<C>;
   readonly #self: string;
@@ -101,26 +99,8 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
       case "spread":
         this.#spread(turn, asked.isMany);
         return undefined;
-      case "handOn":
-        this.#spread(turn, false);
-        this.isEnding = this.isFlushing = true;
-        return undefined;
-      case "giveUp":
-        this.handedOver(turn);
-        return undefined;
       case "ending":
         this.isEnding = asked.isEnding;
-        return undefined;
-      case "await":
-        if (this.#store.map.rowsAt(asked.key).length === 0)
-          this.#notifyKept(asked.awaited.ticket, turn);
-        else {
-          this.awaited.checkCapacity();
-          this.awaited.add(asked.awaited, asked.key);
-        }
-        return undefined;
-      case "offer":
-        this.#offer(asked.tickets, turn);
         return undefined;
       case "unawait":
         this.awaited.delete(asked.ticket);
@@ -128,7 +108,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
       default:
         throw optionError(
           "mutation",
-          "set, delete, add, load, takeUp, spread, handOn, giveUp, ending or unawait",
+          "set, delete, add, load, takeUp, spread, ending or unawait",
           (asked as MapMutation).type,
         );
     }
@@ -179,8 +159,8 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   everywhere(
     number: number,
     turn: StoreTurn,
-    copies = 0,
-    unconfirmed: readonly string[] = [],
+    copies: number,
+    unconfirmed: readonly string[],
   ): void {
     const map = this.#store.name;
     for (const ticket of this.awaited.everywhere(number)) {
@@ -190,17 +170,11 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
 
   /** Resends the current rows of the writes that are waiting for replication. */
   offerAgain(turn: StoreTurn): void {
-    this.#offer(this.awaited.tickets, turn);
-  }
-
-  /** Called when the hand-over has ended, with or without a successor. */
-  handedOver(turn: StoreTurn): void {
-    if (!this.isFlushing) return;
-    this.isFlushing = false;
-    const { successor, isShared, wroteAt } = this.unreplicated;
-    const isComplete = successor !== undefined;
-    const unconfirmed = Number(!isComplete && !isShared && wroteAt > -Infinity);
-    turn.notify<MapEvent>({ type: "mapHandedOn", map: this.#store.name, isComplete, unconfirmed });
+    const { tickets } = this.awaited;
+    for (const ticket of tickets) {
+      for (const key of this.awaited.keysOf(ticket)) this.#gather(key, ticket);
+    }
+    this.#spread(turn, tickets.length >= MANY_WRITES);
   }
 
   /** Returns no delta if nothing changes, as when a missing key is deleted. */
@@ -265,13 +239,6 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
       // Only a last-writer-wins map creates a tombstone for a key that it does not have.
       room.checkWrite(asked.key, undefined, false, known);
     }
-  }
-
-  #offer(tickets: readonly number[], turn: StoreTurn): void {
-    for (const ticket of tickets) {
-      for (const key of this.awaited.keysOf(ticket)) this.#gather(key, ticket);
-    }
-    this.#spread(turn, tickets.length >= MANY_WRITES);
   }
 
   #gather(key: string, ticket: number | undefined): void {

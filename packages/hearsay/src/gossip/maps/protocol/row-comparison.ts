@@ -30,7 +30,6 @@ import type {
   StoreTurn,
 } from "../../anti-entropy/index.ts";
 import type { DotRuns, Row } from "../../crdt/index.ts";
-import type { ChannelSet } from "../../../core/kernel/index.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
 import { Pipeline } from "./pipeline.ts";
@@ -110,12 +109,12 @@ export class RowComparison implements Comparison {
   }
 
   /**
-   * Starts a comparison, unless a peer is already sending its rows to this node, because a second
-   * peer would send the same rows again.
+   * No comparison begins while a peer is sending its rows to this node, because a second peer would
+   * send the same rows again.
    */
-  beginWith(_peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined {
+  mayBegin(turn: StoreTurn): boolean {
     const store = this.#store;
-    return store.transfer.isInFlight(turn.now) || store.rests(turn) ? undefined : this.begin(turn);
+    return !store.transfer.isInFlight(turn.now) && !store.rests(turn);
   }
 
   /**
@@ -494,8 +493,6 @@ function successionOf(store: MapStore, rows: RowComparison): StoreSuccession {
     unreplicated: copies.unreplicated,
     isNeeded: () => store.hasContents,
     isLoading: () => store.loading.isPending,
-    isRequested: () => copies.isFlushing,
-    ended: (turn) => copies.handedOver(turn),
     fingerprint: () => store.index.tree.total,
     pull: (replica, turn) => rows.pull(replica, turn),
     isPulling: (replica) => pulls.has(replica),

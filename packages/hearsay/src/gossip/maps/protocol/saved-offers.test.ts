@@ -63,10 +63,11 @@ function outcomes(hasDirectory: boolean, renews: boolean): unknown[] {
   run(500);
   open("h");
   run(200);
-  mutate({ type: "handOn", needsHolder: false });
+  mutate({ type: "ending", isEnding: true });
+  command("a", { type: "handOver", id: 4, store: "m", silentMs: 10_000, copyingMs: 10_000 });
   run(300);
   return world.events.filter(({ event }) =>
-    ["mapKept", "mapHandedOn", "mapInStep"].includes(event.type),
+    ["mapKept", "storeHandedOver", "mapInStep"].includes(event.type),
   );
 }
 
@@ -74,7 +75,7 @@ test.each([false, true])(
   "a machine that is written out while its offers, waves and searches wait goes on where it stood; directory: %s",
   (hasDirectory) => {
     const plain = outcomes(hasDirectory, false);
-    for (const fields of [{ ticket: 7 }, { ticket: 8 }, { isComplete: true }]) {
+    for (const fields of [{ ticket: 7 }, { ticket: 8 }, { type: "storeHandedOver" }]) {
       expect(plain).toContainEqual(
         expect.objectContaining({ event: expect.objectContaining(fields) }),
       );

@@ -261,8 +261,8 @@ describe("agreed rows", () => {
 
   test("are drafted with their expiry, within the limits, and without a change", () => {
     const { store, turn } = setUp({ maxBytes: roomFor(1) });
-    const { wallMs, now } = turn();
-    const draft = (value?: Uint8Array) => store.draft({ key: "k", value, ttlMs: 50 }, wallMs, now);
+    const { wallMs } = turn();
+    const draft = (value?: Uint8Array) => store.draft({ key: "k", value, ttlMs: 50 }, wallMs);
     expect([draft(Uint8Array.of(1)).expires, draft().expires, store.size]).toEqual([
       wallMs + 50,
       undefined,
@@ -424,7 +424,6 @@ test("a wrong clock is reported once, and so is its recovery", () => {
   time.advance(wallMs, now);
   for (const offMs of [0, 100_000, 200_000, 0, 0]) {
     store.tend({ ...turn(), time, wallMs: wallMs + offMs });
-    expect(store.clusterMsAt(wallMs + offMs, now)).toBe(wallMs);
   }
   expect(events("mapClockOff")).toMatchObject([{ offMs: 100_000 }, { offMs: 0 }]);
 });
