@@ -27,8 +27,8 @@ interface Attempt {
 const WRITE_NUMBERS = 1024;
 
 /**
- * Stores the write's number in the sub-millisecond fraction of `until`, so that every version can
- * still read the field as a time.
+ * Stores the write's number in the sub-millisecond fraction of `until`, so that the field is still
+ * a time.
  */
 export function numbered(next: StoredSession, replaced: StoredSession | undefined): StoredSession {
   const number = (numberOf(replaced) + 1) % WRITE_NUMBERS;
