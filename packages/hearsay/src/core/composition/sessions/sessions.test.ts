@@ -228,10 +228,7 @@ describe("sending", () => {
     const node = connected().post("x").clear();
     node.call((machine) => machine.flush(1, node.id("b"), 7));
     expect([node.ack(2).take(), node.machine.unflushed()]).toEqual([["data 2 [] to b"], ["b"]]);
-    expect([node.ack(3).take(), node.machine.unflushed()]).toEqual([
-      ["flushed b 7 true for 1"],
-      [],
-    ]);
+    expect([node.ack(3).take(), node.machine.unflushed()]).toEqual([["flushed b 7 for 1"], []]);
   });
 
   test("only an unsent message can be recalled", () => {
