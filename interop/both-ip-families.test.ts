@@ -122,7 +122,7 @@ describe.skipIf(lacksNamespaces)("gossip nodes on hosts with both IP families", 
     ["[fd77::1]:7946", "[fd77::2]:7946"],
   ];
 
-  // Nodes of 0.7 listen on 0.0.0.0, so a node must not prefer IPv6 if the list has IPv4.
+  // A peer may listen only on 0.0.0.0, so a node must not prefer IPv6 if the list has IPv4.
   test.for([
     { list: "IPv6", listed: six, expected: six, binds: [] },
     { list: "IPv4", listed: four, expected: four, binds: ["0.0.0.0:7946"] },
