@@ -4,12 +4,12 @@ import type { GossipOptions } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
 import { PagedList } from "../../packages/simulator/src/test/paged-list.ts";
-import { seeds, sized } from "../../scripts/gate.mjs";
+import { isNightly, seeds, sized } from "../../scripts/gate.mjs";
 import { previousGossip } from "./simulated.mjs";
 
 const { GossipNode: OldGossipNode } = await previousGossip();
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
-/** With this seed, datagrams kept an unused link open for over a minute. */
+/** With this seed and rumors, datagrams kept an unused link open for over a minute. */
 const LATE_CLOSE = 646_231_324;
 const PROTOCOLS = ["plumtree", "pushpull", "push", "pull"] as const;
 
@@ -55,7 +55,8 @@ function stage(seed: number, common: GossipOptions<[]>, { isNamed = true, isLoss
 
 const sorted = ({ got }: Instance) => got.toSorted((a, b) => a - b);
 
-describe.each(PROTOCOLS)("%s", (protocol) => {
+// In the gate, `upgrade-and-back.slow.test.ts` upgrades nodes with Plumtree.
+describe.each(PROTOCOLS.slice(sized(1, 0)))("%s", (protocol) => {
   test.each(seeds(0, 10, [LATE_CLOSE]))(
     "an upgrade under traffic loses and repeats nothing (seed %i)",
     async (seed) => {
@@ -143,7 +144,7 @@ describe.each(firstOf(1, PROTOCOLS))("%s", (protocol) => {
     },
   );
 
-  test.each(firstOf(1, [false, true]))(
+  test.runIf(isNightly).each([false, true])(
     "a slow and lossy network loses nothing (named: %s)",
     async (isNamed) => {
       const { cluster, start, publish, all, reports } = stage(
@@ -311,23 +312,26 @@ test("nodes with zones keep their links to older nodes without a zone", async ()
   });
 });
 
-test("without UDP, nodes with zones share aggregates and messages with older nodes", async () => {
-  const { cluster, start, publish, all, reports } = stage(1, {
-    composition: { streamsOnly: true },
-  });
-  await cluster.run(async () => {
-    const nodes: Instance[] = [];
-    for (const [i, zone] of [..."aB".repeat(6)].entries()) {
-      nodes.push(await start(`n${i}`, i % 3 === 0, { zone }));
-    }
-    await cluster.sleep("30s");
-    const sizes = nodes.map(({ gossip }) => gossip.aggregate("size", () => 1));
-    for (const node of nodes) await publish(node);
-    await cluster.sleep("30s");
-    for (const { count = NaN } of sizes) expect(Math.abs(count / 12 - 1)).toBeLessThan(0.05);
-    expect(nodes.map(sorted)).toEqual(nodes.map(all));
-    expect(reports).toEqual([]);
-    const drops = nodes.flatMap(({ gossip }) => Object.keys(gossip.stats().drops));
-    for (const reason of ["unknownType", "malformed"]) expect(drops).not.toContain(reason);
-  });
-});
+test.runIf(isNightly)(
+  "without UDP, nodes with zones share aggregates and messages with older nodes",
+  async () => {
+    const { cluster, start, publish, all, reports } = stage(1, {
+      composition: { streamsOnly: true },
+    });
+    await cluster.run(async () => {
+      const nodes: Instance[] = [];
+      for (const [i, zone] of [..."aB".repeat(6)].entries()) {
+        nodes.push(await start(`n${i}`, i % 3 === 0, { zone }));
+      }
+      await cluster.sleep("30s");
+      const sizes = nodes.map(({ gossip }) => gossip.aggregate("size", () => 1));
+      for (const node of nodes) await publish(node);
+      await cluster.sleep("30s");
+      for (const { count = NaN } of sizes) expect(Math.abs(count / 12 - 1)).toBeLessThan(0.05);
+      expect(nodes.map(sorted)).toEqual(nodes.map(all));
+      expect(reports).toEqual([]);
+      const drops = nodes.flatMap(({ gossip }) => Object.keys(gossip.stats().drops));
+      for (const reason of ["unknownType", "malformed"]) expect(drops).not.toContain(reason);
+    });
+  },
+);

@@ -194,7 +194,7 @@ describe.each(seeds(1, 4))("seed %i", (seed) => {
 
       // Crashes a second apart would take the quorum of a majority, whatever the version.
       const pauses = (policy: string) =>
-        policy === "majority" && how === "kill" ? ["15s"] : ["1s", "15s"];
+        policy === "majority" && how === "kill" ? ["15s"] : sized(["1s"], ["1s", "15s"]);
       test.each(POLICIES.flatMap((policy) => pauses(policy).map((pause) => ({ policy, pause }))))(
         "never has two runners, and ends with one: $policy, each $pause",
         async ({ policy, pause }) => {
