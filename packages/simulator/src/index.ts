@@ -21,28 +21,22 @@ export type {
   NodeEnvelopes,
   NodeSpec,
 } from "./world/node-spec.ts";
-export { diagnoseCluster } from "./cluster/examine.ts";
-export { distributionOf } from "./network/distributions.ts";
-export type { Distribution, Latency } from "./network/distributions.ts";
+export type { Latency } from "./network/distributions.ts";
 export { Roster } from "./world/roster.ts";
 export { runScenario, runScenarioWith } from "./scenario/scenario.ts";
 export type { Names, Share, Time } from "./scenario/scenario-arguments.ts";
 export * from "./scenario/scenario-builder.ts";
 export * from "./scenario/scenario-command.ts";
 export { parseCommand } from "./scenario/scenario-parser.ts";
-export { commandText } from "./scenario/scenario-print.ts";
 export { ScenarioRunner } from "./scenario/scenario-runner.ts";
 export type { LineRunner, ScenarioOptions, StoryWire } from "./scenario/scenario-runner.ts";
 export { ScenarioError } from "./scenario/scenario-text.ts";
 export type { ScenarioLine } from "./scenario/scenario-text.ts";
-export { Secrets } from "./secrets/secrets.ts";
-export type { HeldSecrets, OnOpened, SecretCounts } from "./secrets/secrets.ts";
 export { sentence } from "./cluster/transcript.ts";
 export { hearPassage } from "./time/passage.ts";
-export type { Passage, PassageListener } from "./time/passage.ts";
+export type { Passage } from "./time/passage.ts";
 export * from "./topology/index.ts";
 export type { TraceOptions } from "./world/trace.ts";
 export type { WireMode } from "./network/udp.ts";
-export type { WorldLinks } from "./world/world-links.ts";
 export * from "./world/world.ts";
 export type { WorldEvent, WorldOptions, WorldSend } from "./world/world-options.ts";

@@ -4,15 +4,11 @@
  * @module
  */
 export { planSeed, runCampaignSeed } from "./campaign.ts";
-export type { CampaignOptions, SeedPlan, SeedReport } from "./campaign.ts";
-export { FAULTS } from "./faults.ts";
-export type { Fault } from "./fault.ts";
+export type { CampaignOptions, SeedReport } from "./campaign.ts";
 export { planOf } from "./plan.ts";
-export type { Plan, PlanOptions } from "./plan.ts";
 export { shrinkScenario } from "./shrink.ts";
-export type { ShrinkOptions, StillFails } from "./shrink.ts";
 export { checkStory } from "./story.ts";
-export type { StoryOptions, StoryReport } from "./story.ts";
+export type { StoryReport } from "./story.ts";
 export { runCampaign, TrialError } from "./program-campaign.ts";
 export type { ProgramCampaignOptions, ProgramCampaignReport } from "./program-campaign.ts";
 export { runTrial } from "./trial.ts";

@@ -10,8 +10,7 @@ export * from "./compressing-envelope.ts";
 export { crc32 } from "./crc32.ts";
 export type { Crc32 } from "./crc32.ts";
 export * from "./describe.ts";
-export type { TagsOf } from "./describe-message.ts";
-export type { DescribedValue, Description } from "./describe-value.ts";
+export type { Description } from "./describe-value.ts";
 export * from "./envelope.ts";
 export * from "./matching-envelopes.ts";
 export * from "./field.ts";
@@ -25,18 +24,11 @@ export { NoiseHandshake } from "./noise-handshake.ts";
 export * from "./noise-primitives.ts";
 export * from "./reader.ts";
 export * from "./sealed-envelope.ts";
-export { openPayload, PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.ts";
+export { openPayload, PAYLOAD_HEAD_BYTES, sealPayload } from "./sealed-payload.ts";
 export type { PayloadVersion } from "./sealed-payload.ts";
-export { MAX_SEALED_PART_BYTES } from "./sealed-sequence.ts";
 export { markedNonces } from "./secret-mark.ts";
 export * from "./stream-envelope.ts";
-export {
-  MAX_COMPRESSED_STREAM_BYTES,
-  MAX_INFLATED_STREAM_BYTES,
-  StreamInflater,
-} from "./stream-inflater.ts";
-export type { SavedStreamInflater } from "./stream-inflater.ts";
-export { MAX_SEALED_STREAM_BYTES, MAX_UNOPENED_BYTES } from "./stream-opener.ts";
+export { StreamInflater } from "./stream-inflater.ts";
 export * from "./stream-reader.ts";
 export type { HandshakeUse, StreamRole } from "./stream-format.ts";
 export {
@@ -48,7 +40,7 @@ export {
   struct,
   structKey,
 } from "./struct.ts";
-export type { NamedField, RecordTable, StructTable } from "./struct.ts";
+export type { RecordTable, StructTable } from "./struct.ts";
 export * from "./type-byte.ts";
 export * from "./utf8.ts";
 export * from "./writer.ts";

@@ -58,8 +58,6 @@ const FIELDS: readonly string[] = [ALGORITHM_FIELD, BODY_FIELD];
 
 type Phase = "header" | "field" | "body" | "done";
 
-export type SavedStreamInflater = Saved;
-
 export class StreamInflater {
   static {
     stateClass("StreamInflater", this);

@@ -4,7 +4,7 @@
  */
 export * from "./config.ts";
 export * from "./host.ts";
-export { MAX_PEERS, PeerTable } from "./peer-table.ts";
+export { PeerTable } from "./peer-table.ts";
 export type { SavedPeers } from "./peer-table.ts";
 export * from "./node-machine.ts";
 export { Outgoing, Packet } from "./packet.ts";

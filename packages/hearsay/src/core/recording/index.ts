@@ -10,14 +10,12 @@ export type {
   InputRecord,
   RecordedInput,
   RecordedOutput,
-  RecordingRecord,
   StateRecord,
 } from "./format.ts";
 export { Outputs } from "./outputs.ts";
 export { readPlain, writePlain } from "./plain-text.ts";
-export { DEFAULT_RECORDING_BYTES } from "./limits.ts";
 export { handled, headOf, Recorder, RECORDING_OPTIONS, stateOf } from "./recorder.ts";
-export type { RecordedNode, RecordingOptions, RecordingSink } from "./recorder.ts";
+export type { RecordingOptions, RecordingSink } from "./recorder.ts";
 export { readRecording } from "./recording-text.ts";
 export type { Recording } from "./recording-text.ts";
 export { Replayer } from "./replayer.ts";

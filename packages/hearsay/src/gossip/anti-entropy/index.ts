@@ -6,9 +6,9 @@
 export { AntiEntropy } from "./anti-entropy.ts";
 export type { AntiEntropyOptions } from "./anti-entropy.ts";
 export { ByDigest } from "./by-digest.ts";
-export { ANTI_ENTROPY_DEFAULTS, ANTI_ENTROPY_OPTIONS, resolveAntiEntropyConfig } from "./config.ts";
+export { ANTI_ENTROPY_DEFAULTS, resolveAntiEntropyConfig } from "./config.ts";
 export type { AntiEntropyConfig } from "./config.ts";
-export { fingerprintOf, sameFingerprint } from "../../core/kernel/index.ts";
+export { sameFingerprint } from "../../core/kernel/index.ts";
 export { converse, turnOf } from "./conversation.ts";
 export type { ConversationOptions } from "./conversation.ts";
 export type { WordCounts } from "./range-comparison.ts";
@@ -39,29 +39,12 @@ export {
   MAX_STORE_NAME,
   ROW_RANGES,
 } from "./wire.ts";
-export type {
-  AntiEntropyMessage,
-  Change,
-  ChangeEcho,
-  ChangeWave,
-  Confirmed,
-  Declined,
-  HandOver,
-  News,
-  Offer,
-  Seek,
-  Sought,
-  Summary,
-  HandOverAnswer,
-  HandOverHint,
-  Talk,
-  TalkPart,
-} from "./messages.ts";
+export type { AntiEntropyMessage, News, HandOverAnswer, Talk } from "./messages.ts";
 export type { NeighbourInput, Neighbours } from "./neighbours.ts";
 export { RangeBacklog } from "./range-answer.ts";
 export { LARGE_STORE_ITEMS } from "./table-copy.ts";
 export { RangeComparison } from "./range-comparison.ts";
-export type { RangeOptions, RangeReply, RangeStrategy } from "./range-comparison.ts";
+export type { RangeStrategy } from "./range-comparison.ts";
 export type { RangeStore } from "./range-answer.ts";
 export { FingerprintTree, NO_SLOT } from "./fingerprint-tree.ts";
 export type { Fingerprint } from "../../core/kernel/index.ts";

@@ -5,28 +5,15 @@
  * @module
  */
 export { AwakeClock } from "./awake-clock.ts";
-export { DETECTION_OPTIONS, resolveDetectionConfig } from "./config.ts";
+export { resolveDetectionConfig } from "./config.ts";
 export type { DetectionConfig, DetectionOptions, DetectorName } from "./config.ts";
 export type { Consensus, Heard, JudgementEvent, Silent, Told } from "./events.ts";
 export { HeartbeatDetection } from "./heartbeat-detection.ts";
 export type { HeartbeatDetectionOptions, Judgement } from "./heartbeat-detection.ts";
-export {
-  exponentialPhi,
-  exponentialSilence,
-  normalPhi,
-  normalSilence,
-  PhiDetector,
-} from "./phi-accrual.ts";
-export { PHI_DEFAULTS, PHI_OPTIONS, resolvePhiConfig } from "./phi-config.ts";
+export { exponentialSilence, normalSilence, PhiDetector } from "./phi-accrual.ts";
+export { PHI_DEFAULTS } from "./phi-config.ts";
 export type { PhiStatistics } from "./phi-accrual.ts";
 export type { PhiConfig, PhiModel } from "./phi-config.ts";
 export { TimeoutDetector } from "./silence-detector.ts";
 export type { SilenceDetector } from "./silence-detector.ts";
-export { HEARTBEAT_CHANNEL, HEARTBEAT_MESSAGES, LARGEST_HEARTBEAT, MAX_SUSPECTS } from "./wire.ts";
-export type {
-  Heartbeat,
-  HeartbeatMessage,
-  Heartbeats,
-  SuspectRow,
-  SuspicionReport,
-} from "./wire.ts";
+export { HEARTBEAT_CHANNEL } from "./wire.ts";

@@ -11,5 +11,4 @@ export {
 export type { HyParViewConfig } from "./config.ts";
 export { HyParView } from "./hyparview.ts";
 export type { HyParViewCommand, HyParViewOptions } from "./hyparview.ts";
-export { HYPARVIEW_CHANNEL } from "./wire.ts";
 export { normalizeZone, ZoneBias } from "./zone-bias.ts";

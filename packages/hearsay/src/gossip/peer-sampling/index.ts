@@ -6,4 +6,3 @@ export { GOSSIP_SAMPLING, resolvePeerSamplingConfig, SAMPLING_PRESETS } from "./
 export type { PeerSamplingConfig, PeerSamplingOptions, SamplingPreset } from "./config.ts";
 export { PEER_SAMPLING, PeerSampling } from "./peer-sampling.ts";
 export type { PeerSamplingCommand, PeerSamplingInit } from "./peer-sampling.ts";
-export { PEER_SAMPLING_CHANNEL } from "./wire.ts";

@@ -5,6 +5,5 @@
 export { GOSSIP_PLUMTREE, PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "./config.ts";
 export type { PlumtreeConfig } from "./config.ts";
 export { Plumtree } from "./plumtree.ts";
-export type { HeldPublication } from "./payloads.ts";
 export type { PlumtreeOptions } from "./plumtree.ts";
 export { PlumtreeSink } from "./sink.ts";

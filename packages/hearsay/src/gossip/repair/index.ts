@@ -2,8 +2,6 @@
  * Repair of lost messages on top of a broadcast protocol.
  * @module
  */
-export { RecentLog } from "./recent-log.ts";
-export type { LogDigest, RecentLogLimits, Reconcilable } from "./recent-log.ts";
 export { Repaired } from "./repaired.ts";
 export { resolveRepairConfig } from "./config.ts";
 export type { RepairConfig, RepairOptions } from "./config.ts";

@@ -7,6 +7,5 @@ export type { RumorConfig, RumorExpiry } from "./config.ts";
 export { RumorMongering } from "./rumor-mongering.ts";
 export type { RumorOptions } from "./rumor-mongering.ts";
 export { RUMOR_CHANNEL } from "./wire.ts";
-export type { RumorMessage } from "./wire.ts";
 export { LargeRumors } from "./large-rumors.ts";
 export type { LargeRumorsOptions } from "./large-rumors.ts";

@@ -2,7 +2,7 @@
  * SWIM membership on memberlist's wire format.
  * @module
  */
-export { MEMBERSHIP_OPTIONS, MEMBERSHIP_PRESETS, resolveMembershipConfig } from "./config.ts";
+export { MEMBERSHIP_PRESETS, resolveMembershipConfig } from "./config.ts";
 export type {
   ClusterOptions,
   HealingOptions,
@@ -15,7 +15,6 @@ export type {
 export type {
   ConflictEvent,
   FailedAddress,
-  JoinFailure,
   MemberEvent,
   MembershipCommand,
   MembershipEvent,
@@ -45,7 +44,6 @@ export {
   drainStateIn,
   encodeTags,
   MAX_CLUSTER_BYTES,
-  MAX_META_BYTES,
 } from "./tags.ts";
 export type { DegradedReason, Tags } from "./tags.ts";
 export type { Conflict } from "./claims/claims.ts";

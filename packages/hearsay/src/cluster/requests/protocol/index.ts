@@ -8,7 +8,6 @@ export type {
   KeyLine,
   RequestCommand,
   RequestFailed,
-  RequestPart,
   RequestReceived,
   RequestRoute,
   RequestsCommand,
@@ -16,23 +15,6 @@ export type {
 } from "./events.ts";
 export { Requests } from "./requests.ts";
 export type { RequestsOptions } from "./requests.ts";
-export {
-  MAX_HANDLER_BYTES,
-  MAX_REQUEST_BYTES,
-  MAX_REQUEST_KEY_BYTES,
-  MAX_WORDS_BYTES,
-  REQUESTS_CHANNEL,
-} from "./wire.ts";
-export type {
-  AnswerEnd,
-  AnswerMessage,
-  AnswerPart,
-  CancelMessage,
-  EncodedValue,
-  MoreMessage,
-  PresenceMessage,
-  RefusalMessage,
-  RequestMessage,
-  RequestsMessage,
-} from "./wire.ts";
+export { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES, REQUESTS_CHANNEL } from "./wire.ts";
+export type { EncodedValue } from "./wire.ts";
 export { UPDATE_REQUESTS } from "./reserved-names.ts";

@@ -6,7 +6,6 @@ export type * from "./events.ts";
 export { PubSub } from "./pub-sub.ts";
 export type { PubSubConfig } from "./pub-sub.ts";
 export {
-  MAX_BATCH_MESSAGES as MAX_RUN_MESSAGES,
   packedSize,
   packPayload,
   unpackPayloads,

@@ -44,7 +44,6 @@ export { TICK_MEMORY_FACTOR } from "./grants/tick-memory.ts";
 export { isRowRecorded, tickRouteOf } from "./arbiter/tick-rows.ts";
 export type { TickRoute } from "./arbiter/tick-rows.ts";
 export { READ_HEARTBEATS, timingOf } from "./timing.ts";
-export type { AgreementTiming } from "./timing.ts";
 export {
   needsOtherVoters,
   storedRingName,

@@ -24,7 +24,6 @@ export type {
   RowStoreCall,
   DurableCommand,
   DurableEvent,
-  DurableFailure,
   DurableResult,
   Operation,
   Version,

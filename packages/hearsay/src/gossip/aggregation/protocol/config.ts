@@ -55,9 +55,6 @@ export const AVERAGING_OPTIONS: OptionTable<AveragingConfig> = optionTable<Avera
   { isShared: true },
 );
 
-/** The defaults of `AveragingConfig`. */
-export const AVERAGING_DEFAULTS: AveragingConfig = AVERAGING_OPTIONS.defaults;
-
 /**
  * Checks the options and fills in the defaults.
  * @throws HearsayError `ERR_OPTION`

@@ -10,15 +10,14 @@
 export { hasCheckpoint, writeAgreedRows } from "./map-store.ts";
 export { sumOf } from "./addition.ts";
 export { replicaOfSum } from "./counter/sum-names.ts";
-export { kindOf, KINDS } from "./kinds/kinds.ts";
+export { kindOf } from "./kinds/kinds.ts";
 export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
 export { LAST_WRITER } from "./kinds/last-writer.ts";
 export type { LastWriterMap } from "./kinds/last-writer.ts";
-export type { KindLabel, KindNames, MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+export type { KindLabel, KindNames, MapKind } from "./kinds/map-kind.ts";
 export { OBSERVED_REMOVE } from "./kinds/observed-remove.ts";
 export type { ObservedRemoveMap } from "./kinds/observed-remove.ts";
 export type {
-  AwaitedCopies,
   CommittedRow,
   MapEvent,
   MapMutation,
@@ -26,11 +25,10 @@ export type {
   MapWrite,
   SavedContents,
 } from "./map-events.ts";
-export { ASK_MS, HostedMap } from "./hosted-map.ts";
-export type { HostedMapOptions, ReplicaDrain } from "./hosted-map.ts";
+export { HostedMap } from "./hosted-map.ts";
+export type { ReplicaDrain } from "./hosted-map.ts";
 export { HostedMaps } from "./hosted-maps.ts";
-export type { HostedMapsOptions } from "./hosted-maps.ts";
-export { mutationOf, numbered } from "./map-host.ts";
+export { mutationOf } from "./map-host.ts";
 export type { MapCommand, MapHost, MapSnapshots, SnapshotRead } from "./map-host.ts";
 export { NodeMapHost } from "./node-map-host.ts";
 export type { MapNode } from "./node-map-host.ts";
@@ -40,7 +38,7 @@ export type { ReplicaReference } from "./replica.ts";
 export { adviceFor } from "./shortage.ts";
 export type { Shortage } from "./shortage.ts";
 export { mapMachine, mapMaker, newReplicaId } from "./map-machine.ts";
-export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
+export type { MapsConfig } from "./map-machine.ts";
 export {
   indexMapSnapshot,
   readMapSnapshot,
@@ -50,6 +48,6 @@ export {
 export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions, MergedDelta } from "./map-store.ts";
 export { mapValue } from "./kinds/map-kind.ts";
-export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
+export { MANY_WRITES } from "./map-events.ts";
 export { bytesOfMaps, mapsWithin } from "./map-room.ts";
 export type { ByteLimits } from "./map-room.ts";

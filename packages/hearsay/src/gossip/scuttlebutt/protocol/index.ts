@@ -6,17 +6,8 @@ export { LEAST_PACKET_BYTES, resolveStateConfig, STATE_DEFAULTS } from "./config
 export type { DeltaOrder, StateConfig } from "./config.ts";
 export type { StateChanged, StateCommand, StateDefended, StateLoss } from "./events.ts";
 export { GossipTargets } from "./gossip-targets.ts";
-export type { TargetPorts } from "./gossip-targets.ts";
 export { ThreeWayExchange } from "./three-way-exchange.ts";
 export type { StateRow, ThreeWayExchangeOptions } from "./three-way-exchange.ts";
 export { STATE_CHANNEL } from "./wire.ts";
-export type {
-  DeltaEntry,
-  OwnerDelta,
-  StateAck,
-  StateAck2,
-  StateDigest,
-  StateMessage,
-  StateSyn,
-} from "./wire.ts";
+export type { StateDigest, StateMessage } from "./wire.ts";
 export { entryBytes } from "./owner-state.ts";

@@ -4,10 +4,10 @@
  */
 export * from "./commands.ts";
 export { SERF_DEFAULTS } from "./config.ts";
-export type { SerfConfig, SerfLayerOptions } from "./config.ts";
+export type { SerfConfig } from "./config.ts";
 export { MAX_MATCHED_FILTERS, MAX_PATTERN_BYTES } from "./filters.ts";
 export type { PatternMatcher, QueryFilter } from "./filters.ts";
-export type { MemberDescription, SerfMember, SerfMembers } from "./intents.ts";
+export type { SerfMembers } from "./intents.ts";
 export type { Coordinate } from "./coordinate.ts";
 export { NetworkMap } from "./network-map.ts";
 export type { Distance } from "./network-map.ts";
