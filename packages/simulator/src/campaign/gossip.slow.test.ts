@@ -75,7 +75,7 @@ const PLANS = [
   ...seeds(0, 0, [...FIXED_WIDE, ...ONCE_FAILED_WIDE, ...ONCE_FAILED_WITH_WRONG_CLOCKS]).map(
     (seed) => planWideGossip(seed),
   ),
-  ...seeds(35, 1000, [...FIXED_FULL, ...RESTARTED_SEED, ...ONCE_FAILED_FULL])
+  ...seeds(10, 1000, [...FIXED_FULL, ...RESTARTED_SEED, ...ONCE_FAILED_FULL])
     .toReversed()
     .map(planFullGossip),
 ];

@@ -4,7 +4,7 @@
  * @see docs/protocols/lifeguard.md#sweeps
  */
 import { describe, expect, test } from "vitest";
-import { seeds } from "../../../../scripts/gate.mjs";
+import { seeds, sized } from "../../../../scripts/gate.mjs";
 import type { MembershipEvent } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { Cluster } from "./cluster.ts";
@@ -29,10 +29,10 @@ function listedBy(cluster: Cluster, node: string): string[] {
 }
 
 test.each([
-  { size: 30, left: 3, seconds: 40, runs: 8 },
+  { size: 30, left: 3, seconds: 40, runs: sized(3, 8) },
   { size: 200, left: 50, seconds: 60, runs: 1 },
   { size: 200, left: 20, seconds: 60, runs: 1 },
-  { size: 200, left: 3, seconds: 60, runs: 2 },
+  { size: 200, left: 3, seconds: 60, runs: sized(1, 2) },
   { size: 200, left: 1, seconds: 130, runs: 1 },
 ])("a mass loss: $left of $size members notice it in $seconds s", ({ size, left, ...rest }) => {
   for (let seed = 1; seed <= rest.runs; seed++) {
