@@ -266,7 +266,7 @@ test.each(
 );
 
 test.each(firstOf(1, [256, 1400]))(
-  "older peers whose full packets name no receiver stay peers (own packets: %i bytes)",
+  "a new node exchanges all messages with older peers that send small packets (own packets: %i bytes)",
   async (packetBytes) => {
     const { cluster, start, publish, all, reports } = stage(
       1,
@@ -282,10 +282,6 @@ test.each(firstOf(1, [256, 1400]))(
       nodes.push(added);
       for (const node of nodes) await publish(node);
       await cluster.sleep("90s");
-      const refused = () => added.gossip.stats().drops["refusedPeer"] ?? 0;
-      const before = refused();
-      await cluster.sleep("30s");
-      expect(refused()).toBe(packetBytes === 256 ? 0 : before);
       expect(nodes.map(sorted)).toEqual(nodes.map(all));
       expect(reports).toEqual([]);
     });

@@ -38,7 +38,7 @@ const BUFFERED_OVERHEAD_BYTES = 512;
  * any of them subscribes.
  */
 export function openTriggerTopic(node: HearsayNode, name: string): Topic<string> {
-  return node.topic(name, { encoding: textEncoding, history: false, order: "sender" });
+  return node.topic(name, { encoding: textEncoding, history: false });
 }
 
 async function closeUnusedTopic(topic: Topic<string>): Promise<void> {

@@ -125,11 +125,6 @@ const GROUPS: readonly Group[] = [
     without: ["sampler", "overlay"],
   },
   {
-    title: "topics: ordered",
-    from: [["gossip/ordering/config.ts", "OrderOptions"]],
-    without: ["topics"],
-  },
-  {
     title: "topics: rumor",
     from: [["gossip/rumor-mongering/config.ts", "RumorConfig"]],
     defaults: resolveRumorConfig(),

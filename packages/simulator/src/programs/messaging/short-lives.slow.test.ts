@@ -142,7 +142,7 @@ describe("requests", () => {
 });
 
 describe("an ordered topic with more messages than a new neighbour gets at once", () => {
-  const options = { order: "sender", history: false } as const;
+  const options = { history: false };
 
   test("is not late at a node that joins", async () => {
     const cluster = new VirtualCluster({ seed: 1 });

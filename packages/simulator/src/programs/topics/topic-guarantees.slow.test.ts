@@ -200,10 +200,9 @@ describe("the options of a topic", () => {
 
   test("a second user of a topic shares its options, or gets an error", async () => {
     const node = new VirtualCluster().createNode({ name: "a" });
-    const topic = node.topic("t", { order: "sender", askAfterMs: 100 });
+    const topic = node.topic("t", { askAfterMs: 100 });
     expect(node.topic("t")).toBe(topic);
-    expect(node.topic("t", { order: "sender" })).toBe(topic);
-    expect(node.topic("t", { order: "none" })).toBe(topic);
+    expect(node.topic("t", { askAfterMs: 100 })).toBe(topic);
     expect(() => node.topic("t", { history: false })).toThrow(
       /t is already open with a different history/,
     );
@@ -227,7 +226,7 @@ test("a topic that is closed is silent, and frees its place", async () => {
     await cluster.sleep("1s");
     expect(heard.map(({ at }) => at)).toEqual(["a"]);
     for (let i = 0; i < 3000; i++) b.topic(`window ${i}`).close();
-    expect(b.topic("t", { order: "sender" })).not.toBe(closed);
+    expect(b.topic("t", { history: false })).not.toBe(closed);
   });
 });
 

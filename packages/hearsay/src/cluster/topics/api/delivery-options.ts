@@ -3,12 +3,10 @@
  * @module
  */
 import { resolveMailConfig } from "../../../gossip/direct-mail/index.ts";
-import { resolveOrderOptions } from "../../../gossip/ordering/index.ts";
 import { resolvePlumtreeConfig } from "../../../gossip/plumtree/index.ts";
 import { resolveRepairConfig } from "../../../gossip/repair/index.ts";
 import { resolveRumorConfig } from "../../../gossip/rumor-mongering/index.ts";
 import type { MailConfig } from "../../../gossip/direct-mail/index.ts";
-import type { OrderOptions } from "../../../gossip/ordering/index.ts";
 import type { PlumtreeConfig } from "../../../gossip/plumtree/index.ts";
 import type { RepairOptions } from "../../../gossip/repair/index.ts";
 import type { RumorConfig } from "../../../gossip/rumor-mongering/index.ts";
@@ -46,8 +44,6 @@ export interface TopicsOptions {
    * arrive in order. @default "none"
    */
   readonly order?: "none" | "sender";
-  /** Has no effect, like `order`. */
-  readonly ordered?: Omit<OrderOptions, "topics">;
   /**
    * Limits of the log from which missed messages are retransmitted. Only `maxCount` and `maxBytes`
    * have an effect, and `maxCount` defaults to 16,384.
@@ -74,7 +70,6 @@ export const TOPICS_OPTIONS: OptionTable<TopicsOptions> = optionTable<TopicsOpti
     hyparview: nested(),
     plumtree: nested(),
     order: option.oneOf(["none", "sender"], "none"),
-    ordered: nested(),
     repair: nested(),
     rumor: nested(),
     mail: nested(),
@@ -98,9 +93,7 @@ export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
 export const SWAPPING: Partial<HyParViewConfig> = { swapMs: MINUTE_MS };
 
 /** The validated options of each protocol. */
-export type DeliveryConfigs = Required<
-  Omit<TopicsOptions, "order" | "ordered" | "plumtree" | "repair">
-> & {
+export type DeliveryConfigs = Required<Omit<TopicsOptions, "order" | "plumtree" | "repair">> & {
   readonly pubSub: PubSubConfig;
 };
 
@@ -116,7 +109,6 @@ export function deliveryConfigs(options: TopicsOptions, packetBytes: number): De
   const isHyParView = overlay === HYPARVIEW;
   const plumtree = resolvePlumtreeConfig({ ...PLUMTREE_ON_SOCKETS, ...options.plumtree });
   const repair = resolveRepairConfig({ packetBytes, ...options.repair });
-  resolveOrderOptions({ ...options.ordered });
   const { announceEveryMs, graftAfterMs } = plumtree;
   const maxCount = options.repair?.maxCount ?? LOGGED_MESSAGES;
   return {

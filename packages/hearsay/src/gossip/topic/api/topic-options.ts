@@ -34,11 +34,6 @@ export interface TopicOptions<T> {
    */
   readonly encoding?: TopicEncoding<T>;
   /**
-   * Has no effect: with the delivery `tree`, the messages of one publisher always arrive in order.
-   * @default "none"
-   */
-  readonly order?: "none" | "sender";
-  /**
    * Whether subscribers also receive messages that were published before this node opened the
    * topic, as far as live publishers or subscribers still have them. With `false`, a restarted node
    * does not deliver old messages again.
@@ -56,7 +51,6 @@ export interface TopicOptions<T> {
 export interface ResolvedTopicOptions<T> {
   readonly delivery: Delivery;
   readonly encoding: TopicEncoding<T>;
-  readonly order: "none" | "sender";
   readonly history: boolean;
   readonly askAfterMs: number | undefined;
 }
@@ -72,7 +66,6 @@ export const TOPIC_OPTIONS: OptionTable<ResolvedTopicOptions<unknown>> = callOpt
   {
     delivery: option.oneOf(["tree", "flood", "rumor", "mail"], "tree"),
     encoding: option.rule("an object with functions encode and decode", isEncoding, jsonEncoding()),
-    order: option.oneOf(["none", "sender"], "none"),
     history: option.boolean(true),
     askAfterMs: option.integer(1, 600_000, undefined),
   },
@@ -96,7 +89,7 @@ export function checkSameOptions<T>(
 ): void {
   checkNames(asked, TOPIC_OPTIONS.rows, "topic");
   for (const name of Object.keys(TOPIC_OPTIONS.rows) as (keyof TopicOptions<T>)[]) {
-    if (name === "order" || asked[name] === undefined || asked[name] === open[name]) continue;
+    if (asked[name] === undefined || asked[name] === open[name]) continue;
     if (name === "encoding" && isSameEncoding(asked.encoding, open.encoding)) continue;
     const shown = (value: unknown): string => (typeof value === "object" ? "another" : `${value}`);
     const message =
