@@ -1126,7 +1126,7 @@ export class HearsayNode<Metadata = unknown> {
    */
   handOverMaps(limitMs: number): Promise<readonly string[]> {
     return this.#life.calls.run(
-      async () => (await this.#life.subsystems.maps?.handOn(limitMs)) ?? [],
+      async () => (await this.#life.subsystems.maps?.handOverAll(limitMs)) ?? [],
     );
   }
 

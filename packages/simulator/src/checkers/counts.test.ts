@@ -61,12 +61,12 @@ describe("the checker of counters", () => {
     expect(differences()).toEqual(["b has the sum 3 for a, but the writer counted 7"]);
   });
 
-  test("checks only the total of a counter whose sums are folded", () => {
+  test("checks only the total of a counter whose sums are compacted", () => {
     const { differences, count, tell, stores } = scene();
     tell("b", count("a", 3));
     const later = count("a", 4);
-    const folding = stores.get("b")?.folding as { totalName: string | undefined };
-    vi.spyOn(folding, "totalName", "get").mockReturnValue("total");
+    const compaction = stores.get("b")?.compaction as { totalName: string | undefined };
+    vi.spyOn(compaction, "totalName", "get").mockReturnValue("total");
     expect(differences()).toEqual(["b counts 3, expected 7"]);
     tell("b", later);
     expect(differences()).toEqual([]);

@@ -45,7 +45,7 @@ export class Counts {
     this.looks++;
     const isLocal = (event as Changed).isLocal;
     for (const { replica, number, value = 0 } of store.map.save().rows) {
-      if (replica === store.folding?.totalName) continue;
+      if (replica === store.compaction?.totalName) continue;
       const [name, writer] = [`${replica}:${number}`, replicaOfSum(replica)];
       if (isLocal && writer === store.map.replica) this.#counted.set(name, value);
       const before = had.get(replica) ?? 0;
@@ -70,7 +70,7 @@ export class Counts {
       const store = this.#storeOf(node);
       if (store === undefined) return [];
       const counter = store.map;
-      if (store.folding?.totalName !== undefined) return this.#wrongTotal(node, counter, latest);
+      if (store.compaction?.totalName !== undefined) return this.#wrongTotal(node, counter, latest);
       const wrong = [...latest].find(([replica, number]) => {
         return counter.of(replica) !== this.#counted.get(`${replica}:${number}`);
       });
@@ -84,7 +84,7 @@ export class Counts {
   }
 
   /**
-   * Checks the total, because sums that have been folded together cannot be checked individually.
+   * Checks the total, because compacted sums cannot be checked individually.
    */
   #wrongTotal(node: string, counter: PNCounter, latest: Had): string[] {
     let right = 0;

@@ -136,7 +136,7 @@ export class SharedMaps {
     const { type } = event as MapEvent;
     if (type === "mapLoading") maps.loading(this.#store);
     if (type === "mapInStep" || type === "mapSearched" || type === "mapSearchEnded") {
-      host.after(0, () => maps.inStep(this.#store));
+      host.after(0, () => maps.markSynchronized(this.#store));
     }
   }
 

@@ -272,11 +272,11 @@ describe("hostile peers", () => {
     const give = (input: Parameters<AntiEntropy["handle"]>[0]): void =>
       machine.handle(input, 0 as Instant, new Sfc32(1), effects as never);
     give({ type: "command", command: { type: "open", id: 1, store: "log", kind: "" } });
-    const words = new Uint8Array([0x97, 0xc3, 0xc3, 1, 2, 0xc0, 0xc0, 0xc2]);
+    const payload = new Uint8Array([0x97, 0xc3, 0xc3, 1, 2, 0xc0, 0xc0, 0xc2]);
     const hear = (step = 0, from = peer): void =>
       give({
         type: "message",
-        message: { type: "talk", parts: [{ store: "log", step, words }] },
+        message: { type: "comparison", parts: [{ store: "log", step, payload }] },
         from: "10.0.0.1:1" as never,
         peer: from,
         carrier: "datagram",
@@ -311,11 +311,11 @@ describe("hostile peers", () => {
     const { give, drops } = alone();
     const rng = new Sfc32(5);
     for (let i = 0; i < 2000; i++) {
-      const words = Uint8Array.from({ length: rng.below(30) }, () => rng.below(256));
+      const payload = Uint8Array.from({ length: rng.below(30) }, () => rng.below(256));
       const message =
         i % 2 === 0
-          ? ({ type: "talk", parts: [{ store: "log", step: 0, words }] } as const)
-          : ({ type: "news", store: "log", hops: 3, delta: words } as const);
+          ? ({ type: "comparison", parts: [{ store: "log", step: 0, payload }] } as const)
+          : ({ type: "news", store: "log", hops: 3, delta: payload } as const);
       const from = "10.0.0.1:1" as never;
       give({ type: "message", message, from, peer: 1 as PeerId, carrier: "datagram" });
     }

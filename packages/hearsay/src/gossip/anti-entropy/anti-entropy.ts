@@ -79,7 +79,13 @@ import { guarded, notifyApplication, reportUnknown } from "./input-context.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { InputContext } from "./input-context.ts";
 import { ListedReplicas, LostReplicas } from "./replicas.ts";
-import type { AntiEntropyMessage, Seek, Sought, TalkPart, Talk } from "./messages.ts";
+import type {
+  AntiEntropyMessage,
+  SyncRequest,
+  SyncResponse,
+  ComparisonPart,
+  ComparisonMessage,
+} from "./messages.ts";
 import type { NeighbourInput, Neighbours } from "./neighbours.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import { Searches } from "./searches.ts";
@@ -206,7 +212,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.time = new ClusterTime(options.maxDriftMs ?? Infinity, () => {
       if (neighbours !== undefined)
         return new Set(neighbours.voters().map((peer) => peers.nameOf(peer)));
-      const listed = this.stores.flatMap((store) => this.listedHolders(store));
+      const listed = this.stores.flatMap((store) => this.listedReplicas(store));
       return new Set([...listed, ...this.unlistedMembers]);
     });
     const handler: ComparisonHandler = {
@@ -322,9 +328,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "change":
         summaries.onChange(message);
         return changes.onChange(message, peer, context);
-      case "changeWave":
+      case "changeMulticast":
         return changes.onMulticast(message, peer, context);
-      case "changeEcho":
+      case "changeAck":
         return changes.multicasts.onAck(message, peer, context);
       case "news":
         return changes.onUpdate(message, peer, context);
@@ -337,13 +343,13 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "summary":
         return guarded(context, () => summaries.onSummary(message, peer, context));
       // Step 3: a message of a comparison.
-      case "talk":
+      case "comparison":
         return this.#onComparisonMessage(message, peer, isPosted, context);
       // Step 4: the sync request and response of a new replica, and hand-overs.
-      case "seek":
+      case "syncRequest":
         this.#checkClock(message, peer, context.now);
         return searches.onSyncRequest(message, peer, isPosted, context);
-      case "sought":
+      case "syncResponse":
         this.#checkClock(message, peer, context.now);
         return searches.onSyncResponse(message, peer, isPosted, context);
       case "handOver":
@@ -447,7 +453,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       const payload = succession?.pull(pullFrom, this.#turn(store, context));
       const from = this.#replicas.named(pullFrom);
       if (from !== undefined)
-        this.throttled.sendParts([{ store, step: 0, words: payload }], from, true, context.effects);
+        this.throttled.sendParts([{ store, step: 0, payload }], from, true, context.effects);
       return notifyApplication(context, { type: "reconciling", id, store, peers: 1 });
     }
     const isNamed =
@@ -467,7 +473,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   /** Sends a peer the first message of a comparison for each store. */
   #compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted = false): void {
-    const parts: TalkPart[] = [];
+    const parts: ComparisonPart[] = [];
     for (const store of stores) {
       const isStreamed = !isPosted && this.throttled.isComparing(store, peer);
       if (isStreamed || this.searches.isTooEarly(store)) continue;
@@ -476,7 +482,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       const turn = this.#turn(store, context, capacity);
       const { comparison } = this.hosted.find(store);
       if (comparison.mayBegin?.(turn) === false) continue;
-      parts.push({ store, step: 0, words: comparison.begin(turn) });
+      parts.push({ store, step: 0, payload: comparison.begin(turn) });
     }
     this.throttled.sendParts(parts, peer, isPosted, context.effects);
   }
@@ -485,7 +491,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
    * Answers the comparisons in a message. `isPosted` is true if the message arrived in a session.
    */
   #onComparisonMessage(
-    message: Talk,
+    message: ComparisonMessage,
     peer: PeerId,
     isPosted: boolean,
     context: InputContext,
@@ -507,11 +513,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
    * that arrived on a connection may get up to `count` answers.
    */
   #answersTo(
-    { store, step, words: payload }: TalkPart,
+    { store, step, payload }: ComparisonPart,
     context: InputContext,
     poster: PeerId = NO_PEER,
     count?: number,
-  ): TalkPart[] | undefined {
+  ): ComparisonPart[] | undefined {
     const comparison = this.hosted.get(store)?.comparison;
     if (comparison === undefined) return void reportUnknown(store, context);
     if (step + 1 >= this.#config.maxSteps) return void context.effects.drop("talkTooLong");
@@ -527,7 +533,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     });
     this.searches.review(store, context);
     this.handOverAnswers.review(store, context);
-    return answers?.map((answer) => ({ store, step: step + 1, words: answer }));
+    return answers?.map((answer) => ({ store, step: step + 1, payload: answer }));
   }
 
   /**
@@ -658,7 +664,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#maintain(name, context);
   }
 
-  #checkClock({ store, clock }: Seek | Sought, peer: PeerId, now: Instant): void {
+  #checkClock({ store, clock }: SyncRequest | SyncResponse, peer: PeerId, now: Instant): void {
     if (clock === undefined || this.store(store) === undefined) return;
     this.time.onReading(this.#peers.nameOf(peer), clock, this.wallMs(now), now);
   }
@@ -696,7 +702,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   /** The names of the other members that the directory lists as replicas of a store. @internal */
-  listedHolders(store: string): string[] {
+  listedReplicas(store: string): string[] {
     return this.#replicas.of(store).map((peer) => this.#peers.nameOf(peer));
   }
 

@@ -24,13 +24,13 @@ import {
 } from "../../core/multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import type { InputContext } from "./input-context.ts";
-import type { ChangeEcho, ChangeWave } from "./messages.ts";
+import type { ChangeAck, ChangeMulticast } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { Searches } from "./searches.ts";
 import { bytesOf, MAX_SILENT_NAMES } from "./wire.ts";
 
 /** The outcome of a change at the replicas in one subtree. */
-type Reached = Pick<ChangeEcho, "holders" | "refusals" | "answers" | "silent">;
+type Reached = Pick<ChangeAck, "replicas" | "refusals" | "answers" | "silent">;
 
 interface Payload {
   readonly store: string;
@@ -55,7 +55,7 @@ interface UnlistedWait {
  * wait. The limit is half of `MAX_POSTED_BYTES`, so that these changes do not fill a session.
  */
 const MAX_MULTICAST_BYTES: number = 2 << 20;
-const UNKNOWN: Reached = { holders: 0, refusals: 0, answers: 0, silent: [] };
+const UNKNOWN: Reached = { replicas: 0, refusals: 0, answers: 0, silent: [] };
 
 export class ChangeMulticasts {
   readonly #parts: AntiEntropyParts;
@@ -76,26 +76,26 @@ export class ChangeMulticasts {
   private count = 0;
 
   constructor(parts: AntiEntropyParts, sender: ChangeSender, searches: Searches) {
-    const { peers, replicas } = parts;
+    const { peers } = parts;
     this.#parts = parts;
     this.#sender = sender;
     this.#searches = searches;
     this.multicasts = new AckedMulticasts(peers, {
-      treeOf: ({ store }) => replicas.treeOf(store),
+      treeOf: ({ store }) => parts.replicas.treeOf(store),
       send: (peer, id, reach, { store, delta }, { effects }) => {
         if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
-        effects.post(peer, { type: "changeWave", store, delta, reach, id });
+        effects.post(peer, { type: "changeMulticast", store, delta, reach, id });
       },
       ack: (peer, id, findings, context) => {
         const reached = sumOf(findings);
         if (peer === NO_PEER) this.#onOwnAck(id, reached, context);
         else {
           const silent = reached.silent.slice(0, MAX_SILENT_NAMES);
-          const { holders, refusals, answers } = reached;
+          const { replicas, refusals, answers } = reached;
           context.effects.post(peer, {
-            type: "changeEcho",
+            type: "changeAck",
             id,
-            holders,
+            replicas,
             refusals,
             answers,
             silent,
@@ -103,7 +103,7 @@ export class ChangeMulticasts {
         }
       },
       passedOver: (peer) =>
-        peers.has(peer) ? [{ ...UNKNOWN, holders: 1, silent: [peers.nameOf(peer)] }] : [],
+        peers.has(peer) ? [{ ...UNKNOWN, replicas: 1, silent: [peers.nameOf(peer)] }] : [],
     });
   }
 
@@ -146,7 +146,7 @@ export class ChangeMulticasts {
    * refused the change.
    */
   onMulticast(
-    { store, delta, reach, id }: ChangeWave,
+    { store, delta, reach, id }: ChangeMulticast,
     peer: PeerId,
     take: () => boolean,
     context: InputContext,
@@ -158,17 +158,17 @@ export class ChangeMulticasts {
     );
     this.multicasts.finish(
       multicast,
-      [{ holders: 1, refusals: Number(take()), answers: 1, silent: [] }],
+      [{ replicas: 1, refusals: Number(take()), answers: 1, silent: [] }],
       context,
     );
   }
 
   onAck(
-    { id, holders, refusals, answers, silent }: ChangeEcho,
+    { id, replicas, refusals, answers, silent }: ChangeAck,
     peer: PeerId,
     context: InputContext,
   ): void {
-    this.multicasts.onAck(peer, id, [{ holders, refusals, answers, silent }], context);
+    this.multicasts.onAck(peer, id, [{ replicas, refusals, answers, silent }], context);
     this.resume(context);
   }
 
@@ -239,12 +239,12 @@ export class ChangeMulticasts {
   }
 
   #onOwnAck(id: number, reached: Reached, context: InputContext): void {
-    const { holders, answers, silent } = reached;
-    const isNamed = answers + silent.length >= holders;
+    const { replicas, answers, silent } = reached;
+    const isNamed = answers + silent.length >= replicas;
     const multicast = this.own.get(id) as OwnMulticast;
     const { store, delta, first } = multicast;
     const present = this.#parts.replicas.of(store);
-    const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
+    const isAll = replicas >= present.length && (first === undefined || isAmong(present, first));
     if ((isAll && isNamed) || multicast.isDirect) return this.#end(id, reached, context);
     multicast.isDirect = first === undefined || !isNamed;
     multicast.first = undefined;
@@ -275,15 +275,15 @@ export class ChangeMulticasts {
 
 function sumOf(findings: readonly Reached[]): Reached {
   if (findings.length === 1) return findings[0] as Reached;
-  let [holders, refusals, answers] = [0, 0, 0];
+  let [replicas, refusals, answers] = [0, 0, 0];
   const silent: string[] = [];
   for (const one of findings) {
-    holders += one.holders;
+    replicas += one.replicas;
     refusals += one.refusals;
     answers += one.answers;
     silent.push(...one.silent);
   }
-  return { holders, refusals, answers, silent };
+  return { replicas, refusals, answers, silent };
 }
 
 function isAmong(some: readonly PeerId[], all: readonly PeerId[]): boolean {

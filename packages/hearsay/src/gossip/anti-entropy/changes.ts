@@ -24,7 +24,7 @@ import { ChangeTree } from "./change-tree.ts";
 import { ChangeMulticasts } from "./change-multicasts.ts";
 import { guarded, reportUnknown } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
-import type { Change, ChangeWave, Confirmed, Declined, News, Offer } from "./messages.ts";
+import type { Change, ChangeMulticast, Confirmed, Declined, News, Offer } from "./messages.ts";
 import { Offers } from "./offers.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { Searches } from "./searches.ts";
@@ -145,11 +145,11 @@ export class Changes {
     const isConfirmed = answer.type === "confirmed";
     context.effects.post(
       from,
-      isConfirmed ? { type: "confirmed", store, ticket, holder: "" } : answer,
+      isConfirmed ? { type: "confirmed", store, ticket, replica: "" } : answer,
     );
   }
 
-  onMulticast(multicast: ChangeWave, from: PeerId, context: InputContext): void {
+  onMulticast(multicast: ChangeMulticast, from: PeerId, context: InputContext): void {
     const { store, delta } = multicast;
     const isRefused = (): boolean => {
       this.#merge(store, delta, context);
@@ -222,7 +222,7 @@ export class Changes {
         context,
       );
     }
-    const replica = answer.holder === "" ? peers.nameOf(from) : answer.holder;
+    const replica = answer.replica === "" ? peers.nameOf(from) : answer.replica;
     stores.get(store)?.store.copies?.confirmed(ticket, replica, turn(store, context));
     this.offers.answered(store, ticket, from, "confirmed", context);
   }
@@ -317,6 +317,6 @@ export class Changes {
     const replica = guarded(context, () => copies?.confirm(bytesOf(delta), context.now));
     if (replica === undefined) return { type: "declined", store, ticket, isEnding: false };
     if (copies?.isEnding === true) return { type: "declined", store, ticket, isEnding: true };
-    return { type: "confirmed", store, ticket, holder: replica };
+    return { type: "confirmed", store, ticket, replica: replica };
   }
 }

@@ -30,7 +30,7 @@ export interface ConversationOptions {
    */
   readonly maxSteps?: number;
   /** Called with every message. */
-  readonly onWords?: (words: Uint8Array) => void;
+  readonly onWords?: (payload: Uint8Array) => void;
   /** Called with a reason whenever a store skips work or discards input. */
   readonly drop?: (reason: string) => void;
 }

@@ -194,6 +194,6 @@ export class HandOverAnswers {
     requester.hasPulled = true;
     const { stores, throttled, turn } = this.#parts;
     const payload = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
-    throttled.sendParts([{ store, step: 0, words: payload }], peer, true, context.effects);
+    throttled.sendParts([{ store, step: 0, payload: payload }], peer, true, context.effects);
   }
 }

@@ -39,7 +39,7 @@ export {
   MAX_STORE_NAME,
   ROW_RANGES,
 } from "./wire.ts";
-export type { AntiEntropyMessage, News, HandOverAnswer, Talk } from "./messages.ts";
+export type { AntiEntropyMessage, News, HandOverAnswer, ComparisonMessage } from "./messages.ts";
 export type { NeighbourInput, Neighbours } from "./neighbours.ts";
 export { RangeBacklog } from "./range-answer.ts";
 export { LARGE_STORE_ITEMS } from "./table-copy.ts";

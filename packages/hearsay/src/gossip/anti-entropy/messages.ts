@@ -5,18 +5,18 @@
 import type { Message } from "../../core/kernel/index.ts";
 import type { ClockReading } from "./cluster-time.ts";
 
-/** One store's part of a `Talk` message. */
-export interface TalkPart {
+/** One store's part of a `ComparisonMessage`. */
+export interface ComparisonPart {
   readonly store: string;
   /** The number of earlier messages in this comparison. */
   readonly step: number;
-  readonly words: Uint8Array | undefined;
+  readonly payload: Uint8Array | undefined;
 }
 
 /** A message that carries one step of a comparison, for one or more stores. */
-export interface Talk extends Message {
-  readonly type: "talk";
-  readonly parts: readonly TalkPart[];
+export interface ComparisonMessage extends Message {
+  readonly type: "comparison";
+  readonly parts: readonly ComparisonPart[];
 }
 
 /** An update that spreads as a rumor: each node forwards it once. */
@@ -45,7 +45,7 @@ export interface Confirmed extends Message {
    * The name of the replica. It is empty in an answer to `change`, because the session identifies
    * the sender.
    */
-  readonly holder: string;
+  readonly replica: string;
 }
 
 /** The negative answer to an offer: the writer must ask another replica. */
@@ -69,8 +69,8 @@ export interface Change extends Message {
 }
 
 /** An acknowledged multicast of a write that waits for all replicas. */
-export interface ChangeWave extends Message {
-  readonly type: "changeWave";
+export interface ChangeMulticast extends Message {
+  readonly type: "changeMulticast";
   readonly store: string;
   readonly delta: Uint8Array | undefined;
   readonly reach: number;
@@ -78,12 +78,12 @@ export interface ChangeWave extends Message {
   readonly id: number;
 }
 
-/** The acknowledgement of a `ChangeWave`, for all replicas in the sender's subtree. */
-export interface ChangeEcho extends Message {
-  readonly type: "changeEcho";
+/** The acknowledgement of a `ChangeMulticast`, for all replicas in the sender's subtree. */
+export interface ChangeAck extends Message {
+  readonly type: "changeAck";
   readonly id: number;
   /** The number of replicas in the subtree, including unresponsive replicas. */
-  readonly holders: number;
+  readonly replicas: number;
   /** The number of replicas that have refused the write. */
   readonly refusals: number;
   /** The number of replicas that have answered, including refusals. */
@@ -96,8 +96,8 @@ export interface ChangeEcho extends Message {
  * A sync request: a node that has opened a store asks whether the receiver has the store's
  * contents.
  */
-export interface Seek extends Message {
-  readonly type: "seek";
+export interface SyncRequest extends Message {
+  readonly type: "syncRequest";
   /**
    * @internal The sender's clocks, which let a replica check its own clock before it loads a
    * snapshot.
@@ -116,9 +116,9 @@ export interface Seek extends Message {
   readonly gap: string;
 }
 
-/** A sync response, which answers `seek`. It is sent again when the sender's state changes. */
-export interface Sought extends Message {
-  readonly type: "sought";
+/** The answer to `syncRequest`. It is sent again when the sender's state changes. */
+export interface SyncResponse extends Message {
+  readonly type: "syncResponse";
   /**
    * @internal The sender's clocks, which let a replica check its own clock before it loads a
    * snapshot.
@@ -187,16 +187,16 @@ export interface HandOverHint extends Message {
 
 /** A message of anti-entropy. */
 export type AntiEntropyMessage =
-  | Talk
+  | ComparisonMessage
   | News
   | Offer
   | Confirmed
   | Declined
   | Change
-  | ChangeWave
-  | ChangeEcho
-  | Seek
-  | Sought
+  | ChangeMulticast
+  | ChangeAck
+  | SyncRequest
+  | SyncResponse
   | Summary
   | HandOver
   | HandOverAnswer

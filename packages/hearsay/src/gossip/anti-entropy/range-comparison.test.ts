@@ -38,10 +38,10 @@ test("if nearly all ranges differ, one comparison repairs them, and splits few t
   const all = Array.from({ length: 20_000 }, (_, i) => i);
   const pair = [0, 1].map((side) => replicaOf(all.filter((item) => item % 8 !== side)));
   let mostCuts = 0;
-  let words: Uint8Array | undefined = pair[0]!.ranges.begin("ranges", true, true, TURN);
-  for (let step = 1; words !== undefined; step++) {
+  let payload: Uint8Array | undefined = pair[0]!.ranges.begin("ranges", true, true, TURN);
+  for (let step = 1; payload !== undefined; step++) {
     const { ranges, cuts } = pair[step % 2]!;
-    words = ranges.answer(words.subarray(1), TURN);
+    payload = ranges.answer(payload.subarray(1), TURN);
     mostCuts = Math.max(mostCuts, cuts.mock.calls.length);
     cuts.mockClear();
   }

@@ -82,7 +82,7 @@ type Splitting = RangeStrategy | "aligned";
 
 /** The answer to a message. */
 export interface RangeReply {
-  readonly words: Uint8Array | undefined;
+  readonly payload: Uint8Array | undefined;
   /** Whether this side now has everything that the peer had when the comparison began. */
   readonly isComplete: boolean;
   /** Whether the other side wants the entries of this side. @internal */
@@ -147,7 +147,7 @@ export class RangeComparison<E> {
    * @throws DecodeError
    */
   answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    return this.reply(bytes, turn).words;
+    return this.reply(bytes, turn).payload;
   }
 
   /**
@@ -177,7 +177,7 @@ export class RangeComparison<E> {
     const answer = this.#answerBacklog(backlog, turn);
     const payload = answer.isEmpty && backlog.isEmpty ? undefined : this.#write(answer, true);
     const isComplete = answer.wants && !answer.isOpen && backlog.isEmpty;
-    return { words: payload, isComplete, gives: answer.gives, brought };
+    return { payload: payload, isComplete, gives: answer.gives, brought };
   }
 
   /**
@@ -249,7 +249,7 @@ export class RangeComparison<E> {
     if (ships) this.#shipOrWait([...shipped, ...received.rest], received, answer);
     const payload = answer.isEmpty ? undefined : this.#write(answer, isCompact);
     const isComplete = answer.wants && !answer.isOpen;
-    return { words: payload, isComplete, gives: answer.gives, brought: received.entries.length };
+    return { payload: payload, isComplete, gives: answer.gives, brought: received.entries.length };
   }
 
   #questionsOf({ ask, have, sums }: RangeMessage<E>): RangeQuestion[] {

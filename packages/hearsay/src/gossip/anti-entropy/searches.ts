@@ -1,9 +1,9 @@
 /**
  * Initial sync: a store that was just opened _searches_ for a replica with a complete copy, and
- * runs a comparison with that replica. `seek` is the sync request, and `sought` is the response.
- * The replicas form a tree, and each replica asks its parent first.
+ * runs a comparison with that replica. The replicas form a tree, and each replica sends its
+ * `syncRequest` to its parent first.
  *
- *     seek ──▶ the parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answer the children
+ *      ask ──▶ the parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answer the children
  *                          ├─ searching ─▶ wait for a new response
  *                          └─ silent ────▶ ask the next ancestor
  *
@@ -35,7 +35,7 @@ import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import { clockReadingOf } from "./cluster-time.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
-import type { Seek, Sought } from "./messages.ts";
+import type { SyncRequest, SyncResponse } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { SearchGap, StoreSearch } from "./store.ts";
 
@@ -44,7 +44,7 @@ import type { SearchGap, StoreSearch } from "./store.ts";
  * replica is complete.
  */
 interface Answer {
-  readonly state: Sought["state"] | "full";
+  readonly state: SyncResponse["state"] | "full";
   readonly rows: number;
 }
 
@@ -267,7 +267,12 @@ export class Searches {
     if (this.states.get(store)?.phase === "loading") this.review(store, context);
   }
 
-  onSyncRequest(request: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
+  onSyncRequest(
+    request: SyncRequest,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
     const { store, isChosen, gap } = request;
     const state = this.states.get(store);
     state?.requesters.add(peer);
@@ -281,7 +286,7 @@ export class Searches {
   }
 
   onSyncResponse(
-    { store, gap, rows, state: said }: Sought,
+    { store, gap, rows, state: said }: SyncResponse,
     peer: PeerId,
     isPosted: boolean,
     context: InputContext,
@@ -461,7 +466,12 @@ export class Searches {
   }
 
   #ask(state: SearchState, peer: PeerId, isPosted: boolean, context: InputContext): void {
-    const request: Seek = { type: "seek", store: state.store, isChosen: false, gap: "" };
+    const request: SyncRequest = {
+      type: "syncRequest",
+      store: state.store,
+      isChosen: false,
+      gap: "",
+    };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
     this.#send(peer, request, context, isPosted);
   }
@@ -490,8 +500,8 @@ export class Searches {
     }
     state.awaited.add(richest);
     state.chosen = richest;
-    const request: Seek = {
-      type: "seek",
+    const request: SyncRequest = {
+      type: "syncRequest",
       store,
       isChosen: true,
       gap: incompletenessOf(state, search) ?? "",
@@ -533,7 +543,7 @@ export class Searches {
     }
   }
 
-  #answer(store: string, requester: PeerId, { now }: InputContext): Sought {
+  #answer(store: string, requester: PeerId, { now }: InputContext): SyncResponse {
     const answer = this.#ownAnswer(store);
     if (answer.state === "complete") return answer;
     if (this.#suspectsReplica(store, requester))
@@ -547,7 +557,7 @@ export class Searches {
     return others.some((peer) => !alive.has(peer));
   }
 
-  #ownAnswer(store: string): Sought {
+  #ownAnswer(store: string): SyncResponse {
     // A snapshot counts as one row until it is read, so that the requester notices the loss if this
     // node exits in the meantime.
     const unread = Number(this.saved.has(store));
@@ -562,14 +572,19 @@ export class Searches {
       own && suspectedIncompleteness(own) === "unread" ? "unread" : (search?.gap() ?? "");
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
     const rows = Math.max(writesOf(search), state === "opening" ? unread : 0);
-    return { type: "sought", store, state, rows, gap };
+    return { type: "syncResponse", store, state, rows, gap };
   }
 
   /**
    * Sends a message as a datagram. The session is used instead if `isPosted` is set, or if the
    * session is relayed around a broken link.
    */
-  #send(peer: PeerId, body: Seek | Sought, context: InputContext, isPosted = false): void {
+  #send(
+    peer: PeerId,
+    body: SyncRequest | SyncResponse,
+    context: InputContext,
+    isPosted = false,
+  ): void {
     const { stores, turn } = this.#parts;
     const { effects } = context;
     // The clock is sent only if the store is open, because the cluster time of a node starts with
@@ -581,7 +596,7 @@ export class Searches {
   }
 }
 
-const CLOSED = { type: "sought", state: "closed", rows: 0, gap: "" } as const;
+const CLOSED = { type: "syncResponse", state: "closed", rows: 0, gap: "" } as const;
 
 /** Whether the latest answer of a member says that it has no complete copy. */
 function lacksContents({ answers, unanswered }: SearchState, peer: PeerId): boolean {

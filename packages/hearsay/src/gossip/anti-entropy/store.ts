@@ -129,7 +129,7 @@ export interface WantedCopies {
  * The interface of a store whose mutations wait for copies on other nodes. A peer that supports
  * offers confirms immediately.
  *
- *     mutate ── offer: delta, ticket ──▶ peer      ◀── confirmed: ticket, holder ──
+ *     mutate ── offer: delta, ticket ──▶ peer      ◀── confirmed: ticket, replica ──
  */
 export interface StoreCopies {
   /**
@@ -160,7 +160,7 @@ export interface StoreCopies {
    */
   join?(deltas: readonly Uint8Array[]): readonly Uint8Array[];
   /** Called when another node has confirmed the change with this ticket. */
-  confirmed(ticket: number, holder: string, turn: StoreTurn): void;
+  confirmed(ticket: number, replica: string, turn: StoreTurn): void;
 }
 
 /** The callbacks that the machine uses while it looks for peers to confirm an offer. */
@@ -192,7 +192,7 @@ export interface StoreSummary {
   /** Whether the store needs a comparison even if the fingerprints are equal. */
   isDue(): boolean;
   /** Called when another node has reported the same fingerprint. `wallMs` is that node's clock. */
-  agreed(holder: string, wallMs: number, turn: StoreTurn): void;
+  agreed(replica: string, wallMs: number, turn: StoreTurn): void;
 }
 
 /**
@@ -283,11 +283,11 @@ export interface StoreSuccession {
    * Returns the first message of a comparison that fetches a replica's contents. Unlike with
    * `begin`, this node learns when the comparison is complete.
    */
-  pull(holder: string, turn: StoreTurn): Uint8Array;
+  pull(replica: string, turn: StoreTurn): Uint8Array;
   /** Whether the pull from this replica is still incomplete. */
-  isPulling(holder: string): boolean;
+  isPulling(replica: string): boolean;
   /** Stops waiting for the pull from this replica. */
-  endPull(holder: string): void;
+  endPull(replica: string): void;
 }
 
 /**
@@ -307,14 +307,14 @@ export interface Comparison {
    * comparison.
    * @throws DecodeError if the bytes are not a valid message
    */
-  answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
+  answer(payload: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
   /**
    * Replaces `answer` for a message on a connection, where messages keep their order. Returns up to
    * `count` answers. An empty array continues the comparison, and `undefined` ends it.
    * @throws DecodeError if the bytes are not a valid message
    * @internal
    */
-  answerOrdered?(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined;
+  answerOrdered?(payload: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined;
   /**
    * Lets one fingerprint cover this store and others.
    * @default the store is compared separately in each round

@@ -5,7 +5,7 @@ import type { ExchangeId, PeerId } from "../../core/kernel/index.ts";
 import { resolveAntiEntropyConfig } from "./config.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import type { InputContext } from "./input-context.ts";
-import type { Talk } from "./messages.ts";
+import type { ComparisonMessage } from "./messages.ts";
 import { ThrottledSender } from "./throttled-sender.ts";
 import { streamFrame } from "./wire.ts";
 
@@ -13,8 +13,8 @@ const exchange = -1 as ExchangeId;
 /** More than a step. */
 const LARGE = 20_000;
 
-function talk(step: number, bytes: number): Talk {
-  return { type: "talk", parts: [{ store: "map", step, words: new Uint8Array(bytes) }] };
+function talk(step: number, bytes: number): ComparisonMessage {
+  return { type: "comparison", parts: [{ store: "map", step, payload: new Uint8Array(bytes) }] };
 }
 
 /** Each message gets all allowed answers of `answerBytes`, or none for 0. */
@@ -36,12 +36,12 @@ function senderWith(answerBytes: number, config: Partial<AntiEntropyConfig> = {}
       streamed: (_, isOpen) => void (isOpen || log.push("closed")),
     },
   );
-  const stream = (id: ExchangeId, ...messages: Talk[]) => {
+  const stream = (id: ExchangeId, ...messages: ComparisonMessage[]) => {
     const bytes = Buffer.concat(messages.map(streamFrame));
     sender.onStream({ type: "accepted", exchange: id, from: "10.0.0.1:1" as never }, context);
     sender.onStream({ type: "chunk", exchange: id, bytes }, context);
   };
-  const post = (...messages: Talk[]) => {
+  const post = (...messages: ComparisonMessage[]) => {
     for (const message of messages) sender.onPosted(message, 1 as PeerId, context);
   };
   return { sender, context, stream, post, taken: () => log.splice(0).join(" ") };

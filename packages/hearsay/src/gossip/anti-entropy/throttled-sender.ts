@@ -35,7 +35,7 @@ import type {
 } from "../../core/kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import type { InputContext } from "./input-context.ts";
-import type { AntiEntropyMessage, Talk, TalkPart } from "./messages.ts";
+import type { AntiEntropyMessage, ComparisonMessage, ComparisonPart } from "./messages.ts";
 import {
   ENVELOPE_BYTES,
   MAX_IN_FLIGHT_BYTES,
@@ -44,7 +44,7 @@ import {
   sizeOfMessage,
   storeOfFrame,
   streamFrame,
-  TALK_PART,
+  COMPARISON_PART,
 } from "./wire.ts";
 
 type Effects = InputContext["effects"];
@@ -56,11 +56,11 @@ export interface ComparisonHandler {
    * session delivered the message, or `NO_PEER` if it arrived on a stream.
    */
   answer(
-    part: TalkPart,
+    part: ComparisonPart,
     count: number,
     poster: PeerId,
     context: InputContext,
-  ): TalkPart[] | undefined;
+  ): ComparisonPart[] | undefined;
   /** See `Store.streamed`. */
   streamed(store: string, isOpen: boolean, hasCome: boolean, now: Instant): void;
 }
@@ -126,7 +126,7 @@ export class ThrottledSender {
   private readonly open = { dialed: 0, accepted: 0 };
   private lastDialed = 0;
   /** The messages from sessions that wait for a step, in order of arrival. */
-  private readonly queue: { readonly part: TalkPart; readonly peer: PeerId }[] = [];
+  private readonly queue: { readonly part: ComparisonPart; readonly peer: PeerId }[] = [];
   private queuedBytes = 0;
   /**
    * The bytes read and written in the current step for sessions. Each message is a separate input,
@@ -169,10 +169,10 @@ export class ThrottledSender {
   }
 
   /** Handles comparison messages that have arrived in a session. */
-  onPosted({ parts }: Talk, peer: PeerId, context: InputContext): void {
+  onPosted({ parts }: ComparisonMessage, peer: PeerId, context: InputContext): void {
     for (const part of parts) {
       this.queue.push({ part, peer });
-      this.queuedBytes += TALK_PART.sizeOf(part);
+      this.queuedBytes += COMPARISON_PART.sizeOf(part);
     }
     this.#readQueue(context);
   }
@@ -186,19 +186,25 @@ export class ThrottledSender {
   }
 
   /** Sends the messages of several stores in as few packets as possible, or in the session. */
-  sendParts(parts: readonly TalkPart[], peer: PeerId, isPosted: boolean, effects: Effects): void {
+  sendParts(
+    parts: readonly ComparisonPart[],
+    peer: PeerId,
+    isPosted: boolean,
+    effects: Effects,
+  ): void {
     const capacity = this.#config.packetBytes - ENVELOPE_BYTES;
-    let packet: TalkPart[] = [];
+    let packet: ComparisonPart[] = [];
     let left = capacity;
     const flush = (): void => {
-      if (packet.length > 0) this.send({ type: "talk", parts: packet }, peer, effects);
+      if (packet.length > 0) this.send({ type: "comparison", parts: packet }, peer, effects);
       packet = [];
       left = capacity;
     };
     for (const part of parts) {
-      const size = TALK_PART.sizeOf(part);
-      if (isPosted) this.post({ type: "talk", parts: [part] }, peer, effects, COMPARISON_FLOW);
-      else if (size > capacity) this.send({ type: "talk", parts: [part] }, peer, effects);
+      const size = COMPARISON_PART.sizeOf(part);
+      if (isPosted)
+        this.post({ type: "comparison", parts: [part] }, peer, effects, COMPARISON_FLOW);
+      else if (size > capacity) this.send({ type: "comparison", parts: [part] }, peer, effects);
       else {
         if (size > left || packet.length >= MAX_COMPARISON_MESSAGES) flush();
         packet.push(part);
@@ -211,13 +217,13 @@ export class ThrottledSender {
   /** Sends a datagram, or opens a stream for a large comparison. Returns whether it was sent. */
   send(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
     if (this.#onlyPosts) return this.post(message, peer, effects);
-    const isComparison = message.type === "talk" || message.type === "summary";
+    const isComparison = message.type === "comparison" || message.type === "summary";
     if (isComparison && effects.isRelayed?.(peer) === true) {
       return this.post(message, peer, effects, COMPARISON_FLOW);
     }
     const size = sizeOfMessage(message);
     if (!this.#spend(size, effects)) return false;
-    if (message.type === "talk" && size > this.#config.packetBytes) {
+    if (message.type === "comparison" && size > this.#config.packetBytes) {
       return this.#dial(peer, message, effects);
     }
     effects.send(peer, message);
@@ -303,7 +309,7 @@ export class ThrottledSender {
       const mustWait = count === 0 || this.sessionStepBytes >= stepBytes;
       if (mustWait && this.queuedBytes <= MAX_QUEUED_COMPARISON_BYTES) break;
       const { part, peer } = next;
-      const [size, before] = [TALK_PART.sizeOf(part), this.bytes];
+      const [size, before] = [COMPARISON_PART.sizeOf(part), this.bytes];
       this.queue.shift();
       this.queuedBytes -= size;
       const answers = this.#handler.answer(part, Math.max(1, count), peer, context) ?? [];
@@ -313,7 +319,7 @@ export class ThrottledSender {
     if (this.sessionStepBytes >= stepBytes) this.#stepSoon(context);
   }
 
-  #dial(peer: PeerId, message: Talk, effects: Effects): boolean {
+  #dial(peer: PeerId, message: ComparisonMessage, effects: Effects): boolean {
     const store = message.parts[0]?.store;
     const isInFlight = store !== undefined && this.isComparing(store, peer);
     if (isInFlight || this.open.dialed >= this.#config.maxStreams) {
@@ -369,7 +375,7 @@ export class ThrottledSender {
     context: InputContext,
   ): boolean {
     const { effects } = context;
-    if (message.type !== "talk") {
+    if (message.type !== "comparison") {
       effects.drop("unasked");
       return false;
     }
@@ -379,7 +385,7 @@ export class ThrottledSender {
       const answers = this.#handler.answer(part, count, NO_PEER, context);
       continues ||= answers !== undefined;
       for (const answer of answers ?? []) {
-        const reply: Talk = { type: "talk", parts: [answer] };
+        const reply: ComparisonMessage = { type: "comparison", parts: [answer] };
         if (stream.isFinished || !this.#spend(sizeOfMessage(reply), effects)) return false;
         effects.write(id, streamFrame(reply));
       }

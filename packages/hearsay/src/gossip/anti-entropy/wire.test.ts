@@ -10,7 +10,7 @@ test.each<[AntiEntropyMessage, number, number[]]>([
     0x94,
     [0xa1, 0x73, 0xa1, 9, 2, 0xcd, 1, 44],
   ],
-  [{ type: "confirmed", store: "s", ticket: 3, holder: "h" }, 0x93, [0xa1, 0x73, 3, 0xa1, 0x68]],
+  [{ type: "confirmed", store: "s", ticket: 3, replica: "h" }, 0x93, [0xa1, 0x73, 3, 0xa1, 0x68]],
 ])("$type is a record, to which a later version can add fields", (message, head, fields) => {
   const type = ANTI_ENTROPY_MESSAGES.find((one) => one.type === message.type)!;
   expect([...encode(type, message)]).toEqual([...type.prefix, head, ...fields]);

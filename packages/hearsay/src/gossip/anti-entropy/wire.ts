@@ -2,24 +2,25 @@
  * The wire format of anti-entropy. Small messages use datagrams, changes use sessions, and large
  * comparisons use a stream.
  *
- *     08 65 01 [[[store, step, words], …]]     talk       comparison messages, one per store
+ *     08 65 01 [[[store, step, payload], …]]   comparison one step of a comparison per store
  *     08 65 02 [store, hops, delta]            news       a change, sent immediately and
  *                                                         forwarded up to `hops` times
  *     08 65 03 [store, hops, delta, ticket]    offer      like `news`, but the receiver confirms
- *     08 65 04 [store, ticket, holder]         confirmed  the confirmation of an offer
+ *     08 65 04 [store, ticket, replica]        confirmed  the confirmation of an offer
  *     08 65 05 [store, ticket, is ending]      declined   only for an offer sent in a session
  *
  * Nodes with a directory also use these messages:
  *
  *     08 65 06 [store, delta, reach, ticket]   change     a change for the replicas within
  *                                                         `reach`; like an offer if it has a ticket
- *     08 65 07 [store, delta, reach, id]       changeWave like `change`, but answered when all of
+ *     08 65 07 [store, delta, reach, id]       changeMulticast
+ *                                                         like `change`, but answered when all of
  *                                                         these replicas have the change
- *     08 65 08 [id, holders, refusals, answers, [silent, …]]
- *                                              changeEcho the answer to `changeWave`
- *     08 65 09 [store, is chosen, gap]         seek       sync request: does the receiver have
- *                                                         the store's contents?
- *     08 65 0a [store, state, rows, gap]       sought     sync response
+ *     08 65 08 [id, replicas, refusals, answers, [silent, …]]
+ *                                              changeAck  the answer to `changeMulticast`
+ *     08 65 09 [store, is chosen, gap]         syncRequest
+ *                                                         does the receiver have the contents?
+ *     08 65 0a [store, state, rows, gap]       syncResponse
  *     08 65 0b [wall, [high, low, …]]          summary    checksums of all shared stores
  *     08 65 0c [store, ticket, high, low]      handOver   the sender is closing its store: does
  *                                                         the receiver have all of its data?
@@ -28,7 +29,7 @@
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison
  *
- * `words` and `delta` are payloads in the store's own format: see by-digest.ts and range-wire.ts.
+ * `payload` and `delta` are in the store's own format: see by-digest.ts and range-wire.ts.
  * @module
  */
 import {
@@ -54,20 +55,20 @@ import { WHOLE_RING } from "../../core/multicast/index.ts";
 import type {
   AntiEntropyMessage,
   Change,
-  ChangeEcho,
-  ChangeWave,
+  ChangeAck,
+  ChangeMulticast,
   Confirmed,
   Declined,
   HandOver,
   News,
   Offer,
-  Seek,
-  Sought,
+  SyncRequest,
+  SyncResponse,
   Summary,
   HandOverAnswer,
   HandOverHint,
-  Talk,
-  TalkPart,
+  ComparisonMessage,
+  ComparisonPart,
 } from "./messages.ts";
 import type { ClockReading } from "./cluster-time.ts";
 
@@ -121,15 +122,20 @@ export const NO_TICKET = 0;
 export const ENVELOPE_BYTES = 16;
 
 const NAME = text(MAX_STORE_NAME);
-export const TALK_PART: Field<TalkPart> = record<TalkPart>({
+export const COMPARISON_PART: Field<ComparisonPart> = record<ComparisonPart>({
   store: NAME,
   step: int(0, 65_535),
-  words: bytes(MAX_BYTES),
+  payload: bytes(MAX_BYTES),
 });
 
-export const TALK: WireMessage<Talk> = channelMessage<Talk>(ANTI_ENTROPY_CHANNEL, 1, "talk", {
-  parts: list(TALK_PART, MAX_COMPARISON_MESSAGES),
-});
+export const COMPARISON: WireMessage<ComparisonMessage> = channelMessage<ComparisonMessage>(
+  ANTI_ENTROPY_CHANNEL,
+  1,
+  "comparison",
+  {
+    parts: list(COMPARISON_PART, MAX_COMPARISON_MESSAGES),
+  },
+);
 
 export const NEWS: WireMessage<News> = channelMessage<News>(ANTI_ENTROPY_CHANNEL, 2, "news", {
   store: NAME,
@@ -152,7 +158,7 @@ export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
   ANTI_ENTROPY_CHANNEL,
   4,
   "confirmed",
-  { store: NAME, ticket: TICKET, holder: REPLICA_NAME },
+  { store: NAME, ticket: TICKET, replica: REPLICA_NAME },
   // This codec is hand-written, like the codec of `change`, because the application waits for both
   // messages, and the table-driven code that all messages share is slower.
   (table) => ({
@@ -163,17 +169,17 @@ export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
         type: "confirmed",
         store,
         ticket: TICKET.read(reader),
-        holder: REPLICA_NAME.read(reader),
+        replica: REPLICA_NAME.read(reader),
       };
     },
-    write(writer, { store, ticket, holder }) {
+    write(writer, { store, ticket, replica }) {
       writeArrayHeader(writer, 3);
       NAME.write(writer, store);
       TICKET.write(writer, ticket);
-      REPLICA_NAME.write(writer, holder);
+      REPLICA_NAME.write(writer, replica);
     },
-    sizeOf: ({ store, ticket, holder }) =>
-      1 + NAME.sizeOf(store) + TICKET.sizeOf(ticket) + REPLICA_NAME.sizeOf(holder),
+    sizeOf: ({ store, ticket, replica }) =>
+      1 + NAME.sizeOf(store) + TICKET.sizeOf(ticket) + REPLICA_NAME.sizeOf(replica),
   }),
 );
 
@@ -232,24 +238,27 @@ const CLOCK = optional(
 
 /** The message types, indexed by their kind minus 1. */
 const TYPES = [
-  TALK,
+  COMPARISON,
   NEWS,
   OFFER,
   CONFIRMED,
   DECLINED,
   CHANGE,
-  channelMessage<ChangeWave>(ANTI_ENTROPY_CHANNEL, 7, "changeWave", { ...SPREAD, id: COUNT }),
-  channelMessage<ChangeEcho>(ANTI_ENTROPY_CHANNEL, 8, "changeEcho", {
+  channelMessage<ChangeMulticast>(ANTI_ENTROPY_CHANNEL, 7, "changeMulticast", {
+    ...SPREAD,
     id: COUNT,
-    holders: uint32(),
+  }),
+  channelMessage<ChangeAck>(ANTI_ENTROPY_CHANNEL, 8, "changeAck", {
+    id: COUNT,
+    replicas: uint32(),
     refusals: uint32(),
     answers: uint32(),
     silent: list(REPLICA_NAME, MAX_SILENT_NAMES),
   }),
-  channelMessage<Seek>(
+  channelMessage<SyncRequest>(
     ANTI_ENTROPY_CHANNEL,
     9,
-    "seek",
+    "syncRequest",
     {
       store: NAME,
       isChosen: bool(),
@@ -259,10 +268,10 @@ const TYPES = [
     undefined,
     1,
   ),
-  channelMessage<Sought>(
+  channelMessage<SyncResponse>(
     ANTI_ENTROPY_CHANNEL,
     10,
-    "sought",
+    "syncResponse",
     {
       store: NAME,
       state: text(16),
@@ -337,12 +346,12 @@ export function readFrame(reader: Reader, maxBytes: number): AntiEntropyMessage 
 }
 
 /**
- * Reads the store name from the first bytes of a frame that contains a comparison message (`talk`).
+ * Reads the store name from the first bytes of a frame that contains a comparison message.
  * @throws DecodeError
  */
 export function storeOfFrame(reader: Reader): string | undefined {
   reader.skip(LENGTH_BYTES);
-  if (reader.view(PREFIX_BYTES)[PREFIX_BYTES - 1] !== TALK.prefix[PREFIX_BYTES - 1])
+  if (reader.view(PREFIX_BYTES)[PREFIX_BYTES - 1] !== COMPARISON.prefix[PREFIX_BYTES - 1])
     return undefined;
   // Skip three array headers: those of the message, its list of parts, and the first part.
   for (let depth = 0; depth < 3; depth++) readArrayHeader(reader, MAX_COMPARISON_MESSAGES);

@@ -11,12 +11,20 @@ const newcomer = () => new ScriptedRelay({ remote: "xy", intervalMs: 1000 }).use
 
 test("one neighbour is asked at a time, for a second, and those in the own zone first", () => {
   const node = newcomer().status("axb", READY, SMALL).run(3100);
-  expect(node.take("talk")).toEqual(["a: talk", "b: talk", "x: talk", "a: talk"]);
+  expect(node.take("comparison")).toEqual([
+    "a: comparison",
+    "b: comparison",
+    "x: comparison",
+    "a: comparison",
+  ]);
 });
 
 test("the next neighbour is asked in the next review if the source is lost", () => {
   const node = newcomer().status("ab", READY, SMALL).lose("a");
-  expect(node.run(25).timeline("talk")).toEqual(["a: talk at 0", "b: talk at 25"]);
+  expect(node.run(25).timeline("comparison")).toEqual([
+    "a: comparison at 0",
+    "b: comparison at 25",
+  ]);
 });
 
 test("a source that answers is the only one", () => {
@@ -24,21 +32,23 @@ test("a source that answers is the only one", () => {
   const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
   const afterDelay = () => (node.run(900), false);
   node.serve(node.replica("a", keys, 5000), afterDelay);
-  expect(node.timeline("talk").filter((talk) => !talk.endsWith(` at ${node.now}`))).toEqual([]);
+  expect(
+    node.timeline("comparison").filter((comparison) => !comparison.endsWith(` at ${node.now}`)),
+  ).toEqual([]);
   expect(node.keys).toHaveLength(100);
   expect(node.now).toBeGreaterThan(1000);
 });
 
 test("a small map comes from another zone at once", () => {
-  expect(newcomer().status("x", READY, SMALL).take("talk")).toEqual(["x: talk"]);
+  expect(newcomer().status("x", READY, SMALL).take("comparison")).toEqual(["x: comparison"]);
 });
 
 test("a large map waits for a source in the own zone, for at most 2.5 s", () => {
   const lucky = newcomer().status("x", READY, LARGE).run(2000).status("a", READY, LARGE);
-  expect(lucky.timeline("talk")).toEqual(["a: talk at 2000"]);
+  expect(lucky.timeline("comparison")).toEqual(["a: comparison at 2000"]);
   const node = newcomer().status("x", READY, LARGE).run(2400);
-  expect(node.take("talk")).toEqual([]);
-  expect(node.run(200).take("talk")).toEqual(["x: talk"]);
+  expect(node.take("comparison")).toEqual([]);
+  expect(node.run(200).take("comparison")).toEqual(["x: comparison"]);
 });
 
 test.for([{ hasSource: true, isPartial: true }, { hasSource: false }])(
@@ -46,18 +56,21 @@ test.for([{ hasSource: true, isPartial: true }, { hasSource: false }])(
   (local) => {
     const node = newcomer().status("y", READY, SMALL).status("a", READY, local);
     node.status("x", READY, SMALL).lose("y").run(25);
-    expect(node.take("talk")).toEqual(["y: talk", "x: talk"]);
+    expect(node.take("comparison")).toEqual(["y: comparison", "x: comparison"]);
   },
 );
 
 test("a complete copy replaces a partial source at once", () => {
   const node = newcomer().status("a", READY, { ...SMALL, isPartial: true });
-  expect(node.status("x", READY, SMALL).take("talk")).toEqual(["a: talk", "x: talk"]);
+  expect(node.status("x", READY, SMALL).take("comparison")).toEqual([
+    "a: comparison",
+    "x: comparison",
+  ]);
 });
 
 test("a ready node begins no round with a neighbour that chooses its source", () => {
   const node = new ScriptedRelay({ intervalMs: 1000 }).create().set("k").join("a");
-  expect(node.status("a", 1, SMALL).run(3000).take("talk")).toEqual([]);
+  expect(node.status("a", 1, SMALL).run(3000).take("comparison")).toEqual([]);
 });
 
 test("a node tells a new neighbour whether its map has more than 256 KiB", () => {

@@ -69,12 +69,12 @@ describe("a new map", () => {
 
   test("is not compared between two waiting replicas", () => {
     const node = new ScriptedRelay({ intervalMs: 1000 }).join("a").status("a", 1);
-    expect(node.run(3000).take("talk")).toEqual([]);
+    expect(node.run(3000).take("comparison")).toEqual([]);
   });
 
   test("answers the comparison of a neighbour whose status has not arrived", () => {
     const node = waiting("a");
-    expect(node.compare(node.replica("a", "k")).take("talk")).toEqual(["a: talk"]);
+    expect(node.compare(node.replica("a", "k")).take("comparison")).toEqual(["a: comparison"]);
   });
 
   test("becomes ready by comparing with a ready, empty replica", () => {
@@ -130,9 +130,9 @@ describe("writes before a map is ready", () => {
 
   test("a replica that knows of a source passes pulled rows on only when it is ready", () => {
     const node = waiting("ab").status("b", READY, SOURCE).receive("a", pull);
-    expect(node.serve(node.replica("a", "k")).clear().run(500).take("talk")).toEqual([]);
+    expect(node.serve(node.replica("a", "k")).clear().run(500).take("comparison")).toEqual([]);
     node.status("a", READY, SOURCE).run(600).serve(node.replica("a"));
-    expect(node.run(25).take("talk")).toEqual(["b: talk"]);
+    expect(node.run(25).take("comparison")).toEqual(["b: comparison"]);
   });
 });
 

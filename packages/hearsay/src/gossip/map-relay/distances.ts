@@ -105,10 +105,10 @@ export class Distances {
     const replicas: ReplicaStatus[] = [];
     const removed = new Set(this.own.keys());
     for (const replica of all) {
-      const { name: store, search, room } = replica.store;
+      const { name: store, search, budget } = replica.store;
       const distance = search.isActive ? this.next(replica, step) : READY;
       const hasSource = leadsToRows(replica);
-      const isLarge = room.bytes > LARGE_MAP_BYTES || undefined;
+      const isLarge = budget.bytes > LARGE_MAP_BYTES || undefined;
       const status = { store, distance, hasSource, isPartial: search.gap !== undefined, isLarge };
       const last = this.own.get(store);
       if (last?.distance !== distance || last.hasSource !== hasSource) replicas.push(status);

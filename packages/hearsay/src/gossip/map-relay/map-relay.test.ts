@@ -29,7 +29,7 @@ describe("writes", () => {
   test("a write that waits for copies is forwarded and confirmed", () => {
     const node = among("ab");
     node.receive("a", { ...node.news("k"), type: "offer", ticket: 7 });
-    expect(node.sent("confirmed", "a")).toMatchObject([{ store: "map", ticket: 7, holder: "me" }]);
+    expect(node.sent("confirmed", "a")).toMatchObject([{ store: "map", ticket: 7, replica: "me" }]);
     expect(node.take()).toEqual(["mapChanged map", "b: news"]);
   });
 
@@ -43,7 +43,7 @@ describe("writes", () => {
     const node = among("a").set("k", { awaited });
     const { ticket } = node.sent("offer", "a")[0]!;
     expect(node.take("mapKept")).toEqual([]);
-    node.receive("a", { type: "confirmed", store: "map", ticket, holder: "a" });
+    node.receive("a", { type: "confirmed", store: "map", ticket, replica: "a" });
     expect(node.take("mapKept")).toEqual(["mapKept map"]);
   });
 
@@ -70,28 +70,31 @@ describe("writes", () => {
 describe("repair", () => {
   test("a node compares with a neighbour that becomes ready, or that joins again", () => {
     const node = new ScriptedRelay().create().set("k").join("abcd").status("c", 1);
-    expect(node.take("talk", "handOver")).toEqual([]);
-    expect(node.status("c", READY).take("talk")).toEqual(["c: talk"]);
-    expect(node.join("c").join("c").take("talk")).toEqual(["c: talk", "c: talk"]);
+    expect(node.take("comparison", "handOver")).toEqual([]);
+    expect(node.status("c", READY).take("comparison")).toEqual(["c: comparison"]);
+    expect(node.join("c").join("c").take("comparison")).toEqual(["c: comparison", "c: comparison"]);
   });
 
   test("a ready replica is compared with one neighbour in each round", () => {
     const node = new ScriptedRelay({ intervalMs: 1000 }).create().join("ab");
-    expect(node.run(3000).take("talk")).toHaveLength(3);
+    expect(node.run(3000).take("comparison")).toHaveLength(3);
   });
 
   test("rows from a comparison cause one comparison with each other ready neighbour", () => {
     const node = among("abc").join("d").status("d", 1).run(25);
     const a = node.replica("a", "k");
     expect(node.compare(a).serve(a).keys).toEqual(["k"]);
-    expect(node.run(3000).timeline("talk")).toEqual(["b: talk at 100", "c: talk at 100"]);
+    expect(node.run(3000).timeline("comparison")).toEqual([
+      "b: comparison at 100",
+      "c: comparison at 100",
+    ]);
   });
 
   test("a write after a comparison without new rows causes no comparison", () => {
     const node = among("ab");
     const a = node.replica("a");
     node.compare(a).serve(a).receive("a", node.news("k")).set("own");
-    expect(node.run(2000).take("talk")).toEqual([]);
+    expect(node.run(2000).take("comparison")).toEqual([]);
   });
 
   test("a large comparison stays on the link", () => {
@@ -106,7 +109,7 @@ describe("repair", () => {
     const node = among("ab");
     const a = node.replica("a", "abcdefghij", 5000);
     node.compare(a).serve(a, () => node.keys.length > 0);
-    expect(node.run(3000).timeline("talk")).toEqual(["b: talk at 1575"]);
+    expect(node.run(3000).timeline("comparison")).toEqual(["b: comparison at 1575"]);
   });
 
   test("a comparison of an empty map that this node does not hold is ignored", () => {

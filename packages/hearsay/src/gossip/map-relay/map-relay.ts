@@ -37,7 +37,7 @@ import type {
   AntiEntropyMessage,
   NeighbourInput,
   Neighbours,
-  Talk,
+  ComparisonMessage,
 } from "../anti-entropy/index.ts";
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
 import { KIND_NAMES, mapMachine, newReplicaId, readStoreName } from "../maps/protocol/index.ts";
@@ -286,7 +286,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       case "offer":
         if (this.#hold(message.store) !== undefined) this.#deliver(message, peer);
         return;
-      case "talk":
+      case "comparison":
         return this.#onComparison(message, peer);
       case "status":
         if (message.clocks !== undefined) this.#onClocks(message.clocks, peer);
@@ -449,7 +449,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     }
   }
 
-  #onComparison(message: Talk, peer: PeerId): void {
+  #onComparison(message: ComparisonMessage, peer: PeerId): void {
     // Try again to open each map, because this node may have had no capacity when the neighbour
     // announced the map.
     for (const { store } of message.parts) {
@@ -636,7 +636,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       this.#reviewSoon();
     } else if (event.type === "mapInStep") {
       const { store, partialSources } = this.replicas.get(event.map) as Replica;
-      if (partialSources.has(event.holder) && !store.search.gap) this.#reportPartial(store);
+      if (partialSources.has(event.replica) && !store.search.gap) this.#reportPartial(store);
       this.#reviewSoon();
     }
     notifyMaps(this.#context, event);

@@ -89,7 +89,7 @@ export type RelayMessage =
 
 /** The anti-entropy messages that the relay carries, which are those that need no directory. */
 const CARRIED = new Set<AntiEntropyMessage["type"]>([
-  "talk",
+  "comparison",
   "news",
   "offer",
   "confirmed",

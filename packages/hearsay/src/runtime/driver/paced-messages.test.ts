@@ -4,5 +4,10 @@ import { mayWait } from "./pacer.ts";
 
 test("of anti-entropy's messages, only searches and comparisons wait for the pacer", () => {
   const paced = ANTI_ENTROPY_MESSAGES.filter(({ prefix }) => mayWait(Uint8Array.from(prefix)));
-  expect(paced.map(({ type }) => type)).toEqual(["talk", "seek", "sought", "summary"]);
+  expect(paced.map(({ type }) => type)).toEqual([
+    "comparison",
+    "syncRequest",
+    "syncResponse",
+    "summary",
+  ]);
 });

@@ -131,10 +131,7 @@ export class Pacer {
 // a request depends on. Such work is recognized by its first bytes.
 
 const COMPARISON_CHANNEL = registeredChannel("antiEntropy").charCodeAt(0);
-/**
- * The anti-entropy messages `talk` (comparison), `seek` (sync request), `sought` (sync response)
- * and `summary`.
- */
+/** The anti-entropy messages `comparison`, `syncRequest`, `syncResponse` and `summary`. */
 const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set([1, 9, 10, 11]);
 
 /**

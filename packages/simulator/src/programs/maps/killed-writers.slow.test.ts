@@ -1,10 +1,11 @@
 /**
- * A counter on whole nodes, with so many killed processes that it folds their sums. A day takes 20 seconds here.
+ * A counter on whole nodes, with so many killed processes that it compacts their sums. A day takes
+ * 20 seconds here.
  * @module
  */
 import { expect, test } from "vitest";
 import { hasTurn } from "../../../../../scripts/gate.mjs";
-import { MAX_KEPT_SUMS } from "../../../../hearsay/src/gossip/maps/protocol/counter/folding-counter.ts";
+import { MAX_KEPT_SUMS } from "../../../../hearsay/src/gossip/maps/protocol/counter/compacting-counter.ts";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -18,7 +19,7 @@ function snapshotBytes(cluster: VirtualCluster, name: string): number {
   return Math.max(...Array.from(cluster.disk(name).copy().values(), ({ length }) => length));
 }
 
-// It takes a minute and a half, and fewer processes would not be folded.
+// It takes a minute and a half, and fewer processes would not be compacted.
 test.runIf(hasTurn(2))(
   "1,800 killed processes leave little behind, and those that were away count once",
   async () => {
@@ -56,9 +57,9 @@ test.runIf(hasTurn(2))(
       cluster.partition(["away"], ["keeper", "busy"]);
       await add(cluster.node("away"), 500_000, 0);
       await redeploy(MAX_KEPT_SUMS);
-      const unfolded = snapshotBytes(cluster, "keeper");
+      const uncompacted = snapshotBytes(cluster, "keeper");
       await redeploy(1800 - MAX_KEPT_SUMS);
-      expect(snapshotBytes(cluster, "keeper")).toBeLessThan(1.5 * unfolded);
+      expect(snapshotBytes(cluster, "keeper")).toBeLessThan(1.5 * uncompacted);
 
       await add(cluster.node("keeper"), -3);
       cluster.repair();

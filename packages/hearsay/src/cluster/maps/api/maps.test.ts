@@ -44,7 +44,8 @@ test("with holdAll, the maps of a disk are opened as soon as it can be read", as
   expect(a.maps()).toMatchObject([{ name: "flags", keys: 1 }]);
 });
 
-// A counter is folded only after more than a thousand processes: see `killed-writers.slow.test.ts`.
+// A counter is compacted only after more than a thousand processes: see
+// `killed-writers.slow.test.ts`.
 test.each([
   [0, "compacted its entries. Additions that only one side has seen may be lost: check the value"],
   [
@@ -52,7 +53,7 @@ test.each([
     "compacted its entries. The node has reapplied its own additions from that time .5.. Additions",
   ],
 ])(
-  "a counter that was folded without this node is a trouble: %d added again",
+  "a counter that was compacted without this node is a trouble: %d added again",
   async (addedAgain, message) => {
     const started = startedMaps();
     const troubles = troublesOf(await new VirtualCluster().launch({ name: "a" }));
@@ -66,7 +67,7 @@ test.each([
   },
 );
 
-test("handOn transfers the last writes, and save writes their snapshot", async () => {
+test("handOverAll transfers the last writes, and save writes their snapshot", async () => {
   const started = startedMaps();
   const cluster = new VirtualCluster();
   const [a, b] = await cluster.form(["a", "b"], {
@@ -76,7 +77,7 @@ test("handOn transfers the last writes, and save writes their snapshot", async (
   await cluster.run(async () => {
     await Promise.all([a, b].map((node) => node.map("flags").ready()));
     await a.map("flags").set("dark", true);
-    await maps.handOn(1000);
+    await maps.handOverAll(1000);
     expect([b.map("flags").get("dark"), cluster.disk(a).files]).toEqual([true, []]);
     await maps.save();
     expect(cluster.disk(a).files).toEqual([expect.stringContaining("flags")]);

@@ -334,12 +334,12 @@ export class Maps<Services = unknown> implements Subsystem {
    * names of the maps that could not be transferred. After this call, the node confirms no writes
    * of other nodes.
    */
-  async handOn(limitMs: number): Promise<readonly string[]> {
+  async handOverAll(limitMs: number): Promise<readonly string[]> {
     const [uncommitted, failed] = await this.#transferAll(limitMs);
     return [...new Set([...uncommitted, ...failed])].map(shownName);
   }
 
-  /** Like `handOn`, but describes what could not be transferred. @internal */
+  /** Like `handOverAll`, but describes what could not be transferred. @internal */
   async flushAll(ms: number, flush: MapFlush): Promise<string[]> {
     if (flush === "begin") {
       this.#closing.beginAll(this.#withStores());

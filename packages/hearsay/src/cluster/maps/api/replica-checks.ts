@@ -45,7 +45,7 @@ export function replicaChecks(
   return {
     loaded(options) {
       const { ready, blocked, backend } = open();
-      const isPartial = backend.store?.search.gap === "full" && !backend.store.isInStep;
+      const isPartial = backend.store?.search.gap === "full" && !backend.store.isSynchronized;
       const latches = ready.isSettled && !isPartial ? [ready] : [blocked, ready];
       return Promise.race(latches.map((latch) => latch.wait(options)));
     },
@@ -179,7 +179,7 @@ class Verification {
     const refusals = this.#store?.map.refusals;
     const pulls = new Map<string, Pull>();
     for (let store; (store = this.#store) !== undefined;) {
-      if (store.map.isFull || store.room.shortage !== undefined)
+      if (store.map.isFull || store.budget.shortage !== undefined)
         throw partialError(this.#open.shared.name, "full");
       if (store.map.refusals !== refusals) {
         const message = `${this.#name} is incomplete because this node refuses rows of another replica. Its statistics of dropped messages have the reason`;

@@ -52,7 +52,7 @@ export class SnapshotDecoder {
     if (refused?.length === bytes.length) this.#checkCapacity(store, bytes, refused.weight);
     let weight = 0;
     const steps = indexMapSnapshot(store, bytes, this.#crc32, (row) => {
-      weight += store.room.weightOf(row);
+      weight += store.budget.weightOf(row);
       return true;
     });
     let step = steps.next();
@@ -77,7 +77,7 @@ export class SnapshotDecoder {
     const own = this.#decoded.get(store) ?? 0;
     let others = -own;
     for (const decoded of this.#decoded.values()) others += decoded;
-    const shortage = store.room.shortageFor(own + weight, others);
+    const shortage = store.budget.shortageFor(own + weight, others);
     if (shortage === undefined) return;
     this.#refused.set(store, { length, weight });
     throw new NoCapacityError(shortage, weight);

@@ -144,7 +144,7 @@ test.for(["read", "readPrevious"] as const)(
   "a snapshot without room is left alone until it fits: %s",
   async (call) => {
     const { disk, store, read, reports } = setUp();
-    const { shortageFor } = Object.assign(store.room, methodSpies("shortageFor"));
+    const { shortageFor } = Object.assign(store.budget, methodSpies("shortageFor"));
     disk[call].mockResolvedValue(fileOf("x"));
     shortageFor.mockReturnValueOnce(SHORTAGE);
     expect([await read(), disk.setAside.mock.calls]).toEqual(["unreadable", []]);
@@ -159,7 +159,7 @@ test("decoded snapshots reserve their room until they are released", async () =>
   const [first, second, file] = [emptyStore(), emptyStore(), fileOf("x")];
   const { weight } = await decoder.decode(first, file);
   await decoder.decode(first, file);
-  second.room.shortageFor = (bytes, elsewhere = 0) =>
+  second.budget.shortageFor = (bytes, elsewhere = 0) =>
     bytes + elsewhere > 2 * weight ? (SHORTAGE as never) : undefined;
   await expect(decoder.decode(second, file)).rejects.toThrow(NoCapacityError);
   decoder.release(first);

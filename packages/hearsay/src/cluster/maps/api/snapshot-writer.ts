@@ -80,7 +80,7 @@ export class SnapshotWriter {
     store.watchKeys(undefined);
     const pieces = writeMapSnapshot(store, writtenAtMs, this.#crc32);
     const canAppend = snapshots.isExclusive === true && snapshots.appendSegment !== undefined;
-    const isWorthLog = store.folding === undefined && store.room.bytes >= LOG_FROM_BYTES;
+    const isWorthLog = store.compaction === undefined && store.budget.bytes >= LOG_FROM_BYTES;
     return canAppend && isWorthLog
       ? this.#beginLog(store, pieces)
       : snapshots.write(store.name, pieces);

@@ -29,7 +29,7 @@ function setUp({ isPlainOpen = false, isLent = false } = {}) {
       snapshots: { isExclusive: true, ...methodSpies("maps") },
       ...methodSpies("command", "store"),
     },
-    hosted: methodSpies("open", "close", "isReady", "inStep"),
+    hosted: methodSpies("open", "close", "isReady", "markSynchronized"),
     closing: { cancel: () => isLent, isNodeEnding: false },
     commands: { machine, ...methodSpies("send", "rejectAll") },
     oldRings: new OldRings({ rings: { groups } } as never, updates as never),
@@ -121,7 +121,7 @@ test("the plain store searches only after it is seeded, and its failure fails th
   machine.isSeeding.mockReturnValueOnce(true);
   expect([maySearch(), maySearch()]).toEqual([false, true]);
   deliver("plainSeeded");
-  expect(hosted.inStep).toHaveBeenCalledWith("m");
+  expect(hosted.markSynchronized).toHaveBeenCalledWith("m");
   onOpened("full");
   expect([takeArguments(listener.failed), await sent()]).toEqual([["full"], []]);
 });

@@ -13,7 +13,7 @@ function memberOf(type: "leader" | "follower", mergedIn: number | undefined, has
   const transfer = new Transfer();
   const outputs: string[] = [];
   const cluster = { isGone: () => false, participates: () => true };
-  const parts = { agreement: { cluster }, maps: { listedHolders: () => ["b"] } };
+  const parts = { agreement: { cluster }, maps: { listedReplicas: () => ["b"] } };
   const effects = {
     notify: (event: { type: string }) => outputs.push(event.type),
     command(_: string, { pullFrom }: { pullFrom: string }) {

@@ -116,7 +116,7 @@ function sourcesOf(
 ): string[] {
   const { cluster } = parts.agreement;
   if (isMerged && role.type === "follower") return [role.leader];
-  const names = new Set(parts.maps.listedHolders(map.name));
+  const names = new Set(parts.maps.listedReplicas(map.name));
   // After a partition, the directory may not list the voters of the recovery yet.
   for (const { name, isVoter } of replicated?.epoch?.mergedIn === 0 ? replicated.members : [])
     if (isVoter && cluster.participates(name) && !role.lead?.closed.has(name)) names.add(name);

@@ -124,7 +124,7 @@ export interface UpdatesParts {
     AgreementProtocol,
     "name" | "cluster" | "ring" | "mayAct" | "hasReadLease"
   >;
-  readonly maps: Pick<AntiEntropy, "name" | "store" | "listedHolders" | "wallMs" | "clusterMs">;
+  readonly maps: Pick<AntiEntropy, "name" | "store" | "listedReplicas" | "wallMs" | "clusterMs">;
 }
 
 /** The context in which one input is processed for one map. */

@@ -73,7 +73,7 @@ describe("records", () => {
       const earlier = scene.node("earlier");
       scene.write(earlier, "old");
       node.store.mutate(
-        { type: "load", saved: earlier.store.map.save(), patienceMs: 1000 },
+        { type: "load", saved: earlier.store.map.save(), timeoutMs: 1000 },
         scene.turn,
       );
     }

@@ -2,7 +2,7 @@
 import { RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { InputContext } from "../input-context.ts";
-import type { AntiEntropyMessage, Seek, Sought } from "../messages.ts";
+import type { AntiEntropyMessage, SyncRequest, SyncResponse } from "../messages.ts";
 import type { AntiEntropyParts } from "../parts.ts";
 import { LostReplicas } from "../replicas.ts";
 import { Searches } from "../searches.ts";
@@ -100,14 +100,20 @@ export class ScriptedSearch {
     return this;
   }
 
-  answer(peer: number, state: Sought["state"], rows = 0, gap = "", isPosted = false): this {
-    const response = { type: "sought", store: "map", state, rows, gap } as const;
+  answer(peer: number, state: SyncResponse["state"], rows = 0, gap = "", isPosted = false): this {
+    const response = { type: "syncResponse", store: "map", state, rows, gap } as const;
     this.machine.onSyncResponse(response, peer as PeerId, isPosted, this.context);
     return this;
   }
 
-  askedBy(peer: number, more: Partial<Seek> = {}, isPosted = false): this {
-    const request = { type: "seek", store: "map", isChosen: false, gap: "", ...more } as const;
+  askedBy(peer: number, more: Partial<SyncRequest> = {}, isPosted = false): this {
+    const request = {
+      type: "syncRequest",
+      store: "map",
+      isChosen: false,
+      gap: "",
+      ...more,
+    } as const;
     this.machine.onSyncRequest(request, peer as PeerId, isPosted, this.context);
     return this;
   }
@@ -159,21 +165,21 @@ export class ScriptedSearch {
     return this;
   }
 
-  #record(...words: unknown[]): void {
+  #record(...payload: unknown[]): void {
     this.#logMessages();
-    this.#log.push(words.filter(Boolean).join(" "));
+    this.#log.push(payload.filter(Boolean).join(" "));
   }
 
   #logMessages(): void {
     for (const effect of this.#effects.take()) {
       if (effect.type !== "send" && effect.type !== "post") continue;
-      const message = effect.message as Seek | Sought;
-      const words =
-        message.type === "seek"
+      const message = effect.message as SyncRequest | SyncResponse;
+      const payload =
+        message.type === "syncRequest"
           ? [message.isChosen ? "choose" : "ask", effect.peer]
           : ["tell", effect.peer, message.state, message.rows];
       const path = effect.type === "post" && "in session";
-      this.#log.push([...words, message.gap, path].filter(Boolean).join(" "));
+      this.#log.push([...payload, message.gap, path].filter(Boolean).join(" "));
     }
   }
 }

@@ -236,18 +236,24 @@ export class ScriptedRelay {
 
   /** A peer begins a comparison. */
   compare({ store, comparison }: Node): this {
-    const parts = [{ store: "map", step: 0, words: comparison.begin(this.#scene.turn) }];
-    return this.receive(store.map.replica, { type: "talk", parts });
+    const parts = [{ store: "map", step: 0, payload: comparison.begin(this.#scene.turn) }];
+    return this.receive(store.map.replica, { type: "comparison", parts });
   }
 
   /** A peer answers this node's comparisons until they end, or until `isInterrupted`. */
   serve({ store, comparison }: Node, isInterrupted = (): boolean => false): this {
     const name = store.map.replica;
-    for (let talks; (talks = this.sent("talk", name)).length > 0 && !isInterrupted();) {
-      for (const part of talks.flatMap(({ parts }) => parts)) {
-        const words = comparison.answer(part.words as Uint8Array, this.#scene.turn);
-        if (words)
-          this.receive(name, { type: "talk", parts: [{ ...part, step: part.step + 1, words }] });
+    for (
+      let comparisons;
+      (comparisons = this.sent("comparison", name)).length > 0 && !isInterrupted();
+    ) {
+      for (const part of comparisons.flatMap(({ parts }) => parts)) {
+        const payload = comparison.answer(part.payload as Uint8Array, this.#scene.turn);
+        if (payload)
+          this.receive(name, {
+            type: "comparison",
+            parts: [{ ...part, step: part.step + 1, payload }],
+          });
       }
     }
     return this;

@@ -94,7 +94,7 @@ export class GossipBackend implements MapBackend {
   }
 
   storeOpened(error?: Error): void {
-    if (error === undefined) this.#listener?.ready(this.store?.inStepWith);
+    if (error === undefined) this.#listener?.ready(this.store?.synchronizedWith);
     else this.#listener?.failed(error);
   }
 
@@ -134,7 +134,7 @@ export class GossipBackend implements MapBackend {
   }
 
   resumeSearch(): void {
-    this.#dependencies.hosted.inStep(this.storeName);
+    this.#dependencies.hosted.markSynchronized(this.storeName);
   }
 
   /** Closes the store without a hand-over. */

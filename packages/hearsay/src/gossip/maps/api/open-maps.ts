@@ -93,7 +93,7 @@ interface Refusal {
 export interface OpenMapsDependencies extends Pick<SharedPorts, "onError" | "buffer"> {
   readonly calls: Calls;
   readonly host: WritingHost;
-  readonly hosted: Pick<HostedMaps, "changed" | "inStep" | "loading">;
+  readonly hosted: Pick<HostedMaps, "changed" | "markSynchronized" | "loading">;
   readonly writes: MapWrites;
   readonly reports: MapReports;
   readonly backends: BackendFactory;
@@ -204,7 +204,7 @@ export class OpenMaps {
       case "mapInStep":
       case "mapSearched":
       case "mapSearchEnded":
-        hosted.inStep(event.map);
+        hosted.markSynchronized(event.map);
         return true;
       case "mapLoading":
         hosted.loading(event.map);

@@ -228,7 +228,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       name: this.name,
       kind: this.ports.kind,
       keys: contents?.size ?? 0,
-      bytes: table?.bytes ?? store?.room.bytes ?? 0,
+      bytes: table?.bytes ?? store?.budget.bytes ?? 0,
       conflicts: [...(store?.conflicts() ?? [])].length,
       deleted: table?.deleted ?? store?.map.tombstones ?? 0,
       holders: contents === undefined ? [] : this.ports.holders(),
@@ -401,7 +401,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if (tooLarge !== undefined) throw tooLarge;
     const gap = store?.search.gap;
     // A store that was full completes its copy once it has free capacity again.
-    if (!complete || gap === undefined || (gap === "full" && store?.isInStep === true)) return;
+    if (!complete || gap === undefined || (gap === "full" && store?.isSynchronized === true))
+      return;
     throw partialError(this.name, gap);
   }
 

@@ -35,7 +35,7 @@ function holderAndNewcomer(): readonly [Scene, Node, Node] {
 test("a newcomer gets a map in messages of the allowed rows, one in each round trip", () => {
   const [scene, ann, bob] = holderAndNewcomer();
   const { steps, rows } = compare(scene, bob, ann);
-  expect([rows, bob.store.inStepWith]).toEqual([MAX_ROWS, "ann"]);
+  expect([rows, bob.store.synchronizedWith]).toEqual([MAX_ROWS, "ann"]);
   expect(steps).toBeLessThan((2.5 * KEYS) / MAX_ROWS);
 });
 

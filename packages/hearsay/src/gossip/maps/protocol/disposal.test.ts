@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
 import type { Row } from "../../crdt/index.ts";
 import { kindOf, MapStore } from "./index.ts";
-import { MapMemory } from "./map-room.ts";
+import { MapMemory } from "./map-budget.ts";
 import { rowsOf, Scene, setOf, STORE_CONFIG } from "./test/scene.ts";
 import type { Node } from "./test/scene.ts";
 
@@ -15,7 +15,7 @@ function set(scene: Scene, node: Node, key: string, ttlMs?: number): Uint8Array 
 /** A replica that has no room for the tombstones of expired keys. */
 function crowded(scene: Scene, name: string): Node {
   const node = scene.node(name);
-  vi.spyOn(node.store.room, "canKeepExpiry", "get").mockReturnValue(false);
+  vi.spyOn(node.store.budget, "canKeepExpiry", "get").mockReturnValue(false);
   return node;
 }
 
@@ -33,7 +33,12 @@ describe.for(["last-writer-wins", "observed-remove", "set"] as const)("%s", (kin
     scene.pass(60 * SECOND, a, b);
     expect([rowsOf(a).length, rowsOf(b).length]).toEqual([2, 2]);
     scene.pass(11 * SECOND, a, b);
-    expect([rowsOf(a), rowsOf(b), a.store.room.bytes, b.store.room.bytes]).toEqual([[], [], 0, 0]);
+    expect([rowsOf(a), rowsOf(b), a.store.budget.bytes, b.store.budget.bytes]).toEqual([
+      [],
+      [],
+      0,
+      0,
+    ]);
   });
 
   test("a key keeps its tombstone only if an older value would outlive it", () => {
@@ -180,10 +185,10 @@ describe("a map with few expiring keys", () => {
     (limit) => {
       const scene = new Scene();
       const a = nodeWith(scene, { [limit]: 80_000 });
-      if (limit === "cacheBytes") a.store.room.cacheBytes = 80_000;
+      if (limit === "cacheBytes") a.store.budget.cacheBytes = 80_000;
       keptOf(scene, a, "k", 300);
-      expect(a.store.room.bytes).toBeGreaterThanOrEqual(10_000);
-      expect(a.store.room.bytes).toBeLessThan(10_200);
+      expect(a.store.budget.bytes).toBeGreaterThanOrEqual(10_000);
+      expect(a.store.budget.bytes).toBeLessThan(10_200);
       expect(a.store.forgetting.earlyMs).toBe(0);
     },
   );
@@ -195,7 +200,7 @@ describe("a map with few expiring keys", () => {
     const all = keptOf(scene, first, "k", 300);
     // Half of an equal share remains for the second map.
     expect(keptOf(scene, second, "k", 300) / all).toBeCloseTo(1 / 4, 1);
-    first.store.room.close();
+    first.store.budget.close();
     expect(keptOf(scene, second, "j", 300) / all).toBeCloseTo(1, 1);
   });
 });

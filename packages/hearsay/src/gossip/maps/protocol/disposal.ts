@@ -11,7 +11,7 @@
  *
  * A writer cannot know of an older value on the other side of a partition. In a last-writer-wins
  * map, it therefore sets the flag only if the map has no capacity for the row's tombstone
- * (`MapRoom.canKeepExpiry`).
+ * (`MapBudget.canKeepExpiry`).
  * @see docs/protocols/maps.md#expired-keys
  * @module
  */

@@ -3,21 +3,22 @@ import { describe, expect, test } from "vitest";
 import { DAY_MS } from "../../../core/kernel/index.ts";
 import { ScriptedReplica } from "./test/scripted-replica.ts";
 
-const SYNC_REQUEST = { type: "seek", store: "map", isChosen: false, gap: "" } as const;
+const SYNC_REQUEST = { type: "syncRequest", store: "map", isChosen: false, gap: "" } as const;
 const ENDED = { type: "mapSearchEnded" };
 const LOST = [{ gap: "lost" }, ENDED];
 
 function syncResponse(state: "opening" | "searching" | "complete" | "closed", rows = 0, gap = "") {
-  return { type: "sought", store: "map", state, rows, gap } as const;
+  return { type: "syncResponse", store: "map", state, rows, gap } as const;
 }
 const outcome = (node: ScriptedReplica) => node.take("mapPartial", "mapSearchEnded");
-const answerOf = (node: ScriptedReplica) => node.receive(1, SYNC_REQUEST).sent("sought").at(-1);
+const answerOf = (node: ScriptedReplica) =>
+  node.receive(1, SYNC_REQUEST).sent("syncResponse").at(-1);
 
 describe("a search", () => {
   test("asks the replicas, then the other members, and ends with the last answer", () => {
     const node = new ScriptedReplica([1], [1, 2, 3]).search();
-    expect(node.receivers("seek")).toEqual([1]);
-    expect(node.receive(1, syncResponse("searching")).receivers("seek")).toEqual([2, 3]);
+    expect(node.receivers("syncRequest")).toEqual([1]);
+    expect(node.receive(1, syncResponse("searching")).receivers("syncRequest")).toEqual([2, 3]);
     expect(outcome(node.receive(2, syncResponse("closed")))).toEqual([]);
     expect(outcome(node.receive(3, syncResponse("closed")))).toMatchObject([ENDED]);
   });
@@ -26,9 +27,13 @@ describe("a search", () => {
     const node = new ScriptedReplica([1]);
     node.isSettled = false;
     expect(
-      node.search().receive(1, syncResponse("complete")).run(3000).take("seek", "talk", "summary"),
+      node
+        .search()
+        .receive(1, syncResponse("complete"))
+        .run(3000)
+        .take("syncRequest", "comparison", "summary"),
     ).toEqual([]);
-    expect(node.settle().receivers("seek")).toEqual([1]);
+    expect(node.settle().receivers("syncRequest")).toEqual([1]);
   });
 
   test("draws no conclusion while the directory is unsettled", () => {
@@ -49,10 +54,10 @@ describe("a search", () => {
   test("compares with one complete replica in each try", () => {
     const node = new ScriptedReplica([1, 2]).search();
     node.receive(1, syncResponse("complete"), false).receive(2, syncResponse("complete"), false);
-    expect(node.receivers("talk")).toEqual([1]);
-    expect(node.run(200).receive(2, syncResponse("complete"), false).receivers("talk")).toEqual([
-      2,
-    ]);
+    expect(node.receivers("comparison")).toEqual([1]);
+    expect(
+      node.run(200).receive(2, syncResponse("complete"), false).receivers("comparison"),
+    ).toEqual([2]);
   });
 
   test.for([
@@ -135,17 +140,17 @@ describe("a search", () => {
     "asks everyone again when a member %s, because the contents may have moved",
     (how) => {
       const node = new ScriptedReplica(how === "leaves" ? [1] : [1, 2], [1, 2]).search();
-      node.receive(1, syncResponse("searching")).take("seek");
+      node.receive(1, syncResponse("searching")).take("syncRequest");
       if (how === "leaves") node.down(2, "left").run(0);
       else node.listed(2, false).run(200);
-      expect([node.receivers("seek"), outcome(node)]).toEqual([[1], []]);
+      expect([node.receivers("syncRequest"), outcome(node)]).toEqual([[1], []]);
     },
   );
 
   test("asks a member again that has opened the map since its answer", () => {
     const node = new ScriptedReplica([], [1, 2]).search().receive(1, syncResponse("closed"));
-    node.listed(1, true).take("seek");
-    expect(node.receive(2, syncResponse("closed")).receivers("seek")).toEqual([1]);
+    node.listed(1, true).take("syncRequest");
+    expect(node.receive(2, syncResponse("closed")).receivers("syncRequest")).toEqual([1]);
   });
 
   test("does not trust a member's death while its own node is overloaded", () => {
@@ -170,10 +175,10 @@ describe("a search", () => {
 
   test("lets the searching replica with the most writes go first", () => {
     const node = new ScriptedReplica([1, 2, 3]).search({ hasUnreached: true }).set("own");
-    node.take("seek");
+    node.take("syncRequest");
     for (const [i, rows] of [2, 5, 3].entries())
       node.receive(i + 1, syncResponse("searching", rows));
-    expect([node.sent("seek"), outcome(node)]).toMatchObject([
+    expect([node.sent("syncRequest"), outcome(node)]).toMatchObject([
       [{ to: 2, isChosen: true, gap: "unreached" }],
       [],
     ]);
@@ -211,7 +216,7 @@ describe("a node that is asked for a map", () => {
   test("answers again with each phase of its own search", () => {
     const node = new ScriptedReplica([1]).open({ searches: true }).receive(1, SYNC_REQUEST);
     node.search({ isUnread: true }).receive(1, syncResponse("searching"));
-    expect(node.sent("sought")).toMatchObject([
+    expect(node.sent("syncResponse")).toMatchObject([
       { state: "opening" },
       { state: "searching", gap: "unread" },
       { state: "complete" },
@@ -245,7 +250,7 @@ describe("a node that is asked for a map", () => {
     const node = new ScriptedReplica([1]).search();
     const earlier = node.scene.node("earlier");
     for (const key of ["a", "a", "b"]) node.scene.write(earlier, key);
-    node.mutate({ type: "load", saved: earlier.store.map.save(), patienceMs: Infinity });
+    node.mutate({ type: "load", saved: earlier.store.map.save(), timeoutMs: Infinity });
     expect(answerOf(node)).toMatchObject(syncResponse("searching", 3));
   });
 
@@ -265,10 +270,10 @@ describe("a node that is asked for a map", () => {
 
   test("answers no comparison before its own search has begun", () => {
     const node = new ScriptedReplica([1]).open({ searches: true });
-    const words = node.scene.node("1").comparison.begin(node.scene.turn);
-    const talk = { type: "talk", parts: [{ store: "map", step: 0, words }] } as const;
-    expect(node.receive(1, talk).receive(1, talk, false).receivers("talk")).toEqual([]);
-    expect(node.search().receive(1, talk).receivers("talk")).toEqual([1]);
+    const payload = node.scene.node("1").comparison.begin(node.scene.turn);
+    const message = { type: "comparison", parts: [{ store: "map", step: 0, payload }] } as const;
+    expect(node.receive(1, message).receive(1, message, false).receivers("comparison")).toEqual([]);
+    expect(node.search().receive(1, message).receivers("comparison")).toEqual([1]);
   });
 });
 
@@ -276,15 +281,15 @@ describe("a search in a large zone", () => {
   function child() {
     const node = new ScriptedReplica(Array.from({ length: 100 }, (_, i) => i + 1));
     node.isOneZone = true;
-    return { node, parents: node.search().receivers("seek") };
+    return { node, parents: node.search().receivers("syncRequest") };
   }
 
   test("asks only its parent while the parent searches", () => {
     const { node, parents } = child();
     expect(parents).toHaveLength(1);
-    expect(node.receive(parents[0]!, syncResponse("searching")).run(400).receivers("seek")).toEqual(
-      parents,
-    );
+    expect(
+      node.receive(parents[0]!, syncResponse("searching")).run(400).receivers("syncRequest"),
+    ).toEqual(parents);
   });
 
   test.for([undefined, syncResponse("closed"), syncResponse("complete", 0, "full")])(
@@ -295,7 +300,7 @@ describe("a search in a large zone", () => {
       expect(
         node
           .run(200)
-          .receivers("seek")
+          .receivers("syncRequest")
           .some((peer) => peer !== parents[0]),
       ).toBe(true);
     },
@@ -307,7 +312,7 @@ test("a search neither ends nor asks further while rows arrive", () => {
   node.store.transfer.goesOn("2", 1, node.scene.turn.now);
   expect([
     outcome(node.receive(1, syncResponse("closed")).run(1499)),
-    node.receivers("seek"),
+    node.receivers("syncRequest"),
   ]).toEqual([[], [1]]);
   expect(outcome(node.run(200))).toMatchObject([ENDED]);
 });

@@ -64,14 +64,14 @@ function play(
       meet(i + 1, i);
       nodes[i] = start();
       const rows = saved.get(other) ?? { context: [], rows: [], floor: 0 };
-      at(i).store.mutate({ type: "load", saved: rows, patienceMs: 3000 }, scene.turn);
+      at(i).store.mutate({ type: "load", saved: rows, timeoutMs: 3000 }, scene.turn);
     }
   }
   for (let n = 0; n < 8; n++) {
     for (const key of Array.from(alive).slice(LIMITS.maxEntries)) {
-      const holder = nodes.find(({ store }) => store.values(key).length > 0);
-      if (holder === undefined) continue;
-      scene.delete(holder, key);
+      const replica = nodes.find(({ store }) => store.values(key).length > 0);
+      if (replica === undefined) continue;
+      scene.delete(replica, key);
       alive.delete(key);
     }
     for (let i = 0; i < NODES; i++) for (let j = 0; j < i; j++) meet(i, j);

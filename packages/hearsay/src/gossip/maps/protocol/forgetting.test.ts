@@ -149,7 +149,7 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))(
       const saved = cee.store.map.save();
       scene.pass(2, ann, bob);
       const again = scene.node("cee again");
-      again.store.mutate({ type: "load", saved, patienceMs: 3000 }, scene.turn);
+      again.store.mutate({ type: "load", saved, timeoutMs: 3000 }, scene.turn);
       scene.compare(again, ann);
       expect([...again.store.keys()]).toEqual(["stays"]);
     });
@@ -231,7 +231,7 @@ test("a damaged snapshot does not delete what it has lost", () => {
   const again = scene.node("bob again");
   const { saved, damage } = readMapSnapshot(again.store, bytes);
   expect([damage === undefined, saved.rows.length < 1000]).toEqual([false, true]);
-  again.store.mutate({ type: "load", saved, patienceMs: 1 }, scene.turn);
+  again.store.mutate({ type: "load", saved, timeoutMs: 1 }, scene.turn);
   scene.pass(2, ann, again);
   for (let i = 0; i < 2; i++) scene.compare(again, ann);
   expect([ann.store.size, again.store.size]).toEqual([1000, 1000]);

@@ -399,7 +399,7 @@ describe("a released map", () => {
     maps.open("map", KIND, onReady);
     expect(onReady).not.toHaveBeenCalled();
     host.answer();
-    maps.inStep("map");
+    maps.markSynchronized("map");
     expect([onReady.mock.calls.length, outcomes]).toEqual([1, []]);
   });
 

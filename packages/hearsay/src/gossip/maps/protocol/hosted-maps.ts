@@ -188,7 +188,7 @@ export class HostedMaps {
   }
 
   /** Called when a store has caught up with a peer, which may make its map ready. */
-  inStep(store: string): void {
+  markSynchronized(store: string): void {
     this.get(store)?.hurry();
   }
 

@@ -78,9 +78,9 @@ export type MapMutation =
   /**
    * Loads the rows of a snapshot. The store merges them after a comparison with another node, so
    * that it knows which rows were deleted in the meantime. If there is no comparison, it merges
-   * them after `patienceMs`.
+   * them after `timeoutMs`.
    */
-  | { readonly type: "load"; readonly saved: SavedContents; readonly patienceMs: number }
+  | { readonly type: "load"; readonly saved: SavedContents; readonly timeoutMs: number }
   /**
    * Declares the map to be a cache of this size. A cache garbage-collects tombstones early, and
    * drops the values that those tombstones might have deleted.
@@ -153,9 +153,9 @@ export type MapEvent =
   /** The store has merged its snapshot. */
   | { readonly type: "mapLoaded"; readonly map: string }
   /** For the first time, this node has caught up with another replica. */
-  | { readonly type: "mapInStep"; readonly map: string; readonly holder: string }
+  | { readonly type: "mapInStep"; readonly map: string; readonly replica: string }
   /** A peer has no rows that this node lacks, but is also still in its initial sync. */
-  | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
+  | { readonly type: "mapSearched"; readonly map: string; readonly replica: string }
   /**
    * The search has ended, because no other node has further rows or this node has no capacity for
    * them.
@@ -202,9 +202,9 @@ export type MapEvent =
       readonly shortage?: Shortage;
     }
   /**
-   * Other nodes have folded the sums of a counter while this node, or its snapshot, was partitioned
-   * from them. `addedAgain` is the amount that this node added during the partition and has
-   * reapplied.
+   * Other nodes have compacted the sums of a counter while this node, or its snapshot, was
+   * partitioned from them. `addedAgain` is the amount that this node added during the partition and
+   * has reapplied.
    */
   | { readonly type: "mapSeparated"; readonly map: string; readonly addedAgain: number }
   /**

@@ -86,8 +86,8 @@ function* rowsOf({ map }: MapStore): Iterable<Row<unknown>> {
 /**
  * In a cache, the floor also covers the tombstones that earlier replicas have garbage-collected.
  */
-function seenBy({ map, room, forgetting }: MapStore): Parameters<typeof basePieces>[1] {
-  const inherited = room.cacheBytes === undefined ? 0 : stampOf(forgetting.earlyHorizonMs - 1);
+function seenBy({ map, budget, forgetting }: MapStore): Parameters<typeof basePieces>[1] {
+  const inherited = budget.cacheBytes === undefined ? 0 : stampOf(forgetting.earlyHorizonMs - 1);
   return { context: map.context(), floor: Math.max(map.forgottenOrder, Math.floor(inherited)) };
 }
 

@@ -82,7 +82,7 @@ describe.each([
     expect(ann.copies.wanted).toEqual({ ticket: 7, copies: 2 });
     expect(bob.copies.confirm(delta, turn().now)).toBe(undefined);
     bob.merge(delta, turn());
-    for (const holder of ["bob", "bob"]) ann.copies.confirmed(7, holder, turn());
+    for (const replica of ["bob", "bob"]) ann.copies.confirmed(7, replica, turn());
     expect([
       bob.copies.confirm(delta, turn().now),
       events.some(({ type }) => type === "mapKept"),
@@ -125,19 +125,19 @@ describe.each([
   test("takes up what was kept when it has been compared, or when patience is over", () => {
     const saved = scene(kind).ann.map.save();
     const one = scene(kind);
-    one.act({ type: "load", saved, patienceMs: 3000 });
+    one.act({ type: "load", saved, timeoutMs: 3000 });
     one.pass(2999);
     expect(one.events).toEqual([]);
     one.pass(1);
     expect(one.events).toEqual([{ type: "mapLoaded", map: "map" }]);
     const other = scene(kind);
-    other.act({ type: "load", saved, patienceMs: 3000 });
+    other.act({ type: "load", saved, timeoutMs: 3000 });
     other.compare();
     expect(other.events.map(({ type }) => type)).toContain("mapLoaded");
   });
 });
 
-test("a node that has compared a map counts as its holder, until it was silent for a day", () => {
+test("a node that has compared a map counts as its replica, until it was silent for a day", () => {
   const { ann, compareBoth, pass } = scene(LAST_WRITER);
   expect(ann.holders).toEqual([]);
   compareBoth();

@@ -5,7 +5,7 @@ import type { MapNode } from "./node-map-host.ts";
 test("an unlisted member is a replica if it was heard of, and any other only if it is listed", () => {
   const machine = {
     unlistedMembers: ["old", "old without the map"],
-    listedHolders: () => ["new"],
+    listedReplicas: () => ["new"],
     store: () => ({ holders: ["new", "new that has closed it", "old"] }),
   };
   const host = new NodeMapHost({ machine: () => machine } as unknown as MapNode, undefined);

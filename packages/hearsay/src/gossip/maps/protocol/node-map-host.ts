@@ -80,7 +80,7 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     if (machine === undefined) return [];
     const unlisted = new Set(machine.unlistedMembers);
     const senders = unlisted.size === 0 ? [] : (this.store(store)?.holders ?? []);
-    return [...machine.listedHolders(store), ...senders.filter((name) => unlisted.has(name))];
+    return [...machine.listedReplicas(store), ...senders.filter((name) => unlisted.has(name))];
   }
 
   /** Whether other members have a store open, and whether all of them have declared it idle. */

@@ -13,7 +13,7 @@ import type { Row } from "../../crdt/index.ts";
 import { optionError } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
-import type { CounterFolding } from "./counter/folding.ts";
+import type { CounterCompaction } from "./counter/compaction.ts";
 import { UnreplicatedWrites } from "./unreplicated-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { LastWriterMap } from "./kinds/last-writer.ts";
@@ -27,7 +27,7 @@ import type {
   MapMutation,
   MapWrite,
 } from "./map-events.ts";
-import type { MapRoom } from "./map-room.ts";
+import type { MapBudget } from "./map-budget.ts";
 import type { MapCodec } from "./wire.ts";
 
 /** The parts of a map that local writes use. */
@@ -37,10 +37,10 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly map: C;
   readonly codec: MapCodec<unknown>;
   readonly forgetting: Forgetting;
-  readonly folding: CounterFolding | undefined;
-  readonly room: MapRoom;
+  readonly compaction: CounterCompaction | undefined;
+  readonly budget: MapBudget;
   /** Whether the map has caught up with another replica at least once. */
-  isInStep(): boolean;
+  isSynchronized(): boolean;
   /** The cluster time, in whole milliseconds since 1970. */
   clusterMs(turn: StoreTurn): number;
   /** Reports changed keys, if there are any, and counts the change. */
@@ -119,7 +119,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     const { rows } = codec.readDelta(delta);
     if (!rows.every((row) => map.covers(row))) return undefined;
     // An offer without rows carries no data, so only a complete replica can confirm the write.
-    if (rows.length === 0 && !this.#store.isInStep()) return undefined;
+    if (rows.length === 0 && !this.#store.isSynchronized()) return undefined;
     if (!this.isEnding) this.unreplicated.accept(now);
     return this.#self;
   }
@@ -138,7 +138,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   }
 
   confirmed(ticket: number, node: string, turn: StoreTurn): void {
-    this.#store.folding?.peerHas(node, turn, ticket);
+    this.#store.compaction?.peerHas(node, turn, ticket);
     for (const kept of this.awaited.confirmed(ticket, node)) this.#notifyKept(kept, turn);
   }
 
@@ -230,14 +230,14 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
   #checkCapacity(asked: MapWrite): void {
-    const { kind, map, room } = this.#store;
-    if (asked.type === "add") return room.checkWrite(OWN_SUMS, 0, false, map.rowsAt(OWN_SUMS));
+    const { kind, map, budget } = this.#store;
+    if (asked.type === "add") return budget.checkWrite(OWN_SUMS, 0, false, map.rowsAt(OWN_SUMS));
     const known = map.rowsAt(asked.key);
     if (asked.type === "set") {
-      room.checkWrite(asked.key, asked.value.length, asked.ttlMs !== undefined, known);
+      budget.checkWrite(asked.key, asked.value.length, asked.ttlMs !== undefined, known);
     } else if (kind.label === "last-writer-wins") {
       // Only a last-writer-wins map creates a tombstone for a key that it does not have.
-      room.checkWrite(asked.key, undefined, false, known);
+      budget.checkWrite(asked.key, undefined, false, known);
     }
   }
 
@@ -287,7 +287,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
 
   /** Returns the confirmations to request from the receivers of a change. */
   #toConfirm(awaited: AwaitedCopies | undefined): AwaitedCopies | undefined {
-    return this.#store.folding?.sending(awaited) ?? awaited;
+    return this.#store.compaction?.sending(awaited) ?? awaited;
   }
 
   #deltaOf(rows: readonly Row<unknown>[]): Uint8Array {

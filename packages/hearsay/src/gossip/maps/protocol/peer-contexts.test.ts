@@ -64,7 +64,7 @@ test.for([true, false])(
     const ann = scene.node("ann", {}, true);
     scene.compare(ann, scene.node("bob", {}, searches));
     const expected = searches ? undefined : "bob";
-    expect([ann.store.inStepWith, ann.store.copies.unreplicated.partner]).toEqual([
+    expect([ann.store.synchronizedWith, ann.store.copies.unreplicated.partner]).toEqual([
       expected,
       expected,
     ]);

@@ -19,11 +19,11 @@ test("a copy doubles its messages in each round trip, and is complete only with 
   const trips = connection.run(100, () => {
     expect(copy.store.size - size).toBeLessThanOrEqual(MAX_ROWS);
     size = copy.store.size;
-    expect(copy.store.isInStep).toBe(size === 2000);
+    expect(copy.store.isSynchronized).toBe(size === 2000);
   });
   expect([trips, size, connection.hasEnded]).toEqual([7, 2000, true]);
   expect(copy.store.map.context()).toEqual(source.store.map.context());
-  expect(source.store.inStepWith).toBe("copy");
+  expect(source.store.synchronizedWith).toBe("copy");
 });
 
 test("the window limits the bytes in flight, and no row is sent twice if a leaf exceeds a message", () => {
@@ -51,7 +51,7 @@ test("on a slow link, only a few messages queue up", () => {
   }
   // Three messages arrive in time, and the queue doubles once more before the fourth is acknowledged.
   expect(most).toBe(7);
-  expect(copy.store.isInStep).toBe(true);
+  expect(copy.store.isSynchronized).toBe(true);
 });
 
 test.each([
@@ -64,10 +64,10 @@ test.each([
     connection.deliver(1);
     harm(connection.queues[0]);
     connection.run();
-    expect([copy.store.isInStep, connection.drops[0]]).toEqual([false, "talkInterrupted"]);
+    expect([copy.store.isSynchronized, connection.drops[0]]).toEqual([false, "talkInterrupted"]);
     scene.now += 2000;
     new Connection(scene, copy, source).run();
-    expect([copy.store.isInStep, copy.store.size]).toEqual([true, 1000]);
+    expect([copy.store.isSynchronized, copy.store.size]).toEqual([true, 1000]);
   }
 });
 
@@ -80,13 +80,17 @@ test.each([
   scene.now += ms;
   scene.pass(0, source);
   connection.run();
-  expect(copy.store.isInStep).toBe(continues);
+  expect(copy.store.isSynchronized).toBe(continues);
 });
 
 test("a map that fills up during a copy is not complete", () => {
   const { copy, connection } = firstCopy(1000, 8, { maxEntries: 100 });
   connection.run();
-  expect([copy.store.size, copy.store.isInStep, connection.hasEnded]).toEqual([200, false, true]);
+  expect([copy.store.size, copy.store.isSynchronized, connection.hasEnded]).toEqual([
+    200,
+    false,
+    true,
+  ]);
 });
 
 test("a pull takes all rows, gives none, and ends with the last row", () => {
@@ -107,7 +111,7 @@ test("a saved pipeline continues", () => {
       restoreState(store.transfer, saved);
     }
   });
-  expect([copy.store.isInStep, copy.store.size]).toEqual([true, 1000]);
+  expect([copy.store.isSynchronized, copy.store.size]).toEqual([true, 1000]);
 });
 
 test("a truncated message is refused, and the copy is not complete", () => {
@@ -117,7 +121,7 @@ test("a truncated message is refused, and the copy is not complete", () => {
   connection.queues[0][0] = connection.queues[0][0]!.subarray(0, -1);
   expect(() => connection.deliver(0)).toThrow(DecodeError);
   connection.run();
-  expect(copy.store.isInStep).toBe(false);
+  expect(copy.store.isSynchronized).toBe(false);
 });
 
 test("a message keeps the writers of its rows, even more than one byte can number", () => {
@@ -151,9 +155,9 @@ test.each(KINDS.filter(({ label }) => label !== "counter"))(
         scene.now++;
         if (scene.now < 40) write(rng.below(700));
         connection.deliver(rng.below(2) as 0 | 1);
-        for (const { store } of nodes) if (store.isInStep) expect(store.size).toBe(700);
+        for (const { store } of nodes) if (store.isSynchronized) expect(store.size).toBe(700);
       }
-      expect([...nodes.map(({ store }) => store.isInStep), connection.hasEnded]).toEqual([
+      expect([...nodes.map(({ store }) => store.isSynchronized), connection.hasEnded]).toEqual([
         true,
         true,
         true,

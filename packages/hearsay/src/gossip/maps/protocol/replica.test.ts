@@ -25,7 +25,7 @@ const READING: Line[] = [
 ];
 const SYNCING: Line[] = [
   ...READING,
-  [FOUND, {}, "load patienceMs=Infinity"],
+  [FOUND, {}, "load timeoutMs=Infinity"],
   [DONE, { loaded: "waiting" }, "search isUnread=false"],
   [DONE, {}, ""],
 ];
@@ -89,7 +89,7 @@ const TRANSCRIPTS: Record<string, Line[]> = {
     [SAVE, {}, "read"],
     [UNREADABLE, {}, ""],
     [SAVE, {}, "read"],
-    [FOUND, {}, "load patienceMs=0"],
+    [FOUND, {}, "load timeoutMs=0"],
     [DONE, { loaded: "waiting" }, "merge"],
     [DONE, { loaded: "merging" }, ""],
     [REVIEW, { loaded: "none" }, "write"],
@@ -97,7 +97,7 @@ const TRANSCRIPTS: Record<string, Line[]> = {
   "does not replace a snapshot that its store has refused": [
     ...UNREAD,
     [SAVE, {}, "read"],
-    [FOUND, {}, "load patienceMs=0"],
+    [FOUND, {}, "load timeoutMs=0"],
     [{ type: "storeFailed" }, {}, ""],
     [SAVE, {}, "read"],
   ],

@@ -97,7 +97,7 @@ export type ReplicaInput =
 /** An action on the store. The host answers each one with `storeDone` or `storeFailed`. */
 type StoreAction =
   | { readonly type: "create" | "noSnapshot" | "merge" }
-  | { readonly type: "load"; readonly patienceMs: number }
+  | { readonly type: "load"; readonly timeoutMs: number }
   | { readonly type: "search"; readonly isUnread: boolean }
   /**
    * `isOffered` sets whether the searches of other nodes must wait for this node's snapshot.
@@ -236,14 +236,11 @@ function onRead(state: ReplicaState, outcome: "found" | "none" | "unreadable"): 
   if (outcome === "unreadable") state.isSaveWanted = false;
   else state.snapshot = "read";
   if (state.phase !== "reading") {
-    return outcome === "found" ? command(state, { type: "load", patienceMs: 0 }) : undefined;
+    return outcome === "found" ? command(state, { type: "load", timeoutMs: 0 }) : undefined;
   }
   state.phase = "joining";
-  const patienceMs = state.searches ? Infinity : SNAPSHOT_WAIT_MS;
-  return command(
-    state,
-    outcome === "found" ? { type: "load", patienceMs } : { type: "noSnapshot" },
-  );
+  const timeoutMs = state.searches ? Infinity : SNAPSHOT_WAIT_MS;
+  return command(state, outcome === "found" ? { type: "load", timeoutMs } : { type: "noSnapshot" });
 }
 
 function open(state: ReplicaState, { store, disk, maySearch }: ReplicaFacts): Next {

@@ -48,9 +48,9 @@ describe("a newcomer", () => {
       for (let i = 0; i < 5000; i++) scene.write(ann, `key ${i}`);
     }
     scene.compare(bob, ann, () => {
-      if (bob.store.isInStep) expect(bob.store.size).toBe(5000);
+      if (bob.store.isSynchronized) expect(bob.store.size).toBe(5000);
     });
-    expect([bob.store.size, bob.store.inStepWith]).toEqual([5000, "ann"]);
+    expect([bob.store.size, bob.store.synchronizedWith]).toEqual([5000, "ann"]);
   });
 
   test("gets a row that was written again while it was asked for", () => {
@@ -60,7 +60,7 @@ describe("a newcomer", () => {
       for (let i = 0; i < 300; i++) scene.write(ann, `key ${i}`);
       scene.compare(ann, bob, (step) => {
         if (step === at) for (let i = 0; i < 300; i++) scene.write(ann, `key ${i}`);
-        if (bob.store.isInStep) expect(bob.store.size).toBe(300);
+        if (bob.store.isSynchronized) expect(bob.store.size).toBe(300);
       });
       expect(bob.store.size).toBe(300);
     }
@@ -88,7 +88,7 @@ describe("a newcomer", () => {
     const scene = new Scene();
     const [ann, bob] = [scene.node("ann"), scene.node("bob")];
     expect(scene.compare(ann, bob)).toBe(2);
-    expect([ann.store.isInStep, bob.store.isInStep]).toEqual([true, true]);
+    expect([ann.store.isSynchronized, bob.store.isSynchronized]).toEqual([true, true]);
     expect(scene.compare(ann, bob)).toBe(1);
   });
 
@@ -100,26 +100,28 @@ describe("a newcomer", () => {
     for (let step = 1; step < 8; step++) {
       payload = (step % 2 === 1 ? ann : cee).comparison.answer(payload as Uint8Array, scene.turn);
     }
-    expect([cee.store.size > 0, cee.store.isInStep]).toEqual([true, false]);
+    expect([cee.store.size > 0, cee.store.isSynchronized]).toEqual([true, false]);
     scene.compare(bob, cee);
-    expect(cee.store.isInStep).toBe(false);
+    expect(cee.store.isSynchronized).toBe(false);
     scene.now += 2000;
     scene.compare(bob, cee);
-    expect([cee.store.size, cee.store.inStepWith]).toEqual([2000, "bob"]);
+    expect([cee.store.size, cee.store.synchronizedWith]).toEqual([2000, "bob"]);
   });
 
   test("takes large parts in one conversation with a node, although that one begins others", () => {
     const scene = new Scene();
     const [ann, bob] = [scene.node("ann"), scene.node("bob")];
     for (let i = 0; i < 2000; i++) scene.write(ann, `key ${i}`);
-    let talks: Uint8Array[] = Array.from({ length: 10 }, () => ann.comparison.begin(scene.turn));
-    for (let step = 1; talks.length > 0; step++) {
+    let comparisons: Uint8Array[] = Array.from({ length: 10 }, () =>
+      ann.comparison.begin(scene.turn),
+    );
+    for (let step = 1; comparisons.length > 0; step++) {
       const { comparison } = step % 2 === 1 ? bob : ann;
-      talks = talks.flatMap((payload) => comparison.answer(payload, scene.turn) ?? []);
+      comparisons = comparisons.flatMap((payload) => comparison.answer(payload, scene.turn) ?? []);
       // Those that began before the first part came may bring one each.
-      if (step > 12) expect(talks.length).toBeLessThan(2);
+      if (step > 12) expect(comparisons.length).toBeLessThan(2);
     }
-    expect([bob.store.size, bob.store.inStepWith]).toEqual([2000, "ann"]);
+    expect([bob.store.size, bob.store.synchronizedWith]).toEqual([2000, "ann"]);
   });
 });
 

@@ -120,14 +120,14 @@ export class RowComparison implements Comparison {
   /**
    * Starts or restarts a one-way comparison (a _pull_) that fetches the rows of a closing replica.
    */
-  pull(holder: string, turn: StoreTurn): Uint8Array {
+  pull(replica: string, turn: StoreTurn): Uint8Array {
     const { transfer } = this.#store;
-    const earlier = transfer.pulls.get(holder);
+    const earlier = transfer.pulls.get(replica);
     // Do not resume an incomplete comparison: it never ends, even after the withheld row is
     // deleted.
     const canResume = earlier !== undefined && !transfer.isIncomplete(earlier);
     const comparisonId = canResume ? earlier : turn.rng.below(PULL_IDS);
-    transfer.pulls.set(holder, comparisonId);
+    transfer.pulls.set(replica, comparisonId);
     const head = { to: "", comparisonId, takes: true, isFirst: true, isPull: true };
     return this.#message(turn, head, this.#ranges.beginPull(capacityFor(turn)));
   }
@@ -170,9 +170,9 @@ export class RowComparison implements Comparison {
     const { sender, asks, asksContext, ranges, total } = received;
     if (received.to !== "" && received.to !== store.map.replica) return undefined;
     turn.time?.onReading(sender, received, turn.wallMs, turn.now);
-    store.heard(sender, received.wallMs, turn);
+    store.onPeerMessage(sender, received.wallMs, turn);
     store.forget(turn, received.earlyMs);
-    if (total !== undefined) store.folding?.peerHasTotal(total, turn);
+    if (total !== undefined) store.compaction?.peerHasTotal(total, turn);
     if (received.context !== undefined)
       store.forgetting.peerHasSeen(received.comparisonId, received.context);
     if (received.hasWithheld === true) store.lacksLargeRow(received.comparisonId, turn);
@@ -203,17 +203,17 @@ export class RowComparison implements Comparison {
       return undefined;
     if (count !== undefined && backlog?.isEmpty === false) {
       const pipeline = new Pipeline(turn.rng.below(TWO_32), backlog);
-      const first = this.#pipelined(received, pipeline, reply.words, turn);
+      const first = this.#pipelined(received, pipeline, reply.payload, turn);
       return [first, ...this.#proceed(received, pipeline, turn, count - 1)];
     }
     // A message without ranges tells the peer that it lacks no rows. This node cannot know that if
     // the peer has requested no rows.
-    const isFinished = reply.words === undefined && !(asks && reply.gives) && !asksContext;
+    const isFinished = reply.payload === undefined && !(asks && reply.gives) && !asksContext;
     const head = { to: received.replica, comparisonId: received.comparisonId, takes };
     const isPull = this.#isPull(received);
     return isFinished
       ? undefined
-      : [this.#message(turn, { ...head, isPull }, reply.words, context)];
+      : [this.#message(turn, { ...head, isPull }, reply.payload, context)];
   }
 
   #answerPipelined(
@@ -378,7 +378,7 @@ export class RowComparison implements Comparison {
       if (hasContext && !asks && this.#contextFits(turn))
         store.dropUnseen(seen, received.earlyMs, turn);
       store.transfer.pulls.delete(sender);
-      store.search.hasInherited ||= !asks && store.room.shortage === undefined;
+      store.search.hasInherited ||= !asks && store.budget.shortage === undefined;
     }
     // A pull sends no rows to the peer, and can run before the replicas know each other, so it does
     // not synchronize the two stores.
@@ -398,14 +398,15 @@ export class RowComparison implements Comparison {
     ranges: Uint8Array | undefined,
     context?: DotRuns,
   ): Uint8Array {
-    const { search, isInStep, isLoading, transfer, forgetting, folding, codec, map } = this.#store;
+    const { search, isSynchronized, isLoading, transfer, forgetting, compaction, codec, map } =
+      this.#store;
     // A pipeline needs no `asks`, because both sides detect its end anyway.
     const mayAsk = takes && ranges !== undefined && pipeline === undefined;
-    const lacks = isPull || transfer.isInFlight(turn.now) || (!search.isWanted && !isInStep);
+    const lacks = isPull || transfer.isInFlight(turn.now) || (!search.isWanted && !isSynchronized);
     const asks = search.isActive || (mayAsk && lacks);
     // An earlier context may have come from another new replica, which has seen no writes.
     const wantsContext = forgetting.wantsContext || search.isActive || isLoading;
-    const isCachePull = isPull && this.#store.room.cacheBytes !== undefined;
+    const isCachePull = isPull && this.#store.budget.cacheBytes !== undefined;
     const asksContext = mayAsk && isFirst && (wantsContext || isCachePull);
     const earlyMs = Math.floor(forgetting.earlyMs);
     return codec.writeRowMessage({
@@ -418,7 +419,7 @@ export class RowComparison implements Comparison {
       asks,
       asksContext,
       context,
-      total: folding?.totalName,
+      total: compaction?.totalName,
       canPipeline: true,
       pipeline,
       sizeLimits: this.#store.hasRefusedLargeRow ? map.limits : undefined,
@@ -443,12 +444,12 @@ function summaryOf(store: MapStore): StoreSummary {
       const rows = HASHER.begin(5).word(high).word(low);
       return rows
         .number(Math.floor(store.forgetting.earlyMs))
-        .text(store.folding?.totalName ?? "")
+        .text(store.compaction?.totalName ?? "")
         .end();
     },
     isDue: () => store.forgetting.wantsContext || store.isLoading,
     agreed(replica, wallMs, turn) {
-      store.heard(replica, wallMs, turn);
+      store.onPeerMessage(replica, wallMs, turn);
       store.copies.unreplicated.compared(replica, true, turn.now);
       // The fingerprints include `earlyMs`, so the peer has the same value.
       store.forgetting.inherit(store.forgetting.earlyMs);
@@ -460,10 +461,10 @@ function summaryOf(store: MapStore): StoreSummary {
 function searchOf(store: MapStore): StoreSearch {
   return {
     isOn: () => store.search.isActive,
-    isFound: () => store.isInStep,
+    isFound: () => store.isSynchronized,
     isReceiving: (now) => store.transfer.mayGoOn(now),
     isStalled: (now) => store.transfer.isStalled(now),
-    isFull: () => store.map.isFull || store.room.shortage !== undefined,
+    isFull: () => store.map.isFull || store.budget.shortage !== undefined,
     rows: () => store.index.tree.size + store.loadedRows,
     history: () => store.loadedGone,
     hasInherited: () => store.search.hasInherited,

@@ -30,11 +30,14 @@ describe.for([
   test("keeps the peer's copy incomplete until it is deleted", () => {
     const [scene, writer, small] = refused();
     for (let i = 0; i < 3; i++) scene.compare(small, writer);
-    expect([small.store.isInStep, small.store.map.hasSeen("writer", 1)]).toEqual([false, false]);
+    expect([small.store.isSynchronized, small.store.map.hasSeen("writer", 1)]).toEqual([
+      false,
+      false,
+    ]);
     scene.delete(writer, key);
     scene.compare(small, writer);
     // The tombstone of a long key is as long.
-    expect(small.store.isInStep).toBe(key.length <= 100);
+    expect(small.store.isSynchronized).toBe(key.length <= 100);
   });
 
   test("still reaches a peer with higher limits", () => {
@@ -42,6 +45,6 @@ describe.for([
     scene.compare(small, writer);
     const large = scene.node("large", {}, true);
     scene.compare(large, writer);
-    expect([large.store.size, large.store.isInStep]).toEqual([101, true]);
+    expect([large.store.size, large.store.isSynchronized]).toEqual([101, true]);
   });
 });

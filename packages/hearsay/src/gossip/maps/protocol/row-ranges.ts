@@ -56,7 +56,7 @@ export class RowRanges implements RangeStore<Row<unknown>> {
   withholds(row: Row<unknown>): boolean {
     if (this.peerLimits === undefined) return false;
     const { maxKeyBytes, maxValueBytes } = this.peerLimits;
-    const valueBytes = this.#store.room.lengthOf(row) ?? 0;
+    const valueBytes = this.#store.budget.lengthOf(row) ?? 0;
     const isTooLarge = valueBytes > maxValueBytes || utf8Size(row.key) > maxKeyBytes;
     this.#hasWithheld ||= isTooLarge;
     return isTooLarge;

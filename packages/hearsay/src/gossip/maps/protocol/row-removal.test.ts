@@ -24,7 +24,7 @@ class Replica {
 
   constructor(kind: Parameters<typeof kindOf>[0], options: Partial<MapStoreOptions> = {}) {
     this.store = new MapStore("map", kindOf(kind), { ...STORE_CONFIG, replica: "a", ...options });
-    Object.defineProperty(this.store.room, "canKeepExpiry", { value: false });
+    Object.defineProperty(this.store.budget, "canKeepExpiry", { value: false });
     this.#copy = () => new Replica(kind, options);
   }
 
@@ -67,7 +67,7 @@ class Replica {
 
   /** A peer, whose time is `peerMs`, begins a comparison. */
   meet(peerMs: number): this {
-    this.store.heard("peer", START_MS + peerMs, this.turn);
+    this.store.onPeerMessage("peer", START_MS + peerMs, this.turn);
     return this;
   }
 

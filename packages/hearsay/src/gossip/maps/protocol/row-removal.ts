@@ -16,14 +16,14 @@ import { hasExpired, KeyExpiries, SlotExpiries } from "./expiries.ts";
 import type { Expiries } from "./expiries.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
-import type { MapRoom } from "./map-room.ts";
+import type { MapBudget } from "./map-budget.ts";
 
 /** A step of the sweep that examines this many keys takes a few milliseconds. */
 const SWEEP_STEP_KEYS = 1024;
 
 export class RowRemoval {
   readonly #map: SharedCrdt;
-  readonly #capacity: MapRoom;
+  readonly #budget: MapBudget;
   readonly #forgetting: Forgetting;
   readonly expiries: Expiries;
   private readonly disposal: Disposal;
@@ -32,10 +32,10 @@ export class RowRemoval {
   /** While values expire in steps, reads skip the values that had expired at this time. */
   private expiringMs: number | undefined = undefined;
 
-  constructor(map: SharedCrdt, room: MapRoom, forgetting: Forgetting, maxDriftMs: number) {
+  constructor(map: SharedCrdt, budget: MapBudget, forgetting: Forgetting, maxDriftMs: number) {
     const packed = map.table instanceof PackedRows ? map.table : undefined;
     this.#map = map;
-    this.#capacity = room;
+    this.#budget = budget;
     this.#forgetting = forgetting;
     this.expiries = packed ? new SlotExpiries(packed) : new KeyExpiries();
     this.disposal = new Disposal(packed, maxDriftMs);
@@ -50,7 +50,7 @@ export class RowRemoval {
   /** Schedules the expiry or the disposal of a new row. */
   added(row: Row<unknown>): void {
     this.expiries.added(row);
-    if (this.#capacity.lengthOf(row) === undefined) this.disposal.added(row);
+    if (this.#budget.lengthOf(row) === undefined) this.disposal.added(row);
   }
 
   /** Cancels the disposal of a row that was removed or replaced. */
@@ -75,7 +75,7 @@ export class RowRemoval {
     this.expiringMs = this.expiries.next <= expiryMs ? expiryMs : undefined;
     this.disposal.advance(map, expiryMs);
     if (this.keysToSweep > 0) this.#sweep(nowMs);
-    else if (!this.#capacity.hasTooManyDeletions) this.forget(nowMs, 0, isSynchronized);
+    else if (!this.#budget.hasTooManyDeletions) this.forget(nowMs, 0, isSynchronized);
     else this.forget(nowMs, map.middleDeletionMs(nowMs), isSynchronized);
     return expired;
   }
@@ -166,7 +166,7 @@ export class RowRemoval {
    * such a value, because a miss is better than a stale value.
    */
   #mayBeInvalidated(row: Row<unknown>): boolean {
-    if (this.#capacity.cacheBytes === undefined || row.value === undefined) return false;
+    if (this.#budget.cacheBytes === undefined || row.value === undefined) return false;
     if (!this.#forgetting.predatesEarlyForgetting(row) || this.#map.covers(row)) return false;
     return this.#map.rowsAt(row.key).every(({ value }) => value === undefined);
   }

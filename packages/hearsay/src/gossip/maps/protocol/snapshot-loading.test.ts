@@ -19,15 +19,15 @@ test("a waiting snapshot gives up the room of the rows that another node sends, 
   const sent = ann.store.map.save();
   scene.write(ann, "only saved", 1000);
   // Rows of other nodes have twice this room: enough for the map, but not for two copies of it.
-  const maxMapBytes = Math.ceil(0.75 * ann.store.room.bytes);
+  const maxMapBytes = Math.ceil(0.75 * ann.store.budget.bytes);
   const store = new MapStore("map", KIND, { ...CONFIG, replica: "bob", maxMapBytes });
-  store.mutate({ type: "load", saved: ann.store.map.save(), patienceMs: Infinity }, scene.turn);
+  store.mutate({ type: "load", saved: ann.store.map.save(), timeoutMs: Infinity }, scene.turn);
 
   store.take(sent, scene.turn);
-  expect([store.size, store.room.shortage]).toEqual([10, undefined]);
+  expect([store.size, store.budget.shortage]).toEqual([10, undefined]);
   store.mutate({ type: "takeUp" }, scene.turn);
   expect([...store.keys()].sort()).toEqual([...ann.store.keys()].sort());
-  expect(store.room.bytes).toBe(ann.store.room.bytes);
+  expect(store.budget.bytes).toBe(ann.store.budget.bytes);
 });
 
 /** A snapshot that is merged in steps. */
@@ -39,7 +39,7 @@ function encodedSnapshot(scene: Scene, keys: number): SavedContents {
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   const { context, floor, pages, rowCount } = step.value;
-  const encoded = { pages, rowCount, weight: earlier.store.room.bytes };
+  const encoded = { pages, rowCount, weight: earlier.store.budget.bytes };
   return { rows: [], context, floor, encoded };
 }
 
@@ -91,14 +91,16 @@ const NEXT_STEP = { type: "takeUp", isNextStep: true } as const;
 
 test("a replica is no source, and has not seen the snapshot's writes, until its last page is merged", () => {
   const node = new ScriptedReplica([1]).search();
-  node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 600), patienceMs: Infinity });
-  node.receive(1, { type: "seek", store: "map", isChosen: true, gap: "" }).mutate(NEXT_STEP);
+  node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 600), timeoutMs: Infinity });
+  node.receive(1, { type: "syncRequest", store: "map", isChosen: true, gap: "" }).mutate(NEXT_STEP);
   node.command({ type: "reconcile", id: 1, store: "map" });
-  expect([node.take("sought", "talk"), node.store.map.hasSeen("earlier", 600)]).toMatchObject([
-    [{ state: "opening" }],
-    false,
+  expect([
+    node.take("syncResponse", "comparison"),
+    node.store.map.hasSeen("earlier", 600),
+  ]).toMatchObject([[{ state: "opening" }], false]);
+  expect(node.mutate(NEXT_STEP).sent("syncResponse")).toMatchObject([
+    { state: "complete", rows: 600 },
   ]);
-  expect(node.mutate(NEXT_STEP).sent("sought")).toMatchObject([{ state: "complete", rows: 600 }]);
   expect(node.take("mapLoading", "mapLoaded").map(({ type }) => type)).toEqual([
     "mapLoading",
     "mapLoading",
@@ -108,7 +110,7 @@ test("a replica is no source, and has not seen the snapshot's writes, until its 
 
 test("a large snapshot begins in a later step, and loses no row of a split page", () => {
   const node = new ScriptedReplica([]).open();
-  node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 4400), patienceMs: Infinity });
+  node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 4400), timeoutMs: Infinity });
   expect(node.mutate({ type: "takeUp" }).store.size).toBe(0);
   while (node.take("mapLoading").length > 0) node.mutate(NEXT_STEP);
   expect([node.store.size, node.store.isLoading]).toEqual([4400, false]);
@@ -118,7 +120,7 @@ test("an encoded snapshot releases each row that a peer has sent once, and keeps
   const scene = new Scene();
   const [{ store }, peer] = [scene.node("ann"), scene.node("zed")];
   store.mutate(
-    { type: "load", saved: encodedSnapshot(scene, 300), patienceMs: Infinity },
+    { type: "load", saved: encodedSnapshot(scene, 300), timeoutMs: Infinity },
     scene.turn,
   );
   scene.now = 1000;

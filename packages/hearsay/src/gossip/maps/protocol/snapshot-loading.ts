@@ -25,12 +25,12 @@ import type {
   SnapshotPage,
   ValueField,
 } from "../../crdt/index.ts";
-import type { CounterFolding } from "./counter/folding.ts";
+import type { CounterCompaction } from "./counter/compaction.ts";
 import type { UnreplicatedWrites } from "./unreplicated-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, SavedContents } from "./map-events.ts";
-import type { MapRoom } from "./map-room.ts";
+import type { MapBudget } from "./map-budget.ts";
 import type { Search } from "./search.ts";
 
 /** The parts of a store that loading uses. */
@@ -38,10 +38,10 @@ export interface LoadingStore {
   readonly name: string;
   readonly kind: Pick<MapKind, "label" | "value">;
   readonly map: SharedCrdt;
-  readonly room: MapRoom;
+  readonly budget: MapBudget;
   readonly search: Search;
   readonly forgetting: Forgetting;
-  readonly folding: CounterFolding | undefined;
+  readonly compaction: CounterCompaction | undefined;
   readonly clock: HybridClock;
   readonly unreplicated: UnreplicatedWrites;
   /** Sets the number of bytes that count against the memory limits. */
@@ -141,16 +141,16 @@ export class SnapshotLoading {
     return this.loaded?.gone ?? 0;
   }
 
-  load({ rows, context, encoded }: SavedContents, patienceMs: number, { now }: StoreTurn): void {
+  load({ rows, context, encoded }: SavedContents, timeoutMs: number, { now }: StoreTurn): void {
     const rowCount = rows.length + (encoded?.rowCount ?? 0);
     this.#unchecked = undefined;
     this.isReading = false;
     this.loaded = {
       phase: "waiting",
-      until: later(now, patienceMs),
+      until: later(now, timeoutMs),
       context,
       gone: Math.max(0, DotSet.from(context).size - rowCount),
-      isStepped: encoded !== undefined && this.#store.folding === undefined,
+      isStepped: encoded !== undefined && this.#store.compaction === undefined,
       rows,
       pages: encoded?.pages.toReversed() ?? [],
       steps: 0,
@@ -228,7 +228,7 @@ export class SnapshotLoading {
 
   #merge(loaded: Loaded, turn: StoreTurn): void {
     const store = this.#store;
-    const { map, folding } = store;
+    const { map, compaction } = store;
     const given = this.#nextRows(loaded);
     const isLast = loaded.pages.length === 0;
     this.#release(loaded, given);
@@ -236,7 +236,7 @@ export class SnapshotLoading {
     if (isLast && loaded.endsSearch) store.search.end();
     const { horizonMs } = store.forgetting;
     const nowMs = store.clusterMs(turn);
-    const rows = folding?.admit(given, "snapshot", turn) ?? given;
+    const rows = compaction?.admit(given, "snapshot", turn) ?? given;
     const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
     const [changes, refusals] = [store.changes(), map.refusals];
     const context = isLast && !loaded.hasRefused ? loaded.context : [];
@@ -263,7 +263,7 @@ export class SnapshotLoading {
   #deleteRevived(loaded: Loaded, turn: StoreTurn): boolean {
     const store = this.#store;
     const { map, clock, forgetting } = store;
-    if (store.folding !== undefined || store.changes() === loaded.ownChanges) return true;
+    if (store.compaction !== undefined || store.changes() === loaded.ownChanges) return true;
     const nowMs = store.clusterMs(turn);
     const seen = DotSet.from(loaded.context);
     const rows = this.#nextUnchecked(loaded);
@@ -313,7 +313,7 @@ export class SnapshotLoading {
 
   #weightOf(rows: readonly Row<unknown>[]): number {
     let weight = 0;
-    for (const row of rows) weight += this.#store.room.weightOf(row);
+    for (const row of rows) weight += this.#store.budget.weightOf(row);
     return weight;
   }
 }
@@ -339,9 +339,9 @@ function addDots(dots: DotBits, added: readonly Dot[]): void {
     const at = Math.floor(number / WORD_BITS);
     bits |= 1 << (number % WORD_BITS);
     if (next?.replica === replica && Math.floor(next.number / WORD_BITS) === at) continue;
-    let words = dots.get(replica);
-    if (words === undefined) dots.set(replica, (words = new Map()));
-    words.set(at, (words.get(at) ?? 0) | bits);
+    let message = dots.get(replica);
+    if (message === undefined) dots.set(replica, (message = new Map()));
+    message.set(at, (message.get(at) ?? 0) | bits);
     bits = 0;
   }
 }

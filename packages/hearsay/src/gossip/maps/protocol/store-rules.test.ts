@@ -6,7 +6,7 @@ import { DAY_MS } from "../../../core/kernel/index.ts";
 import { kindOf } from "./kinds/kinds.ts";
 import type { KindLabel } from "./kinds/map-kind.ts";
 import type { MapMutation } from "./map-events.ts";
-import { MapMemory } from "./map-room.ts";
+import { MapMemory } from "./map-budget.ts";
 import { hasCheckpoint, MapStore, writeAgreedRows } from "./map-store.ts";
 import type { MapStoreOptions } from "./map-store.ts";
 import { Scene, setOf, STORE_CONFIG } from "./test/scene.ts";
@@ -63,7 +63,7 @@ function setUp(
 function roomFor(keys: number): number {
   const { store, set } = setUp();
   set("a");
-  return keys * store.room.bytes;
+  return keys * store.budget.bytes;
 }
 
 describe("a write", () => {
@@ -162,7 +162,7 @@ describe("a write", () => {
         act("k");
         expect(marked.delete("k")).toBe(true);
       }
-      expect([store.room.bytes, store.index.tree.size, store.hasContents]).toEqual([0, 0, true]);
+      expect([store.budget.bytes, store.index.tree.size, store.hasContents]).toEqual([0, 0, true]);
     },
   );
 });
@@ -184,12 +184,12 @@ describe.for(["maxBytes", "maxMapBytes"])("the limit %s", (option) => {
     const { store, receive, drop, events, turn } = setUp({ [option]: roomFor(1) });
     receive("a", "b", "c");
     store.nothingMissing("peer", turn());
-    expect([store.size, store.map.hasSeen("peer", 3), store.isInStep, drop.mock.calls]).toEqual([
-      2,
-      false,
-      false,
-      [["tooManyBytes"]],
-    ]);
+    expect([
+      store.size,
+      store.map.hasSeen("peer", 3),
+      store.isSynchronized,
+      drop.mock.calls,
+    ]).toEqual([2, false, false, [["tooManyBytes"]]]);
     expect(events("mapFull")).toMatchObject([
       { isFull: true, shortage: { option: `maps.${option}` } },
     ]);
@@ -219,7 +219,7 @@ test("a closed map returns all its memory to the other maps", () => {
   const other = setUp({ maxBytes: roomFor(1) }, MAPS[0], memory);
   set("a");
   remove("b");
-  mutate({ type: "load", saved: written("c"), patienceMs: Infinity });
+  mutate({ type: "load", saved: written("c"), timeoutMs: Infinity });
   expect(() => other.set("a")).toThrow(QUEUE_FULL);
   store.close();
   other.set("a");
@@ -286,7 +286,7 @@ describe("agreed rows", () => {
 describe("a snapshot", () => {
   test("holds memory while it waits, and makes the node responsible when it is merged", () => {
     const { store, mutate, written, memory, tendAt } = setUp({ readsSnapshot: true });
-    mutate({ type: "load", saved: written("a", "a"), patienceMs: 100 });
+    mutate({ type: "load", saved: written("a", "a"), timeoutMs: 100 });
     tendAt(99);
     expect([memory.loaded, store.size, store.isRestored, store.hasContents]).toEqual([
       roomFor(1),
@@ -301,7 +301,7 @@ describe("a snapshot", () => {
 
   test("waits for the context of a complete replica, and is merged before the map is in step", () => {
     const { scene, store, mutate, written, turn } = setUp({ searches: true });
-    mutate({ type: "load", saved: written("a"), patienceMs: Infinity });
+    mutate({ type: "load", saved: written("a"), timeoutMs: Infinity });
     scene.events.length = 0;
     store.nothingMissing("searching", turn(), true);
     store.nothingMissing("without context", turn(), false, false);
@@ -312,13 +312,13 @@ describe("a snapshot", () => {
       "mapLoaded",
       "mapInStep",
     ]);
-    expect([store.inStepWith, store.search.isActive]).toEqual(["first", false]);
+    expect([store.synchronizedWith, store.search.isActive]).toEqual(["first", false]);
   });
 
   test("that is read after the first comparison is merged at once", () => {
     const { store, mutate, written, turn } = setUp();
     store.nothingMissing("peer", turn());
-    mutate({ type: "load", saved: written("a"), patienceMs: Infinity });
+    mutate({ type: "load", saved: written("a"), timeoutMs: Infinity });
     expect(store.size).toBe(1);
   });
 
@@ -333,7 +333,7 @@ describe("a snapshot", () => {
     scene.delete(peer, "deleted");
     scene.pass(2, peer);
     tendAt(scene.now);
-    mutate({ type: "load", saved: written(), patienceMs: 0 });
+    mutate({ type: "load", saved: written(), timeoutMs: 0 });
     mutate({ type: "takeUp" });
     expect([keys(), store.copies.unreplicated.version]).toEqual([[...kept, "own"].sort(), 2]);
     expect(events("mapChanged").at(-1)).toMatchObject({
@@ -348,7 +348,7 @@ describe.for(MAPS)("a %s map", (label) => {
     for (const ttlMs of [100, 101]) peer.store.mutate(setOf(`${ttlMs}`, { ttlMs }), scene.turn);
     scene.now = 100;
     if (source === "peer") receive();
-    else mutate({ type: "load", saved: written(), patienceMs: 0 });
+    else mutate({ type: "load", saved: written(), timeoutMs: 0 });
     mutate({ type: "takeUp" });
     expect(keys()).toEqual(["101"]);
   });

@@ -38,7 +38,7 @@ describe("a hand-over", () => {
   test("covers the rows of a snapshot that was merged meanwhile", () => {
     const node = handOver(new ScriptedReplica([1]).open({ replica: "later", readsSnapshot: true }));
     node
-      .mutate({ type: "load", saved: writer().store.map.save(), patienceMs: 0 })
+      .mutate({ type: "load", saved: writer().store.map.save(), timeoutMs: 0 })
       .mutate({ type: "takeUp" });
     expect(node.run(50).receive(1, answer("complete")).store.copies.unreplicated.successor).toBe(
       "1",
@@ -169,7 +169,7 @@ describe("a successor", () => {
     const { node, closing, ask, states } = askedBy(new ScriptedReplica([1]).open());
     node.serve(1, closing);
     expect(states()).toEqual(["comparing", "complete"]);
-    expect([ask().sent("talk"), states()]).toEqual([[], ["complete"]]);
+    expect([ask().sent("comparison"), states()]).toEqual([[], ["complete"]]);
   });
 
   test("pulls before its search has begun, and then reports no loss of its source", () => {
@@ -189,7 +189,7 @@ describe("a successor", () => {
 
   test("ends its search with the closing replica as its source", () => {
     const { node, closing } = askedBy(new ScriptedReplica([1]).search(), "a");
-    expect(node.serve(1, closing).take("mapInStep")).toMatchObject([{ holder: "1" }]);
+    expect(node.serve(1, closing).take("mapInStep")).toMatchObject([{ replica: "1" }]);
   });
 
   test("does not confirm rows for which it has no room", () => {
@@ -203,16 +203,16 @@ describe("a successor", () => {
 
   test("repeats its pull every 500 ms, and gives up after two minutes", () => {
     const { node, states } = askedBy(new ScriptedReplica([], [1]).open(), "a");
-    expect([node.run(1000).receivers("talk"), states()]).toEqual([[1, 1, 1], ["comparing"]]);
+    expect([node.run(1000).receivers("comparison"), states()]).toEqual([[1, 1, 1], ["comparing"]]);
     node.scene.now = 120_001;
-    node.run(0).take("talk");
-    expect([states(), node.run(1000).sent("talk")]).toEqual([["refused"], []]);
+    node.run(0).take("comparison");
+    expect([states(), node.run(1000).sent("comparison")]).toEqual([["refused"], []]);
   });
 
   test("stops pulling when the asker has closed the map", () => {
     const { node } = askedBy(new ScriptedReplica([1]).open(), "a");
     expect([
-      node.listed(1, false).run(2000).receivers("talk"),
+      node.listed(1, false).run(2000).receivers("comparison"),
       node.store.transfer.pulls.size,
     ]).toEqual([[1], 0]);
   });

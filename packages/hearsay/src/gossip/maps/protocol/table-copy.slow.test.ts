@@ -26,10 +26,10 @@ test("rows arrive in order, the newcomer's rows return, and only the last row co
   connection.run(100, () => {
     expect(copy.store.size - size).toBeLessThanOrEqual(MAX_ROWS);
     size = copy.store.size;
-    if (copy.store.isInStep) expect(size).toBe(own.length + KEYS.length);
+    if (copy.store.isSynchronized) expect(size).toBe(own.length + KEYS.length);
   });
   expect([...copy.store.keys()]).toEqual([...own, ...KEYS]);
-  expect([copy.store.isInStep, totalOf(copy)]).toEqual([true, totalOf(source)]);
+  expect([copy.store.isSynchronized, totalOf(copy)]).toEqual([true, totalOf(source)]);
 });
 
 test("no key is missed while keys are rewritten, moved and added", () => {
@@ -42,14 +42,14 @@ test("no key is missed while keys are rewritten, moved and added", () => {
       scene.write(source, key, 2);
     }
   });
-  expect(copy.store.isInStep).toBe(true);
+  expect(copy.store.isSynchronized).toBe(true);
   expect(KEYS.filter((key) => copy.store.values(key).length === 0)).toEqual([]);
 });
 
 test("a copy ends although its source moves keys faster than it sends them", () => {
   const { scene, source, copy, connection } = largeCopy();
   const busy = KEYS.slice(0, 100);
-  for (let steps = 0; !copy.store.isInStep; steps++) {
+  for (let steps = 0; !copy.store.isSynchronized; steps++) {
     expect(steps).toBeLessThan(2000);
     for (const key of busy) {
       scene.delete(source, key);
@@ -64,16 +64,20 @@ test("a copy ends although its source moves keys faster than it sends them", () 
 test("after an interruption, the next comparison completes the copy", () => {
   const { scene, source, copy, connection } = largeCopy();
   connection.run(8);
-  expect([copy.store.size > 4000, copy.store.isInStep]).toEqual([true, false]);
+  expect([copy.store.size > 4000, copy.store.isSynchronized]).toEqual([true, false]);
   scene.now += 2000;
   new Connection(scene, copy, source).run();
-  expect([copy.store.isInStep, totalOf(copy)]).toEqual([true, totalOf(source)]);
+  expect([copy.store.isSynchronized, totalOf(copy)]).toEqual([true, totalOf(source)]);
 });
 
 test("a map that fills up during the copy is not complete", () => {
   const { copy, connection } = largeCopy({ maxEntries: 100 });
   connection.run();
-  expect([copy.store.size, copy.store.isInStep, connection.hasEnded]).toEqual([200, false, true]);
+  expect([copy.store.size, copy.store.isSynchronized, connection.hasEnded]).toEqual([
+    200,
+    false,
+    true,
+  ]);
 });
 
 test("a restored source sends the same messages", () => {

@@ -71,8 +71,8 @@ interface RowHead {
   /** The writes that the sender has seen, if the receiver has requested them. */
   readonly context: DotRuns | undefined;
   /**
-   * The name of the total into which a counter has folded its old sums. The receiver folds the same
-   * sums before it compares any row.
+   * The name of the total into which a counter has compacted its old sums. The receiver compacts
+   * the same sums before it compares any row.
    */
   readonly total?: string | undefined;
   /**

@@ -6,7 +6,7 @@ import { ScriptedReplica } from "./test/scripted-replica.ts";
 
 const ONE = { ticket: 7, copies: 1 };
 const ALL = { ticket: 7, copies: 0, isForAll: true };
-const CONFIRMED = { type: "confirmed", store: "map", ticket: 7, holder: "" } as const;
+const CONFIRMED = { type: "confirmed", store: "map", ticket: 7, replica: "" } as const;
 const DECLINED = { type: "declined", store: "map", ticket: 7, isEnding: false } as const;
 
 const nodeWith = (...replicas: number[]) => new ScriptedReplica(replicas).open();
@@ -161,10 +161,10 @@ describe("a write that does not wait", () => {
 
 /** Acknowledges the multicasts in flight, and returns their receivers. */
 function acknowledge(node: ScriptedReplica, { silent = 0, refusing = 0 } = {}): number[] {
-  return node.sent("changeWave").map(({ to, id }) => {
+  return node.sent("changeMulticast").map(({ to, id }) => {
     const refusals = Number(to === refusing);
     if (to !== silent)
-      node.receive(to, { type: "changeEcho", id, holders: 1, answers: 1, refusals, silent: [] });
+      node.receive(to, { type: "changeAck", id, replicas: 1, answers: 1, refusals, silent: [] });
     return to;
   });
 }
@@ -271,8 +271,14 @@ describe.for<[string, () => ScriptedReplica, { type: string }, number]>([
   });
 
   test(`echoes a wave with ${refusals} refusals`, () => {
-    const node = make().receive(1, { type: "changeWave", store: "map", delta, reach: 0, id: 3 });
-    expect(node.sent("changeEcho")).toMatchObject([{ id: 3, holders: 1, answers: 1, refusals }]);
+    const node = make().receive(1, {
+      type: "changeMulticast",
+      store: "map",
+      delta,
+      reach: 0,
+      id: 3,
+    });
+    expect(node.sent("changeAck")).toMatchObject([{ id: 3, replicas: 1, answers: 1, refusals }]);
   });
 });
 
@@ -287,19 +293,22 @@ describe("a summary", () => {
       (peer) => peer.run(1000).sent("summary")[0]!,
     );
     const { unreplicated } = node.store.copies;
-    expect([node.receive(1, different!).receivers("talk"), unreplicated.isShared]).toEqual([
+    expect([node.receive(1, different!).receivers("comparison"), unreplicated.isShared]).toEqual([
       [1],
       false,
     ]);
-    expect([node.receive(1, equal!).receivers("talk"), unreplicated.isShared]).toEqual([[], true]);
+    expect([node.receive(1, equal!).receivers("comparison"), unreplicated.isShared]).toEqual([
+      [],
+      true,
+    ]);
   });
 
   test("leads to the map that differs among many", () => {
     const [ann, bob] = [nodeWith(1), nodeWith(1)];
     for (const store of "abcde") for (const node of [ann, bob]) node.open({}, store);
-    ann.mutate(setOf("k"), "c").run(1000).take("talk");
+    ann.mutate(setOf("k"), "c").run(1000).take("comparison");
     ann.receive(1, bob.receive(1, ann.sent("summary")[0]!).sent("summary")[0]!);
-    const compared = ann.sent("talk").flatMap(({ parts }) => parts.map(({ store }) => store));
+    const compared = ann.sent("comparison").flatMap(({ parts }) => parts.map(({ store }) => store));
     expect(compared).toContain("c");
     expect(compared.length).toBeLessThan(6);
   });
@@ -343,32 +352,32 @@ describe("a relay", () => {
 
   test("echoes the answers, refusals and silent replicas of its branch", () => {
     const { node, head } = relayOf(1, 2, 3, 10);
-    acknowledge(node.receive(10, { ...head, type: "changeWave", id: 9 }), {
+    acknowledge(node.receive(10, { ...head, type: "changeMulticast", id: 9 }), {
       silent: 1,
       refusing: 2,
     });
-    expect(node.run(750).sent("changeEcho")).toMatchObject([
-      { to: 10, id: 9, holders: 4, answers: 3, refusals: 1, silent: ["1"] },
+    expect(node.run(750).sent("changeAck")).toMatchObject([
+      { to: 10, id: 9, replicas: 4, answers: 3, refusals: 1, silent: ["1"] },
     ]);
   });
 
   test.for([
     ["misses replicas", 2, 0],
     ["does not name its silent replicas", 1, 2],
-  ] as const)("that %s is bypassed after wave %i", ([, waves, holders]) => {
+  ] as const)("that %s is bypassed after multicast %i", ([, multicasts, replicas]) => {
     const node = nodeWith(1, 2, 3).set("k", ALL);
-    for (let i = 0; i < waves; i++) {
-      for (const { to, id } of node.sent("changeWave"))
+    for (let i = 0; i < multicasts; i++) {
+      for (const { to, id } of node.sent("changeMulticast"))
         node.receive(to, {
-          type: "changeEcho",
+          type: "changeAck",
           id,
-          holders: to === 1 ? holders : 1,
+          replicas: to === 1 ? replicas : 1,
           answers: 1,
           refusals: 0,
           silent: [],
         });
     }
-    expect([node.sent("changeWave").map(({ reach }) => reach), node.take("mapKept")]).toEqual([
+    expect([node.sent("changeMulticast").map(({ reach }) => reach), node.take("mapKept")]).toEqual([
       [0, 0, 0],
       [],
     ]);

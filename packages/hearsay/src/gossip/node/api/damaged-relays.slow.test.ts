@@ -116,7 +116,9 @@ test("no damaged message makes the relay of maps throw", () => {
       ];
     },
   });
-  expect(types).toEqual(expect.arrayContaining(["join", "status", "news", "talk", "handOver"]));
+  expect(types).toEqual(
+    expect.arrayContaining(["join", "status", "news", "comparison", "handOver"]),
+  );
 });
 
 test.for(["datagram", "link"])(

@@ -69,7 +69,11 @@ export class GossipMaps {
       host,
       writes,
       trouble,
-      hosted: { inStep: (store) => this.#open.storeOpened(store), changed: noop, loading: noop },
+      hosted: {
+        markSynchronized: (store) => this.#open.storeOpened(store),
+        changed: noop,
+        loading: noop,
+      },
       reports: new MapReports(trouble, host.now),
       backends: {
         check: (name) => this.#checkCapacity(name),

@@ -61,7 +61,7 @@ export class ModelReplica {
       maps: {
         name: STORE,
         store: () => this.store,
-        listedHolders: () => protocol.cluster.participants,
+        listedReplicas: () => protocol.cluster.participants,
         clusterMs: (wallMs) => wallMs,
         wallMs: (now) => this.wallMs(now),
       },

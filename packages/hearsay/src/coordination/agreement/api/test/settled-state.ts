@@ -61,10 +61,11 @@ export function isSettled({ nodes, network, around, map }: ModelState): boolean 
       const { replicated: own, role, isCommitted, wanted, run, claims } = node.ring!;
       const member = replicated.members.find((one) => one.run === run);
       const isServed = member?.isVoter === true && member.settledWeight === wanted.weight;
-      const isInStep = role.leader !== undefined && own?.position.id === replicated.position.id;
+      const isSynchronized =
+        role.leader !== undefined && own?.position.id === replicated.position.id;
       const isGranted = [...claims.values()].every(({ key }) => held.has(key));
       const isActing = isCommitted && !wanted.isClosing && node.mayAct(around.time);
-      return isInStep && isActing && isGranted && isServed === wanted.isEligible;
+      return isSynchronized && isActing && isGranted && isServed === wanted.isEligible;
     })
   );
 }

@@ -106,7 +106,7 @@ export class UpdatesNode {
       },
       maps: {
         store: () => this.store,
-        listedHolders: () => this.replicas,
+        listedReplicas: () => this.replicas,
         clusterMs: (wallMs: number) => wallMs,
         wallMs: () => this.#time.wallMs,
       },

@@ -5,8 +5,8 @@
  *     added  0 ──── 7 ───────────────── 12
  *                   └ bob, long ago     └ cee, just now        bob's side of a partition lacks 5
  *
- * A process needs this information after a partition, if the other nodes have folded its sum in the
- * meantime.
+ * A process needs this information after a partition, if the other nodes have compacted its sum in
+ * the meantime.
  * @module
  */
 

@@ -6,13 +6,13 @@
  *     +0t80a1cq3f9a     a later sum of the same process
  *     =0t7w000,2n9,-5   the total of all sums that began before a time: that time, the number
  *                       of additions, and their value
- *     q3f9a             a sum in a snapshot of version 0.1, which is never folded
+ *     q3f9a             a sum in a snapshot of version 0.1, which is never compacted
  *
  * All numbers are in base 36.
  * @module
  */
 
-/** The result of folding all sums that began before a given time. */
+/** The result of compacting all sums that began before a given time. */
 export interface Total {
   /** The time before which the sums began, in seconds since 1970. */
   readonly before: number;
@@ -21,7 +21,7 @@ export interface Total {
   readonly value: number;
 }
 
-/** The total of a counter that has folded nothing. */
+/** The total of a counter that has compacted nothing. */
 export const NO_TOTAL: Total = { before: 0, additions: 0, value: 0 };
 
 /**

@@ -22,7 +22,7 @@ import type {
   RowsOutcome,
   ValueField,
 } from "../../../crdt/index.ts";
-import type { CounterFolding, FoldedStore } from "../counter/folding.ts";
+import type { CounterCompaction, CompactedStore } from "../counter/compaction.ts";
 import type { DeletedKeys } from "../../../crdt/index.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 
@@ -148,8 +148,8 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> e
   readonly value: ValueField<V>;
   /** Creates an empty replica. */
   make(options: KindOptions): C;
-  /** Creates the object that folds a counter's old sums. @default rows are never folded */
-  folding?(crdt: C, store: FoldedStore): CounterFolding;
+  /** Creates the object that compacts a counter's old sums. @default rows are never compacted */
+  compaction?(crdt: C, store: CompactedStore): CounterCompaction;
   /**
    * Applies a write to the CRDT and returns the delta, which has no rows if nothing changes.
    * `writeMs` is the cluster time. Tombstones from before `forgottenMs` count as garbage-collected.

@@ -7,8 +7,8 @@ import { encodeUtf8, int } from "../../../../core/codec/index.ts";
 import { CRDT_DEFAULTS, NO_DELTA } from "../../../crdt/index.ts";
 import type { CrdtLimits, Delta, ValueField } from "../../../crdt/index.ts";
 import { checkInteger, optionError } from "../../../../core/kernel/index.ts";
-import { FoldingCounter } from "../counter/folding-counter.ts";
-import { CounterFolding } from "../counter/folding.ts";
+import { CompactingCounter } from "../counter/compacting-counter.ts";
+import { CounterCompaction } from "../counter/compaction.ts";
 import { SUM_NAME_BYTES } from "../counter/sum-names.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
@@ -17,12 +17,12 @@ import { KIND_NAMES } from "./names.ts";
 const SUM: ValueField<number> = () => int(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** The size of the longest MessagePack integer. */
 const SUM_BYTES = 9;
-export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
+export const SHARED_COUNTER: MapKind<number, CompactingCounter> = {
   ...KIND_NAMES.counter,
   value: SUM,
-  make: (options: KindOptions) => new FoldingCounter({ ...options, limits: limitsOf(options) }),
-  folding: (counter, store) => new CounterFolding(counter, store),
-  write: (counter: FoldingCounter, asked: MapWrite, writeMs: number): Delta<number> => {
+  make: (options: KindOptions) => new CompactingCounter({ ...options, limits: limitsOf(options) }),
+  compaction: (counter, store) => new CounterCompaction(counter, store),
+  write: (counter: CompactingCounter, asked: MapWrite, writeMs: number): Delta<number> => {
     if (asked.type !== "add") throw optionError("mutation", "add", asked.type);
     const { amount } = asked;
     checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
@@ -30,7 +30,7 @@ export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
   },
   sizeOf: () => SUM_BYTES,
   // Watchers get the total, not the sum of each node.
-  changes: (counter: FoldingCounter): MapRowChange[] => [{ key: "", values: valuesOf(counter) }],
+  changes: (counter: CompactingCounter): MapRowChange[] => [{ key: "", values: valuesOf(counter) }],
   keys: () => [],
   countOf: () => 0,
   values: valuesOf,
@@ -51,6 +51,6 @@ function limitsOf({ limits = {} }: KindOptions): Partial<CrdtLimits> {
 }
 
 /** Encodes the counter's value as a decimal string, because the values of every kind are bytes. */
-function valuesOf(counter: FoldingCounter): readonly Uint8Array[] {
+function valuesOf(counter: CompactingCounter): readonly Uint8Array[] {
   return [encodeUtf8(String(counter.value()))];
 }

@@ -86,7 +86,7 @@ export class Scene {
 
   /** Makes a node load a snapshot. */
   load(node: Node, saved: Delta<unknown>): void {
-    node.store.mutate({ type: "load", saved, patienceMs: 0 }, this.turnOf(node));
+    node.store.mutate({ type: "load", saved, timeoutMs: 0 }, this.turnOf(node));
     node.store.mutate({ type: "takeUp" }, this.turnOf(node));
   }
 

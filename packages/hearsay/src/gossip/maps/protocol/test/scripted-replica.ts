@@ -119,11 +119,14 @@ export class ScriptedReplica {
 
   /** Answers the comparisons that this node has begun with a peer, until they end. */
   serve(peer: number, { comparison }: Node): this {
-    for (let talks; (talks = this.sent("talk")).length > 0;) {
-      for (const part of talks.flatMap(({ to, parts }) => (to === peer ? parts : []))) {
-        const words = comparison.answer(part.words as Uint8Array, this.scene.turn);
-        if (words)
-          this.receive(peer, { type: "talk", parts: [{ ...part, step: part.step + 1, words }] });
+    for (let comparisons; (comparisons = this.sent("comparison")).length > 0;) {
+      for (const part of comparisons.flatMap(({ to, parts }) => (to === peer ? parts : []))) {
+        const payload = comparison.answer(part.payload as Uint8Array, this.scene.turn);
+        if (payload)
+          this.receive(peer, {
+            type: "comparison",
+            parts: [{ ...part, step: part.step + 1, payload }],
+          });
       }
     }
     return this;

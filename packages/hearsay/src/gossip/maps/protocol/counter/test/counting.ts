@@ -6,13 +6,13 @@ import type { MapKind } from "../../kinds/map-kind.ts";
 import { SHARED_COUNTER } from "../../kinds/shared-counter.ts";
 import { Scene } from "../../test/scene.ts";
 import type { Node } from "../../test/scene.ts";
-import { FoldingCounter } from "../folding-counter.ts";
+import { CompactingCounter } from "../compacting-counter.ts";
 
 export const KEPT = 16;
 
 const SMALL_COUNTER: typeof SHARED_COUNTER = {
   ...SHARED_COUNTER,
-  make: (options) => new FoldingCounter(options, KEPT),
+  make: (options) => new CompactingCounter(options, KEPT),
 };
 
 export class Counting extends Scene {
@@ -59,8 +59,8 @@ export class Counting extends Scene {
   }
 }
 
-export function counterOf({ store }: Node): FoldingCounter {
-  return store.map as unknown as FoldingCounter;
+export function counterOf({ store }: Node): CompactingCounter {
+  return store.map as unknown as CompactingCounter;
 }
 
 export function valueOf(node: Node): number {

@@ -1,14 +1,14 @@
 /**
- * A counter that compacts ("folds") old sums into one total, so that exited processes use no
+ * A counter that compacts old sums into one total, so that exited processes use no
  * memory.
  *
  *     ──────────────────┬───────────────────────────────┬─────────────────▶ when each sum began
- *           folded      │             final             │      open
+ *           compacted   │             final             │      open
  *
  * Only the sums of the last 256 processes are open, which means that they accept additions. The
- * sums of the last 1,024 processes are never folded.
+ * sums of the last 1,024 processes are never compacted.
  *
- * A process whose sum is final continues with a new sum. All nodes that fold up to the same time
+ * A process whose sum is final continues with a new sum. All nodes that compact up to the same time
  * therefore compute the same total, without consensus. If the nodes knew different sums, the total
  * with more additions wins.
  * @see docs/protocols/maps.md#counters
@@ -37,8 +37,8 @@ import type { Total } from "./sum-names.ts";
 export const MAX_KEPT_SUMS = 1024;
 
 /**
- * The sums of recent processes are not folded. Because clocks can be wrong, their number is limited
- * to this multiple of the kept sums.
+ * The sums of recent processes are not compacted. Because clocks can be wrong, their number is
+ * limited to this multiple of the kept sums.
  */
 const RECENT = 16;
 
@@ -59,7 +59,7 @@ export interface Replacement {
   readonly hasEndedOwn: boolean;
 }
 
-export class FoldingCounter extends PNCounter {
+export class CompactingCounter extends PNCounter {
   readonly own: OwnAdditions = new OwnAdditions();
   readonly #kept: number;
   readonly #startTimes = new StartTimes();
@@ -113,7 +113,7 @@ export class FoldingCounter extends PNCounter {
    * Replaces old sums with a total. If the counter's own final sums contain more additions, their
    * total is used instead. Returns `undefined` if the counter already has an equal or better total.
    */
-  fold(total: Total): Replacement | undefined {
+  compact(total: Total): Replacement | undefined {
     if (compareTotals(total, this.#total) <= 0) return undefined;
     const { before } = total;
     const [own] = this.own.sums;
@@ -123,7 +123,7 @@ export class FoldingCounter extends PNCounter {
     this.#total = compareTotals(final, total) > 0 ? final : total;
     this.#startTimes.dropBefore(before);
     const keys = Array.from(this.rows(), ({ key }) => key);
-    this.forgetWhere(keys, (row) => this.isFolded(row.key) && row.arrived === undefined);
+    this.forgetWhere(keys, (row) => this.isCompacted(row.key) && row.arrived === undefined);
     this.put(sumRow(totalName(this.#total), 1, this.#total.value));
     this.tidySeen();
     const isSame = whole?.additions === 0 || compareTotals(whole ?? NO_TOTAL, this.#total) === 0;
@@ -141,18 +141,18 @@ export class FoldingCounter extends PNCounter {
   }
 
   /** Creates an empty counter with the same options. */
-  another(): FoldingCounter {
-    return new FoldingCounter({ replica: this.replica, limits: this.limits }, this.#kept);
+  another(): CompactingCounter {
+    return new CompactingCounter({ replica: this.replica, limits: this.limits }, this.#kept);
   }
 
   /**
-   * Also removes the folded sums from the seen writes, because their names show that they are
-   * folded.
+   * Also removes the compacted sums from the seen writes, because their names show that they are
+   * compacted.
    */
   override tidySeen(): void {
     super.tidySeen();
     for (const [name] of this.seen.inOrder()) {
-      if (this.isFolded(name) && !this.holds(name)) this.seen.drop(name);
+      if (this.isCompacted(name) && !this.holds(name)) this.seen.drop(name);
     }
   }
 
@@ -161,20 +161,21 @@ export class FoldingCounter extends PNCounter {
   }
 
   /**
-   * A folded sum does not count as covered, because the total may lack the latest additions to it.
+   * A compacted sum does not count as covered, because the total may lack the latest additions to
+   * it.
    */
   override covers(row: Row<number>): boolean {
-    return super.covers(row) && (isEmptied(row) || !this.isFolded(row.key));
+    return super.covers(row) && (isEmptied(row) || !this.isCompacted(row.key));
   }
 
   /** Also returns true for an emptied sum without a timestamp, so that it gets a new timestamp. */
   override wasDeleted(row: Row<number>): boolean {
-    if (this.isFolded(row.key)) return row.arrived === undefined || !isEmptied(row);
+    if (this.isCompacted(row.key)) return row.arrived === undefined || !isEmptied(row);
     return beganAt(row.key) === undefined && super.wasDeleted(row);
   }
 
   override deleteAgain(row: Row<number>, nowMs: number): void {
-    if (!this.isFolded(row.key)) return super.deleteAgain(row, nowMs);
+    if (!this.isCompacted(row.key)) return super.deleteAgain(row, nowMs);
     const emptying = emptyingRow(row, nowMs);
     if (emptying !== undefined) this.put(emptying);
   }
@@ -211,7 +212,7 @@ export class FoldingCounter extends PNCounter {
     return (beganAt(name) ?? 0) >= Math.max(this.#openFrom, this.#total.before);
   }
 
-  isFolded(name: string): boolean {
+  isCompacted(name: string): boolean {
     const total = totalNamed(name);
     if (total !== undefined) return compareTotals(total, this.#total) < 0;
     return (beganAt(name) ?? Infinity) < this.#total.before;

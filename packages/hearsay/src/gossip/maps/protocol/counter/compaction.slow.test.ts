@@ -31,7 +31,7 @@ describe("processes that are gone", () => {
     expect(scene.separations).toEqual([]);
   });
 
-  test("are folded on a node that is alone, and starts from its snapshot each time", () => {
+  test("are compacted on a node that is alone, and starts from its snapshot each time", () => {
     const scene = new Counting();
     let node = scene.start();
     for (let i = 0; i < 100; i++) {
@@ -45,7 +45,7 @@ describe("processes that are gone", () => {
     expect(node.store.map.save().context.length).toBeLessThan(2 * KEPT);
   });
 
-  test("are not folded within forgetAfterMs, however many there are", () => {
+  test("are not compacted within forgetAfterMs, however many there are", () => {
     const { scene, ann, bob } = cluster();
     for (let i = 0; i < 5 * KEPT; i++) {
       const run = scene.start();
@@ -55,7 +55,7 @@ describe("processes that are gone", () => {
     scene.pass(0.9, ann);
     scene.add(bob, 5);
     scene.meet(ann, bob);
-    expect([valueOf(ann), ann.store.folding?.totalName]).toEqual([scene.total, undefined]);
+    expect([valueOf(ann), ann.store.compaction?.totalName]).toEqual([scene.total, undefined]);
   });
 
   test("the number of sums stops growing when no new process counts", () => {
@@ -76,17 +76,17 @@ describe("processes that are gone", () => {
 });
 
 describe("after a separation", () => {
-  test("in which both sides have folded, everything counts once", () => {
+  test("in which both sides have compacted, everything counts once", () => {
     const { scene, ann, bob } = cluster();
     scene.churn(2 * KEPT, ann, bob);
-    const before = ann.store.folding?.totalName;
+    const before = ann.store.compaction?.totalName;
     for (const node of [ann, bob]) scene.add(node, 100);
     scene.churn(KEPT / 2, ann);
     scene.churn(KEPT / 2 + 3, bob);
     scene.pass(300, ann, bob);
-    expect(new Set([before, ann.store.folding?.totalName, bob.store.folding?.totalName]).size).toBe(
-      3,
-    );
+    expect(
+      new Set([before, ann.store.compaction?.totalName, bob.store.compaction?.totalName]).size,
+    ).toBe(3);
     scene.meet(ann, bob);
     expect([valueOf(ann), valueOf(bob), scene.separations]).toEqual([scene.total, scene.total, []]);
   });
@@ -130,7 +130,7 @@ describe("after a separation", () => {
     },
   );
 
-  test("an addition to a sum that is folded gets no confirmation, and does not count twice", () => {
+  test("an addition to a sum that is compacted gets no confirmation, and does not count twice", () => {
     const { scene, ann, bob } = cluster();
     scene.churn(100, ann);
     const asked = { type: "add", amount: 9, awaited: { ticket: 1, copies: 1 } } as const;
@@ -160,7 +160,7 @@ describe("after a separation", () => {
 });
 
 describe("a snapshot", () => {
-  test("from before the last folding adds what only it has", () => {
+  test("from before the last compaction adds what only it has", () => {
     const { scene, ann, bob } = cluster();
     scene.churn(2 * KEPT, ann, bob);
     scene.add(bob, 50);
@@ -196,7 +196,7 @@ describe("a snapshot", () => {
   });
 });
 
-test("a node that lacks old sums loses none of them by folding first", () => {
+test("a node that lacks old sums loses none of them by compacting first", () => {
   const { scene, ann } = cluster();
   for (let i = 0; i < 2 * KEPT; i++) {
     const run = scene.start();
@@ -206,7 +206,7 @@ test("a node that lacks old sums loses none of them by folding first", () => {
   const lacking = scene.start();
   lacking.store.takeRows(ann.store.map.save().rows.slice(2), scene.turn);
   scene.pass(2, lacking);
-  expect(lacking.store.folding?.totalName).toBeDefined();
+  expect(lacking.store.compaction?.totalName).toBeDefined();
   scene.meet(lacking, ann);
   expect([valueOf(lacking), valueOf(ann)]).toEqual([scene.total, scene.total]);
 });
@@ -225,7 +225,7 @@ test.each([-19_000, -40, 400])("a newcomer whose clock is off by %i days counts"
   expect(rowsOf(ann).length).toBeLessThan(3 * KEPT);
 });
 
-test("sums that began in the far future are folded when there are very many", () => {
+test("sums that began in the far future are compacted when there are very many", () => {
   const { scene, ann } = cluster();
   for (let i = 0; i < 25 * KEPT; i++) {
     const run = scene.start();
@@ -254,7 +254,7 @@ test("a store that is restored goes on as the saved one does", () => {
 });
 
 describe("sums in snapshots of 0.1", () => {
-  test("are never folded", () => {
+  test("are never compacted", () => {
     const { scene, ann } = cluster();
     ann.store.takeRows([sumRow("old", 1, 5)], scene.turn);
     scene.churn(100, ann);
@@ -295,12 +295,12 @@ test("rows and names that no node makes change nothing", () => {
   ann.store.takeRows([sumRow(total, 1, 8), sumRow(total, 2, 7), timed], scene.turn);
   ann.store.takeRows([emptiedRow({ replica: total, number: 2, arrived: 1 })], scene.turn);
   const names = ["", "=", "=5,1,7", "=0000005,1", "=0000005,-1,7", "=0000005,1,7,", "=0000005,1,!"];
-  for (const name of names) ann.store.folding?.peerHasTotal(name, scene.turn);
+  for (const name of names) ann.store.compaction?.peerHasTotal(name, scene.turn);
   expect(names.map(totalNamed)).toEqual(names.map(() => undefined));
-  expect([valueOf(ann), ann.store.folding?.totalName]).toEqual([scene.total, undefined]);
+  expect([valueOf(ann), ann.store.compaction?.totalName]).toEqual([scene.total, undefined]);
 });
 
-test("sums that together are no safe integer are not folded, and stay exact", () => {
+test("sums that together are no safe integer are not compacted, and stay exact", () => {
   const scene = new Counting();
   const keeper = scene.start();
   const addOnce = (amount: number): void => {
@@ -318,7 +318,7 @@ test("sums that together are no safe integer are not folded, and stay exact", ()
   expect(rowsOf(keeper).length).toBeLessThan(2 * KEPT);
 });
 
-test("an addition that was declined in a folded sum gets its copies in the next sum", () => {
+test("an addition that was declined in a compacted sum gets its copies in the next sum", () => {
   const { scene, ann, bob } = cluster();
   scene.churn(3 * KEPT, ann, bob);
   const late = scene.start();
@@ -334,8 +334,9 @@ test("an addition that was declined in a folded sum gets its copies in the next 
   late.comparison.answer(ann.comparison.begin(scene.turn), {
     ...turn,
     spread: (delta, wanted) => {
-      const holder = offer(delta);
-      if (holder !== undefined && wanted) late.store.copies.confirmed(wanted.ticket, holder, turn);
+      const replica = offer(delta);
+      if (replica !== undefined && wanted)
+        late.store.copies.confirmed(wanted.ticket, replica, turn);
     },
   });
   expect(scene.events).toContainEqual({ type: "mapKept", map: "map", ticket: 7 });

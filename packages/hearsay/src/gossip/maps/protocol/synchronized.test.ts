@@ -4,10 +4,13 @@ import { Scene } from "./test/scene.ts";
 test("a searching store is in step once it has found the rows of another replica", () => {
   const scene = new Scene();
   const [ann, bob] = [scene.node("ann"), scene.node("bob", {}, true)];
-  const state = () => ({ isInStep: bob.store.isInStep, isFound: bob.comparison.search.isFound() });
+  const state = () => ({
+    isSynchronized: bob.store.isSynchronized,
+    isFound: bob.comparison.search.isFound(),
+  });
   scene.write(ann, "x");
-  expect(state()).toEqual({ isInStep: false, isFound: false });
+  expect(state()).toEqual({ isSynchronized: false, isFound: false });
   scene.compare(bob, ann);
   expect([...bob.store.keys()]).toEqual(["x"]);
-  expect(state()).toEqual({ isInStep: true, isFound: true });
+  expect(state()).toEqual({ isSynchronized: true, isFound: true });
 });

@@ -117,7 +117,7 @@ const MAX_KEPT_EXPIRIES = 1024;
  */
 const EXPIRIES_KEPT = DELETIONS_KEPT / 2;
 
-export class MapRoom {
+export class MapBudget {
   /** The bytes that the last refused row of another node needed, or 0 if there is no such row. */
   lacked = 0;
   /**

@@ -1,10 +1,10 @@
 /**
- * Decides when this node folds the old sums of a counter into one total. It also repairs the
- * counter if other nodes have folded those sums while this node was unreachable.
+ * Decides when this node compacts the old sums of a counter into one total. It also repairs the
+ * counter if other nodes have compacted those sums while this node was unreachable.
  *
- *     too many old sums ───────────┐           ┌─ the total equals the local sums: done
- *     another node has a total ────┼─▶ fold ───┤
- *     a snapshot has a total ──────┘           └─ the total differs: repair
+ *     too many old sums ───────────┐              ┌─ the total equals the local sums: done
+ *     another node has a total ────┼─▶ compact ───┤
+ *     a snapshot has a total ──────┘              └─ the total differs: repair
  *
  * The total differs after a long partition. The node then reapplies the additions that it has made
  * since the partition began, and reports `mapSeparated`.
@@ -15,13 +15,13 @@
 import type { StoreTurn } from "../../../anti-entropy/index.ts";
 import type { Row } from "../../../crdt/index.ts";
 import type { AwaitedCopies, MapEvent } from "../map-events.ts";
-import type { FoldingCounter } from "./folding-counter.ts";
+import type { CompactingCounter } from "./compacting-counter.ts";
 import type { OwnAdditions } from "./own-additions.ts";
 import { NO_TOTAL, totalName, totalNamed } from "./sum-names.ts";
 import type { Total } from "./sum-names.ts";
 
-/** The parts of a store that folding uses. */
-export interface FoldedStore {
+/** The parts of a store that compaction uses. */
+export interface CompactedStore {
   readonly name: string;
   readonly forgetAfterMs: number;
   /** Whether the store has received only a part of another node's rows. */
@@ -40,16 +40,16 @@ export interface FoldedStore {
  */
 const OWN_TICKETS = 0x20_0000_0000;
 
-export class CounterFolding {
-  readonly #counter: FoldingCounter;
-  readonly #store: FoldedStore;
+export class CounterCompaction {
+  readonly #counter: CompactingCounter;
+  readonly #store: CompactedStore;
   readonly #lostAfterMs: number;
   private readonly own: OwnAdditions;
 
   /**
    * A process counts as a former process once `forgetAfterMs` has passed since its first addition.
    */
-  constructor(counter: FoldingCounter, store: FoldedStore) {
+  constructor(counter: CompactingCounter, store: CompactedStore) {
     this.#counter = counter;
     this.#store = store;
     this.#lostAfterMs = store.forgetAfterMs / 2;
@@ -57,7 +57,8 @@ export class CounterFolding {
   }
 
   /**
-   * The name of the total, which is sent to other nodes, or `undefined` if nothing has been folded.
+   * The name of the total, which is sent to other nodes, or `undefined` if nothing has been
+   * compacted.
    */
   get totalName(): string | undefined {
     const { total } = this.#counter;
@@ -85,16 +86,16 @@ export class CounterFolding {
   ): readonly Row<unknown>[] {
     const rows = given as readonly Row<number>[];
     if (from === "snapshot") return this.#load(rows, turn);
-    this.#fold(this.#counter.totalAmong(rows), turn);
+    this.#compact(this.#counter.totalAmong(rows), turn);
     return rows;
   }
 
-  /** Folds the oldest sums if there are too many. Call it in each round. */
+  /** Compacts the oldest sums if there are too many. Call it in each round. */
   maintain(turn: StoreTurn): void {
     const store = this.#store;
     if (store.isPartial(turn)) return;
     const total = this.#counter.dueTotal(store.clusterMs(turn) - store.forgetAfterMs);
-    if (total !== undefined) this.#fold(total, turn);
+    if (total !== undefined) this.#compact(total, turn);
   }
 
   /**
@@ -106,29 +107,29 @@ export class CounterFolding {
   }
 
   peerHasTotal(name: string, turn: StoreTurn): void {
-    this.#fold(totalNamed(name) ?? NO_TOTAL, turn);
+    this.#compact(totalNamed(name) ?? NO_TOTAL, turn);
   }
 
   /**
    * Treats a snapshot like a node that returns after a partition, because either side may have
-   * folded sums that the other side still has.
+   * compacted sums that the other side still has.
    */
   #load(rows: readonly Row<number>[], turn: StoreTurn): readonly Row<number>[] {
     const kept = this.#counter.another();
-    kept.fold(kept.totalAmong(rows));
+    kept.compact(kept.totalAmong(rows));
     kept.mergeRows(
       rows.filter((row) => !kept.wasDeleted(row)),
       0,
     );
-    if (kept.fold(this.#counter.total)?.differs === true) this.#notifySeparated(0, turn);
-    this.#fold(kept.total, turn);
+    if (kept.compact(this.#counter.total)?.differs === true) this.#notifySeparated(0, turn);
+    this.#compact(kept.total, turn);
     return kept.save().rows;
   }
 
-  #fold(total: Total, turn: StoreTurn): void {
+  #compact(total: Total, turn: StoreTurn): void {
     const counter = this.#counter;
     const before = counter.value();
-    const replacement = counter.fold(total);
+    const replacement = counter.compact(total);
     if (replacement === undefined) return;
     const missing = replacement.hasEndedOwn
       ? this.own.sinceSeparation(turn.wallMs, this.#lostAfterMs)
@@ -136,7 +137,7 @@ export class CounterFolding {
     const again = Number.isSafeInteger(missing) ? missing : 0;
     if (again !== 0) {
       counter.count(again, this.#store.clusterMs(turn));
-      // The other replicas declined these additions while they were part of the folded sum.
+      // The other replicas declined these additions while they were part of the compacted sum.
       this.#store.offerAgain(turn);
     }
     if (replacement.differs && !this.#store.isPartial(turn)) this.#notifySeparated(again, turn);
