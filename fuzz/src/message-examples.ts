@@ -174,7 +174,7 @@ const BARE: ReadonlySet<string> = new Set([
   "accepted",
   "refused",
   "disconnect",
-  "beat",
+  "heartbeat",
   "call",
   "accept",
   "refuse",

@@ -148,7 +148,7 @@ describe.each(["databaseArbiter", "all"] as const)("a rollout from %s", (before)
     const fleet = new TickFleet({ seed });
     const leaders = (): Set<string | undefined> => {
       const acting = fleet.cluster.nodes.filter((node) => node.ring("cron").leaseMs > 0);
-      return new Set(acting.map((node) => node.ring("cron").group.coordinator));
+      return new Set(acting.map((node) => node.ring("cron").group.leader));
     };
     await fleet.start(["old1", "old2"], before);
     await fleet.sleep(6000);

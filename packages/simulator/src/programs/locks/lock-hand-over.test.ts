@@ -12,7 +12,7 @@ async function delaysOfHandOver(names: string[]): Promise<number> {
     for (const node of nodes) await node.lock("x", () => {}, OPTIONS);
     cluster.links.setLatency(LATENCY_MS);
     await cluster.sleep("3s");
-    const leader = nodes[0]!.openRings.find("hearsay.locks")?.group.coordinator;
+    const leader = nodes[0]!.openRings.find("hearsay.locks")?.group.leader;
     const [holder, waiter] = nodes.filter(({ name }) => name !== leader);
     const first = await holder!.acquireLock("x", OPTIONS);
     const waiting = waiter!.acquireLock("x", OPTIONS);
@@ -39,7 +39,7 @@ test("a passing lock reaches the third member 5 ms later, so a paused next holde
     for (const node of nodes) await node.lock("x", () => {}, OPTIONS);
     cluster.links.setLatency(LATENCY_MS);
     await cluster.sleep("3s");
-    const name = nodes[0].openRings.find("hearsay.locks")!.group.coordinator!;
+    const name = nodes[0].openRings.find("hearsay.locks")!.group.leader!;
     const [leader, waiter] = [cluster.node(name), nodes.find((node) => node.name !== name)!];
     const first = await leader.acquireLock("x", OPTIONS);
     const waiting = waiter.lock("x", ({ token }) => token, OPTIONS);

@@ -82,13 +82,13 @@ export class HeldRings {
   ): { readonly ring: Ring; release(): void } {
     checkPublicName(name);
     const { openRings } = this.#node;
-    const ring = openRings.lend(name, options, isForLocks);
+    const ring = openRings.acquire(name, options, isForLocks);
     this.#clients.set(name, (this.#clients.get(name) ?? 0) + 1);
     const release = (): void => {
       const left = (this.#clients.get(name) ?? 0) - 1;
       if (left > 0) this.#clients.set(name, left);
       else this.#clients.delete(name);
-      openRings.takeBack(ring);
+      openRings.release(ring);
     };
     return { ring, release };
   }

@@ -222,9 +222,9 @@ describe("status", () => {
       const { node, group } = setUp();
       Object.assign(node.cluster, { hintOf: () => ({ leaderName: "c" }) });
       await node.change({ role: { leader: "b" } });
-      expect(group.coordinator).toBe("b");
+      expect(group.leader).toBe("b");
       await (how === "closes" ? group.close() : node.change({ disk: { isFailing: true } }));
-      expect(group.coordinator).toBe("c");
+      expect(group.leader).toBe("c");
     },
   );
 

@@ -224,7 +224,7 @@ export class Group {
    * The leader that this node follows. After `close`, or while this node's disk is failing, it is
    * the last leader that was announced.
    */
-  get coordinator(): string | undefined {
+  get leader(): string | undefined {
     if (!this.isClosed && this.state?.disk.isFailing !== true) return this.state?.role.leader;
     return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.leaderName;
   }

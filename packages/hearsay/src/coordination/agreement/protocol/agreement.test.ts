@@ -152,7 +152,7 @@ test("a node outside a ring names the ring's leader and voters until the ring en
       isStarting: false,
     },
   ]);
-  node.announce({ isOver: true });
+  node.announce({ hasEnded: true });
   expect(node.eventsOf("ringAsked")).toHaveLength(2);
   expect(node.ask()).toMatchObject([{ leaderName: "", witnesses: [] }]);
 });

@@ -54,8 +54,8 @@ test("a notice that was overtaken changes no hint", () => {
     state.takeNotice({ ...of, term, serial, leaderName: `n${term}`, witnesses: [witness] });
     return state.hintOf("r")?.witnesses[0];
   };
-  const announce = (term: number, isOver: boolean): void => {
-    const rest = { term, isOver, witnesses: ["direct"], lastToken: 0, memoryMs: 0, ticks: [] };
+  const announce = (term: number, hasEnded: boolean): void => {
+    const rest = { term, hasEnded, witnesses: ["direct"], lastToken: 0, memoryMs: 0, ticks: [] };
     state.onAnnouncement(`n${term}`, { type: "announce", ...of, ...rest });
   };
   expect([take(2, 5, "a"), take(2, 4, "b"), take(1, 9, "c"), take(3, 2, "d")].join("")).toBe(

@@ -172,7 +172,7 @@ export interface ReplicatedChange {
   readonly records: readonly ReplicatedRecord[];
   readonly lastToken: number;
   /** Always sent empty, and ignored. The field has a position on the wire and in vote files. */
-  readonly elders: readonly string[];
+  readonly reserved: readonly string[];
   /** The epoch. It is omitted if it equals the epoch of the base state. */
   readonly epoch?: StateEpoch | undefined;
   /** This field is present only in a complete replicated state. */
@@ -242,7 +242,7 @@ export function snapshotOf(replicated: ReplicatedState): ReplicatedChange {
   const grants = [...replicated.grants.values()];
   const records = Array.from(replicated.records, ([key, value]) => ({ key, value }));
   const prior = replicated.prior ?? members;
-  const none = { baseId: 0, removed: [], released: [], elders: [] };
+  const none = { baseId: 0, removed: [], released: [], reserved: [] };
   return { ...none, position, prior, members, grants, records, lastToken, epoch, origin };
 }
 

@@ -40,7 +40,7 @@ test("a leader with another policy is reported and not followed, but passes on i
     [{ type: "ringRuleDiffers", member: "b", rule: "all" }],
     [],
   ]);
-  onRingMessage(step, "b", step.announcement({ rule: "all", isOver: true }));
+  onRingMessage(step, "b", step.announcement({ rule: "all", hasEnded: true }));
   expect(step.ring.floor).toBe(100);
 });
 

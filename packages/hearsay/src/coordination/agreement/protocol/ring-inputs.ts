@@ -134,7 +134,7 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
       return;
     case "announce":
       if (isAlike) onAnnounce(step, from, message);
-      if (!message.isOver) return;
+      if (!message.hasEnded) return;
       inheritEnded(step, message);
       return reconsider(step);
     case "enrol":

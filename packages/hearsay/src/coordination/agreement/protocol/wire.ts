@@ -4,7 +4,7 @@
  *
  *     candidate     canvass (pre-vote, then vote) ──▶ ◀── status
  *     leader        announce ──▶ ◀── enrol, then wish, claim, release
- *                   publish, beat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
+ *                   publish, heartbeat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
  *     any member    notice of a leader ──▶ ◀── noticed
  *     operator      dismiss ──▶ ◀── dismissed
  *
@@ -211,17 +211,17 @@ export interface RingAnnouncement extends OfTerm<"announce">, Witnesses {
   readonly rule: string;
   readonly historyId: number;
   /** Whether the ring has ended because its last member has left. */
-  readonly isOver: boolean;
+  readonly hasEnded: boolean;
   /**
    * The last fencing token, which the next ring with this name inherits even under another policy.
    */
   readonly lastToken: number;
   /**
    * The period for which the ring knows all ticks. It is 0 if the ring knows of no earlier ring or,
-   * with `isOver`, if `ticks` is omitted.
+   * with `hasEnded`, if `ticks` is omitted.
    */
   readonly memoryMs: number;
-  /** The ticks that the next ring inherits. They are sent only with `isOver`. */
+  /** The ticks that the next ring inherits. They are sent only with `hasEnded`. */
   readonly ticks: readonly Grant[];
 }
 
@@ -258,7 +258,7 @@ export interface LeaseRequest {
   readonly holder: LeaseHolder;
 }
 
-export interface RingHeartbeat extends OfTerm<"beat"> {
+export interface RingHeartbeat extends OfTerm<"heartbeat"> {
   readonly round: number;
   /**
    * The receiver's own timestamp, from which its lease counts, or `undefined` if the heartbeat
@@ -499,7 +499,7 @@ const change = record<ReplicatedChange>(
     released: list(key, MAX_GRANTS),
     records: list(entry, MAX_RECORDS),
     lastToken: count,
-    elders: names,
+    reserved: names,
     epoch: optional(epoch),
     origin: optional(record<StateOrigin>({ position, term: count })),
   },
@@ -564,7 +564,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     rule,
     historyId: count,
     witnesses: names,
-    isOver: bool(),
+    hasEnded: bool(),
     lastToken: count,
     processes: names,
     memoryMs: count,
@@ -596,7 +596,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     version: count,
     isPriorOnly: bool(),
   }),
-  channelMessage<RingHeartbeat>(channel, 41, "beat", {
+  channelMessage<RingHeartbeat>(channel, 41, "heartbeat", {
     ...head,
     round: count,
     stamp: optional(float64()),

@@ -178,9 +178,9 @@ test.for<LockOptions>([
 
 test("a lock takes omitted options from the open ring, and keeps that ring open", async () => {
   const { node, locks, grant } = setUp();
-  const ring = node.rings.lend("r", { ...MAJORITY, tags: { role: "web" }, weightTag: "size" });
+  const ring = node.rings.acquire("r", { ...MAJORITY, tags: { role: "web" }, weightTag: "size" });
   const held = locks.acquire("x", { ring: "r" });
-  node.rings.takeBack(ring);
+  node.rings.release(ring);
   expect(await Promise.all([held, grant()])).toMatchObject([{ token: 7 }, undefined]);
 });
 

@@ -76,7 +76,7 @@ export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = callOptionTable<Re
 export class Locks implements Subsystem {
   readonly #rings: Rings;
   readonly #calls = new LazySet<LockCall>();
-  readonly #lent = new WeakSet<Ring>();
+  readonly #acquired = new WeakSet<Ring>();
   #isClosed = false;
 
   constructor(rings: Rings) {
@@ -222,13 +222,17 @@ export class Locks implements Subsystem {
     }
     // Skip the comparison with the ring's options if possible, because it costs more than a claim.
     const isAsBefore = tags === undefined && chosen === known?.policy;
-    if (open !== undefined && isAsBefore && this.#lent.has(open)) return open.group;
+    if (open !== undefined && isAsBefore && this.#acquired.has(open)) return open.group;
     // Options that the call leaves out come from the open ring.
     const { tags: knownTags = [], weightTag } = known ?? {};
     const asked = { policy: chosen, tags: tags ?? Object.fromEntries(knownTags) };
-    const lent = rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }, true);
-    this.#lent.add(lent);
-    return lent.group;
+    const acquired = rings.acquire(
+      ring,
+      weightTag === undefined ? asked : { ...asked, weightTag },
+      true,
+    );
+    this.#acquired.add(acquired);
+    return acquired.group;
   }
 }
 

@@ -66,7 +66,7 @@ export class Singles implements Subsystem {
     }
     checkRingName(name);
     const { tags, policy } = resolved;
-    const ring = rings.lend(resolved.ring ?? name, {
+    const ring = rings.acquire(resolved.ring ?? name, {
       ...(tags && { tags }),
       ...(policy && { policy }),
     });
@@ -75,7 +75,7 @@ export class Singles implements Subsystem {
       group: ring.group,
       ended: () => {
         this.#jobs.delete(name);
-        rings.takeBack(ring);
+        rings.release(ring);
       },
     });
     this.#jobs.set(name, job);

@@ -18,10 +18,10 @@ test("the order of tags does not make another ring", () => {
 
 test("a ring that the agent borrows closes with its last user", () => {
   const { openRings } = new VirtualCluster().createNode({ name: "a" });
-  const [first, second] = [openRings.lend("work", {}), openRings.lend("work", {})];
-  openRings.takeBack(first);
+  const [first, second] = [openRings.acquire("work", {}), openRings.acquire("work", {})];
+  openRings.release(first);
   expect(openRings.find("work")).toBe(second);
-  openRings.takeBack(second);
+  openRings.release(second);
   expect(openRings.find("work")).toBeUndefined();
 });
 

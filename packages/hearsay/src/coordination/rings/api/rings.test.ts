@@ -128,9 +128,9 @@ describe("opening and closing", () => {
     rings.watchOpen("r", watcher);
     const next = ring.changes({ maxEvents: 16, maxBytes: 65_536 }).next();
     ring.close();
-    const successor = rings.lend("r", {});
+    const successor = rings.acquire("r", {});
     ring.close();
-    rings.takeBack(ring);
+    rings.release(ring);
     expect([mine(), ring.members, (await next).done, node.sent("close").length]).toEqual([
       [],
       [],
@@ -139,16 +139,16 @@ describe("opening and closing", () => {
     ]);
     expect(() => ring.owner("k")).toThrow("is closed");
     expect(rings.find("r")).toBe(successor);
-    rings.takeBack(successor);
+    rings.release(successor);
     expect(watcher).toHaveBeenCalledTimes(3);
   });
 
   test.for([
-    ["open", "lend"],
-    ["lend", "open"],
+    ["open", "acquire"],
+    ["acquire", "open"],
   ] as const)("a ring of the program outlasts its jobs: %s, then %s", (methods) => {
     const { rings } = new ScriptedRingNode();
-    rings.takeBack(methods.map((method) => rings[method]("r", {}))[0]!);
+    rings.release(methods.map((method) => rings[method]("r", {}))[0]!);
     expect(rings.size).toBe(1);
   });
 

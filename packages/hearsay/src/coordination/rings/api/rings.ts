@@ -134,11 +134,11 @@ export class Rings implements Subsystem {
 
   /**
    * Acquires a reference to a ring for a job or a lock, opening the ring if necessary. Release the
-   * reference with `takeBack`.
+   * reference with `release`.
    * @param isForLocks whether the ring may use standby voters
    * @throws HearsayError as `open` does
    */
-  lend(name: string, options: RingOptions, isForLocks = false): Ring {
+  acquire(name: string, options: RingOptions, isForLocks = false): Ring {
     const isNew = !this.#open.has(name);
     const open = this.#opened(name, options, isForLocks);
     if (isNew) open.isImplicit = true;
@@ -150,7 +150,7 @@ export class Rings implements Subsystem {
    * Releases a reference to a ring. This closes the ring, unless the program has opened it too, or
    * another job or lock still uses it.
    */
-  takeBack(ring: Ring): void {
+  release(ring: Ring): void {
     const open = this.#open.get(ring.name);
     if (open?.ring === ring && --open.users === 0 && open.isImplicit) ring.close();
   }

@@ -64,8 +64,8 @@ export class MapGroup {
     const { group } = this;
     const refusal = this.wake();
     if (refusal !== undefined) throw this.#noOwner(refusal);
-    const { state, coordinator } = group;
-    if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
+    const { state, leader } = group;
+    if (leader !== undefined && (leader !== self || !group.isClosed)) return leader;
     if (state?.replicated !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
     // A node that may not bootstrap the group asks the other members in turn, until a replica
     // bootstraps it.

@@ -169,9 +169,9 @@ test.for([
   ["b", true, false],
 ])(
   "a node is the leader only if it is elected (%s) and may act (%s)",
-  ([coordinator, mayAct, expected]) => {
+  ([leader, mayAct, expected]) => {
     const { updates, group } = withOpenMap();
-    group().change({ coordinator, mayAct });
+    group().change({ leader, mayAct });
     expect(updates.isLeader("m")).toBe(expected);
   },
 );
@@ -261,9 +261,9 @@ test("a node that has left sends updates to another leader, but never to itself"
   const { mapGroup, group, followed } = setUp();
   const map = mapGroup(true);
   followed.refusal = { words: "left" };
-  group().change({ isClosed: true, coordinator: "b" });
+  group().change({ isClosed: true, leader: "b" });
   expect(map.ownerOf(1)).toBe("b");
-  group().change({ coordinator: "a" });
+  group().change({ leader: "a" });
   expect(() => map.ownerOf(1)).toThrow("no leader");
 });
 

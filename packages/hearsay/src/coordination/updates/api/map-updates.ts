@@ -188,7 +188,7 @@ export class MapUpdates {
    * plain replicas with this policy.
    */
   forwarding(store: string, { rule }: ResolvedRingOptions, durable: KeyUpdates): KeyUpdates {
-    const leader = (): string | undefined => this.#entries.get(store)?.replicas?.group.coordinator;
+    const leader = (): string | undefined => this.#entries.get(store)?.replicas?.group.leader;
     return new MigratingUpdates(store, String(rule), this.#node, durable, leader);
   }
 
@@ -199,7 +199,7 @@ export class MapUpdates {
 
   isLeader(store: string): boolean {
     const group = this.#entries.get(store)?.replicas?.group;
-    return group?.mayAct === true && group.coordinator === this.#node.rings.self;
+    return group?.mayAct === true && group.leader === this.#node.rings.self;
   }
 
   /** Handles the events of the updates protocol. Returns false for any other event. */

@@ -31,7 +31,7 @@ export interface UpdateCall {
 }
 
 /** The queue of waiting calls for one key. */
-interface Line {
+interface Queue {
   current: string | undefined;
   readonly waiting: Map<number, UpdateCall>;
   /** The write of the caller that had the turn. It is decided before the waiting calls. */
@@ -50,7 +50,7 @@ export class UpdateTurns {
     stateClass("UpdateTurns", this);
   }
 
-  private readonly lines = new LazyMap<string, Line>();
+  private readonly queues = new LazyMap<string, Queue>();
   /** The keys that have waiting calls, and on which no caller has the turn. */
   private readonly free = new LazySet<string>();
   private readonly ends = new Deadlines<string>();
@@ -62,46 +62,46 @@ export class UpdateTurns {
 
   /** Whether no call waits and no caller has a turn. */
   get isEmpty(): boolean {
-    return this.lines.size === 0;
+    return this.queues.size === 0;
   }
 
   /** Whether a call for this key is waiting, or a caller has the turn on this key. */
   has(key: string): boolean {
-    return this.lines.has(key);
+    return this.queues.has(key);
   }
 
   /** Queues a call that has just arrived. */
   add(call: UpdateCall): void {
     const { from, asked } = call;
-    let line = this.lines.get(asked.key);
-    if (line === undefined) {
-      line = { current: undefined, waiting: new Map(), first: undefined };
-      this.lines.set(asked.key, line);
+    let queue = this.queues.get(asked.key);
+    if (queue === undefined) {
+      queue = { current: undefined, waiting: new Map(), first: undefined };
+      this.queues.set(asked.key, queue);
     }
-    const endsTurn = line.current === from && "before" in asked && asked.turn !== "none";
-    if (endsTurn && asked.turn === undefined) line.first = call;
-    else line.waiting.set(call.id, call);
-    if (endsTurn || line.current === undefined) this.release(asked.key, line);
+    const endsTurn = queue.current === from && "before" in asked && asked.turn !== "none";
+    if (endsTurn && asked.turn === undefined) queue.first = call;
+    else queue.waiting.set(call.id, call);
+    if (endsTurn || queue.current === undefined) this.release(asked.key, queue);
   }
 
   /** Ends the turn of a caller that has given up. */
   pass(from: string, key: string): void {
-    const line = this.lines.get(key);
-    if (line?.current === from) this.release(key, line);
+    const queue = this.queues.get(key);
+    if (queue?.current === from) this.release(key, queue);
   }
 
   cancel(key: string, id: number): void {
-    const line = this.lines.get(key);
-    if (line === undefined) return;
-    line.waiting.delete(id);
-    if (line.first?.id === id) line.first = undefined;
-    if (line.current === undefined) this.release(key, line);
+    const queue = this.queues.get(key);
+    if (queue === undefined) return;
+    queue.waiting.delete(id);
+    if (queue.first?.id === id) queue.first = undefined;
+    if (queue.current === undefined) this.release(key, queue);
   }
 
   /** Ends the turns that have timed out, and returns whether `take` has a call to return. */
   hasNext(now: Instant): boolean {
     for (let key; (key = this.ends.takeDue(now)) !== undefined;) {
-      this.release(key, this.lines.get(key) as Line);
+      this.release(key, this.queues.get(key) as Queue);
     }
     return this.free.size > 0;
   }
@@ -110,13 +110,13 @@ export class UpdateTurns {
   take(): UpdateCall | undefined {
     const [key] = this.free;
     if (key === undefined) return undefined;
-    const line = this.lines.get(key) as Line;
-    const call = line.first ?? (line.waiting.values().next().value as UpdateCall);
-    line.first = undefined;
-    line.waiting.delete(call.id);
+    const queue = this.queues.get(key) as Queue;
+    const call = queue.first ?? (queue.waiting.values().next().value as UpdateCall);
+    queue.first = undefined;
+    queue.waiting.delete(call.id);
     // Move the key to the end, so that the keys are served round-robin.
     this.free.delete(key);
-    this.release(key, line);
+    this.release(key, queue);
     return call;
   }
 
@@ -126,9 +126,9 @@ export class UpdateTurns {
    */
   give({ from, asked }: UpdateCall, now: Instant): void {
     const { key } = asked;
-    const line = this.lines.get(key) ?? { current: from, waiting: new Map(), first: undefined };
-    line.current = from;
-    this.lines.set(key, line);
+    const queue = this.queues.get(key) ?? { current: from, waiting: new Map(), first: undefined };
+    queue.current = from;
+    this.queues.set(key, queue);
     this.free.delete(key);
     const isSlow = "before" in asked && asked.isSlow === true;
     this.ends.set(key, later(now, isSlow ? SLOW_TURN_MS : TURN_MS));
@@ -136,16 +136,16 @@ export class UpdateTurns {
 
   /** Ends all turns, so that `take` returns all waiting calls. */
   releaseAll(): void {
-    for (const [key, line] of this.lines) this.release(key, line);
+    for (const [key, queue] of this.queues) this.release(key, queue);
   }
 
-  private release(key: string, line: Line): void {
-    if (line.current !== undefined) this.ends.delete(key);
-    line.current = undefined;
-    if (line.first !== undefined || line.waiting.size > 0) this.free.add(key);
+  private release(key: string, queue: Queue): void {
+    if (queue.current !== undefined) this.ends.delete(key);
+    queue.current = undefined;
+    if (queue.first !== undefined || queue.waiting.size > 0) this.free.add(key);
     else {
       this.free.delete(key);
-      this.lines.delete(key);
+      this.queues.delete(key);
     }
   }
 }

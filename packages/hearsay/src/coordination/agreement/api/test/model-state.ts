@@ -332,11 +332,11 @@ export class ModelState implements NodeOutputs {
     if (message.type === "commit" && message.isPriorOnly)
       this.properties.reached.add("commit by the prior view alone");
     // The last member has left. Tokens of the next ring with quorums grow only by the wall clock.
-    if (message.type === "announce" && message.isOver && this.setting.keepsStates !== true)
+    if (message.type === "announce" && message.hasEnded && this.setting.keepsStates !== true)
       this.around.isVoid ||= this.setting.rule !== "arbiter";
     if (this.around.hosts[to]!.state === "dead") return;
     const isIgnored =
-      message.type === "beat" && this.setting.unpromising?.includes(NAMES[to]!) === true;
+      message.type === "heartbeat" && this.setting.unpromising?.includes(NAMES[to]!) === true;
     const known = isIgnored ? { ...message, read: undefined } : message;
     const input = { type: "message", message: known, peer: from, isPosted: true };
     this.network.send(from, to, input as unknown as NodeInput);

@@ -33,11 +33,11 @@ export function rankOf({ ring, cluster, self }: RingStep): number {
     const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
     return rank === -1 ? MAX_RANKS : rank;
   }
-  const line = ring.replicated.members.filter(
+  const candidates = ring.replicated.members.filter(
     ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),
   );
-  const rank = line.findIndex(({ voterId }) => voterId === ring.voterId);
-  return rank === -1 ? line.length : rank;
+  const rank = candidates.findIndex(({ voterId }) => voterId === ring.voterId);
+  return rank === -1 ? candidates.length : rank;
 }
 
 /**

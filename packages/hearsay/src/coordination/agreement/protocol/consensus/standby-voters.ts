@@ -23,8 +23,8 @@ export function isInvited(cluster: ClusterState, ring: string, self: string): bo
   const hint = cluster.hintOf(ring);
   if (hint?.wantsVoters !== true || !cluster.participates(hint.leaderName)) return false;
   const names = [self, ...cluster.participants].filter((name) => !hint.witnesses.includes(name));
-  const line = new Rendezvous(names.map((name) => ({ name, weight: 1 })));
-  return line.owners(ring, ENOUGH_VOTERS - hint.witnesses.length).includes(self);
+  const ranking = new Rendezvous(names.map((name) => ({ name, weight: 1 })));
+  return ranking.owners(ring, ENOUGH_VOTERS - hint.witnesses.length).includes(self);
 }
 
 /**

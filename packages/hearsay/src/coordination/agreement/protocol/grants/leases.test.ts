@@ -13,7 +13,7 @@ import {
 import { addClaim } from "./own-claims.ts";
 
 const HEARTBEAT = {
-  type: "beat",
+  type: "heartbeat",
   ring: "r",
   term: 1,
   round: 1,

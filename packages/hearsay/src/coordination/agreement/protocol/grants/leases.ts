@@ -134,7 +134,7 @@ function sendHeartbeat(step: RingStep, lead: LeaderState, follower: Follower): v
   };
   const { version } = statePositionOf(step.ring);
   const own = { stamp: follower.granted, read: requestLease(step, lead) };
-  sendTo(step, follower.name, { type: "beat", round: lead.round, version, ...own, ...times });
+  sendTo(step, follower.name, { type: "heartbeat", round: lead.round, version, ...own, ...times });
   follower.granted = undefined;
 }
 

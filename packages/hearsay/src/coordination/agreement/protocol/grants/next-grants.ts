@@ -228,7 +228,7 @@ function resolveConflicts(
   }
   if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
     return grant;
-  const { follower, claim } = firstInLine(step, grant.key, queue, grant.run);
+  const { follower, claim } = firstInQueue(step, grant.key, queue, grant.run);
   return claim.rebalances && follower.run !== grant.run ? { ...grant, isRecalled: true } : grant;
 }
 
@@ -242,7 +242,7 @@ function winnerOf(
     return follower.run === before?.run && claim.replaces === before.claim && !before.isRecalled;
   });
   if (successor !== undefined) return successor;
-  if (key.startsWith("job:")) return firstInLine(step, key, queue);
+  if (key.startsWith("job:")) return firstInQueue(step, key, queue);
   return queue.reduce((first, one) => (one.claim.since < first.claim.since ? one : first));
 }
 
@@ -250,7 +250,7 @@ function winnerOf(
  * Returns the preferred claimant of a job. The current holder keeps its rank even if it is
  * degraded, because degradation does not stop a running job.
  */
-function firstInLine(
+function firstInQueue(
   { cluster }: RingStep,
   key: string,
   queue: readonly Claimant[],

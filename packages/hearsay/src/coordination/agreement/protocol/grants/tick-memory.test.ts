@@ -105,7 +105,7 @@ test.for([
   "%i ms after a ring's end, a memory of %i ms may predate the end: %s",
   ([ms, memoryMs, expected]) => {
     const step = new LedRing().withoutState();
-    inheritEnded(step, step.announcement({ isOver: true }));
+    inheritEnded(step, step.announcement({ hasEnded: true }));
     expect(mayPredateEnd(step, step.at(ms).election({ b: { memoryMs } }))).toBe(expected);
   },
 );

@@ -12,9 +12,9 @@ import type { ReplicatedChange } from "../replicated-state.ts";
 
 const HEAD = { ring: "r", term: 1 };
 const COMMIT = { ...HEAD, type: "commit", version: 2, isPriorOnly: false } as const;
-const BEAT = {
+const HEARTBEAT = {
   ...HEAD,
-  type: "beat",
+  type: "heartbeat",
   round: 7,
   stamp: 100,
   version: 1,
@@ -125,7 +125,7 @@ test.for([
   ([more, ends]) => {
     const step = new LedRing().leaderless();
     setRecord(step.replicated, SAMPLE_RECORD);
-    onAnnounce(step, "b", step.announcement({ ...more, isOver: true }));
+    onAnnounce(step, "b", step.announcement({ ...more, hasEnded: true }));
     expect([
       step.ring.replicated === undefined,
       step.eventsOf("ringMemoryLost").length > 0,
@@ -215,7 +215,7 @@ test("a follower with the replicated state of an earlier term ignores commits an
   receive(step);
   step.sent();
   enterTerm(step.ring, 2);
-  for (const message of [COMMIT, BEAT]) onLeaderMessage(step, "b", { ...message, term: 2 });
+  for (const message of [COMMIT, HEARTBEAT]) onLeaderMessage(step, "b", { ...message, term: 2 });
   expect([step.ring.isCommitted, step.sent()]).toEqual([false, []]);
 });
 
@@ -247,7 +247,7 @@ test("a commit drops the inherited ticks that the replicated state has", () => {
 
 test("a heartbeat renews the election timer, the lease and the promise", () => {
   const step = new LedRing().following("b");
-  onLeaderMessage(step.at(200), "b", { ...BEAT, read: { stamp: 33, holder: HOLDER } });
+  onLeaderMessage(step.at(200), "b", { ...HEARTBEAT, read: { stamp: 33, holder: HOLDER } });
   expect(step.ring).toMatchObject({
     campaignAt: 1700,
     leaseUntil: 5100,
@@ -268,7 +268,7 @@ test.for([0, 1])(
   "a node without a leader answers a heartbeat of term %i with its status",
   (term) => {
     const step = new LedRing().leaderless();
-    onLeaderMessage(step, "b", { ...BEAT, term });
+    onLeaderMessage(step, "b", { ...HEARTBEAT, term });
     expect(step.sent()).toMatchObject([{ type: "status", term: 1, leaderName: "" }]);
   },
 );

@@ -46,7 +46,7 @@ export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncem
   const { ring } = step;
   const { term, historyId } = announce;
   const own = statePositionOf(ring).historyId;
-  if (announce.isOver)
+  if (announce.hasEnded)
     return own === historyId && term >= ring.term ? onRingEnd(step, from) : undefined;
   const isForeign = own !== 0 && own !== historyId;
   const isOutranked = isForeign
@@ -66,13 +66,13 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
   if (from !== ring.role.leader) {
     // The leader was only slow. It must announce itself again, because this node may have
     // given up its replicated state meanwhile.
-    const isBack = message.type === "beat" && ring.role.leader === undefined;
+    const isBack = message.type === "heartbeat" && ring.role.leader === undefined;
     return isBack ? sendStatus(step, from) : undefined;
   }
   if (isLeased(ring.rule) && from !== step.self)
     setElectionTimer(ring, later(now, timing.silenceMs));
   switch (message.type) {
-    case "beat":
+    case "heartbeat":
       return onHeartbeat(step, from, message);
     case "publish":
       return accept(step, from, message);

@@ -138,7 +138,7 @@ test("a leader publishes nothing while only a minority answers", () => {
   write(step);
   expect(step.sent()).toEqual([]);
   accept(step, "b", { version: 1 });
-  expect(step.sentTo("b")).toMatchObject([{ type: "beat" }, { type: "publish" }]);
+  expect(step.sentTo("b")).toMatchObject([{ type: "heartbeat" }, { type: "publish" }]);
 });
 
 test.for([
@@ -362,7 +362,7 @@ test.for<RingCase>([
   ]).toMatchObject([1, 500, { type: "canvass" }]);
   work(step.at(500));
   accept(step, "a");
-  expect(step.sentTo("b")).toMatchObject([{ isOver: true, lastToken: 100 }]);
+  expect(step.sentTo("b")).toMatchObject([{ hasEnded: true, lastToken: 100 }]);
 });
 
 test("a ring that ends passes its ticks to a member with another policy", () => {
@@ -374,7 +374,7 @@ test("a ring that ends passes its ticks to a member with another policy", () => 
   onRingMessage(step, "b", step.status("b", { rule: "all" }));
   work(step);
   accept(step, "a");
-  expect(step.sentTo("b").at(-1)).toMatchObject({ isOver: true, ticks: [{ key: "tick:x" }] });
+  expect(step.sentTo("b").at(-1)).toMatchObject({ hasEnded: true, ticks: [{ key: "tick:x" }] });
 });
 
 test("a try is refused once the holder has answered, and an ordinary claim keeps waiting", () => {
@@ -386,7 +386,7 @@ test("a try is refused once the holder has answered, and an ordinary claim keeps
   work(step);
   work(step);
   accept(step, "b", { version: 1, round: 1 });
-  expect(step.sentTo("c")).toMatchObject([{ type: "beat" }, { type: "refusal", id: 2 }]);
+  expect(step.sentTo("c")).toMatchObject([{ type: "heartbeat" }, { type: "refusal", id: 2 }]);
 });
 
 test("a released lock leaves the replicated state and the leader's index", () => {

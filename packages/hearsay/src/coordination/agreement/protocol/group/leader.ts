@@ -358,7 +358,7 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
     released,
     records,
     lastToken,
-    elders: [],
+    reserved: [],
     epoch: writes.findLast(({ epoch }) => epoch !== undefined)?.epoch,
   });
 }

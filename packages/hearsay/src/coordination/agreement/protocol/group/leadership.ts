@@ -198,7 +198,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   if (ticksOf(replicated).some(({ isTaken }) => !isTaken)) state.lastTickVersion = 1;
   if (members === undefined) {
     const { lastToken, prior } = replicated;
-    const none = { members: [], removed: [], grants: [], released: [], records: [], elders: [] };
+    const none = { members: [], removed: [], grants: [], released: [], records: [], reserved: [] };
     publish(step, lead, { ...none, lastToken }, prior);
   } else {
     const newHistoryId = ring.rule === "arbiter" ? ARBITRATED_HISTORY_ID : drawTimed(step);

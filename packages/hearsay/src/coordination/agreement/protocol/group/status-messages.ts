@@ -96,15 +96,15 @@ export function closedStatus(
   };
 }
 
-export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
+export function announceTo(step: RingStep, names: Iterable<string>, hasEnded = false): void {
   const { ring } = step;
   const { historyId } = statePositionOf(ring);
   const witnesses = ring.role.lead?.witnesses ?? NO_WITNESSES;
   const rule = String(ring.rule);
   const lastToken = ring.replicated?.lastToken ?? 0;
-  const head = { type: "announce", rule, historyId, ...witnesses, isOver, lastToken } as const;
-  const ticks = isOver ? ticksOf(ring.replicated) : [];
-  const memoryMs = isOver ? memoryMsOf(step) : reportedMemoryMs(step);
+  const head = { type: "announce", rule, historyId, ...witnesses, hasEnded, lastToken } as const;
+  const ticks = hasEnded ? ticksOf(ring.replicated) : [];
+  const memoryMs = hasEnded ? memoryMsOf(step) : reportedMemoryMs(step);
   const { followers, heirs } = ring.role.lead ?? {};
   for (const name of names) {
     const isHeir = ticks.length === 0 || heirs?.has(name) === true || followers?.has(name) === true;

@@ -43,7 +43,7 @@ test.for<RingCase>([
 
 test("a replica that has missed the end of its ring keeps its replicated state, and waits for the other disks", () => {
   const step = onDisks(false);
-  onAnnounce(step, "b", step.announcement({ isOver: true }));
+  onAnnounce(step, "b", step.announcement({ hasEnded: true }));
   expect(step.ring.replicated).toBe(step.replicated);
 });
 

@@ -265,7 +265,7 @@ export class LedRing implements RingStep {
       term: 2,
       rule: String(this.ring.rule),
       historyId: 5,
-      isOver: false,
+      hasEnded: false,
       lastToken: 100,
       memoryMs: 0,
       ticks: [],
@@ -288,7 +288,7 @@ export class LedRing implements RingStep {
       released: [],
       records: [],
       lastToken: 100,
-      elders: [],
+      reserved: [],
       ...more,
     };
   }
