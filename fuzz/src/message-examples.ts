@@ -122,7 +122,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   "j cancel": { id: 1 },
   multicast: { to: "bob", until: "eve", packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
   digest: { since: 7, marks: Uint8Array.of(0, 9), isAnswer: false },
-  "v beat": { isAnswer: true },
+  keepAlive: { isAnswer: true },
   bundle: { packet: Uint8Array.of(7, 1, 0, 3, 8, 3, 0x80) },
   "m changes": { id: 1, reach: 1 << 30, changes: { ...row, base: 7, closed: ["sm"] } },
   "m echo": { id: 1, versions: [row] },
@@ -145,8 +145,8 @@ const FIELDS: Readonly<Record<string, object>> = {
   "b gone": { stream, position: 2, number: 2, ageMs: 5 },
   graftStream: { id: 7, position: 1 },
   pruneStream: { id: 7 },
-  streamWave: { stream, head: 3, number: 3, ageMs: 5, id: 1, reach: 1 << 30 },
-  streamEcho: { id: 1 },
+  streamMulticast: { stream, head: 3, number: 3, ageMs: 5, id: 1, reach: 1 << 30 },
+  streamAck: { id: 1 },
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };
 

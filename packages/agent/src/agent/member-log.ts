@@ -7,7 +7,7 @@
  * @module
  */
 import type { HearsayEvent, HearsayNode, Logger } from "hearsay";
-import { reasonWords, REPORT_INTERVAL_MS } from "hearsay/internal";
+import { reasonText, REPORT_INTERVAL_MS } from "hearsay/internal";
 
 /** After its first changes, a flapping member gets one log line per this interval. */
 const REPEAT_MS = REPORT_INTERVAL_MS;
@@ -90,7 +90,7 @@ export class MemberLog {
   #write({ type, member, reason }: Change, more = ""): void {
     const { name, address } = member;
     const about = { member: name, address };
-    const why = reason.type === "left" ? "" : `: ${reasonWords(reason)}`;
+    const why = reason.type === "left" ? "" : `: ${reasonText(reason)}`;
     if (type === "fail") this.#logger.warn(about, `${name} died${more}${why}. ${REMEDY}`);
     else this.#logger.info(about, `${name} ${type === "join" ? "joined" : "left"}${more}${why}`);
   }

@@ -167,7 +167,7 @@ export {
   MAX_CLUSTER_BYTES,
   MEMBERSHIP_MESSAGES,
   PING,
-  reasonWords,
+  reasonText,
   resolveMembershipConfig,
   suspicionTimeout,
 } from "../gossip/swim/index.ts";

@@ -5,7 +5,7 @@
 import { explainInWords } from "hearsay";
 import type { Address } from "hearsay/kernel";
 import type { MemberView } from "hearsay";
-import { reasonWords } from "hearsay/internal";
+import { reasonText } from "hearsay/internal";
 import type { ReplayedHearsayNode } from "hearsay/runtime";
 import { printable } from "@hearsay/terminal/printable";
 import { columns, statsTable } from "@hearsay/terminal/tables";
@@ -54,7 +54,7 @@ export function namesAt(node: ReplayedHearsayNode): (address: Address) => string
 
 function membersNow(members: readonly MemberView[]): string {
   const rows = members.map(({ name, address, state, incarnation, reason }) => {
-    return [name, address, state, String(incarnation), reasonWords(reason)].map(printable);
+    return [name, address, state, String(incarnation), reasonText(reason)].map(printable);
   });
   return columns(["NAME", "ADDRESS", "STATE", "INCARNATION", "REASON"], rows);
 }

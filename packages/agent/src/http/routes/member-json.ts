@@ -6,7 +6,7 @@
  * @module
  */
 import type { MemberView, Reason } from "hearsay";
-import { CAPABILITY_TAG, reasonWords } from "hearsay/internal";
+import { CAPABILITY_TAG, reasonText } from "hearsay/internal";
 import type * as z from "zod";
 import type { MemberJson, reasonSchema } from "../../answers/members.ts";
 
@@ -24,7 +24,7 @@ export function memberJson(member: MemberView): MemberJson {
 }
 
 export function reasonJson(reason: Reason): z.output<typeof reasonSchema> {
-  return { type: reason.type, text: reasonWords(reason) };
+  return { type: reason.type, text: reasonText(reason) };
 }
 
 /**

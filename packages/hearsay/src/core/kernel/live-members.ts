@@ -53,6 +53,6 @@ export class LivingMembers {
 }
 
 /** The error message for an unknown member. */
-export function unknownMemberWords(name: string): string {
+export function unknownMemberMessage(name: string): string {
   return `no live member is named ${JSON.stringify(name)}`;
 }

@@ -66,7 +66,7 @@ class Bench {
     return this.put({ type: "message", message, from, peer, carrier: "datagram" });
   }
 
-  beats(...entries: (readonly [name: string, heartbeat: number])[]) {
+  heartbeats(...entries: (readonly [name: string, heartbeat: number])[]) {
     const list = entries.map(([name, heartbeat]): Heartbeat => ({ name, heartbeat }));
     return this.hears({ type: "heartbeats", entries: list });
   }
@@ -97,7 +97,7 @@ class Bench {
 
 test("the first word of a table is our own heartbeat, one more in each round", () => {
   const bench = new Bench(["a"]);
-  bench.beats(["a", EPOCH + 3]);
+  bench.heartbeats(["a", EPOCH + 3]);
   const sent = bench.runTo(3000).flatMap((effect) => (effect.type === "send" ? [effect] : []));
   expect(sent.map(({ message }) => message)).toEqual(
     [1, 2, 3].map((round) => ({
@@ -118,8 +118,8 @@ test("a node whose clock is behind the beginning of time begins with none", () =
 
 test("each judgement is one event", () => {
   const bench = new Bench(["a"], { detector: "gems", intervalMs: 1000, failMs: 5000 });
-  bench.beats(["a", EPOCH + 1]);
-  const effects = [...bench.runTo(20_000), ...bench.beats(["a", EPOCH + 9])];
+  bench.heartbeats(["a", EPOCH + 1]);
+  const effects = [...bench.runTo(20_000), ...bench.heartbeats(["a", EPOCH + 9])];
   const events = effects.flatMap((effect) => (effect.type === "notify" ? [effect.event] : []));
   const facts = { detector: "gems", name: "a" };
   expect(events).toMatchObject([
@@ -130,24 +130,24 @@ test("each judgement is one event", () => {
 
 test("a silent member has failed after T_fail, is told of no more, and is restored by a newer heartbeat", () => {
   const bench = new Bench(["a", "b"], { detector: "heartbeat", failMs: 5000 });
-  bench.beats(["a", EPOCH], ["b", EPOCH]);
+  bench.heartbeats(["a", EPOCH], ["b", EPOCH]);
   bench.runTo(4000);
-  bench.beats(["b", EPOCH + 4]);
+  bench.heartbeats(["b", EPOCH + 4]);
   const effects = bench.runTo(6500);
   expect(bench.told(effects)).toEqual(["failed a"]);
   const last = effects.findLast((effect) => effect.type === "send");
   expect(JSON.stringify(last)).not.toContain('"a"');
-  expect(bench.told(bench.beats(["a", EPOCH]))).toEqual([]);
-  expect(bench.told(bench.beats(["a", EPOCH + 6]))).toEqual(["alive a"]);
+  expect(bench.told(bench.heartbeats(["a", EPOCH]))).toEqual([]);
+  expect(bench.told(bench.heartbeats(["a", EPOCH + 6]))).toEqual(["alive a"]);
   expect(bench.machine.judgement("a", bench.now)).toMatchObject({ state: "alive", silentMs: 0 });
 });
 
 test("heartbeats of unknown peers, of nobody's and far ahead of all are counted and change nothing", () => {
   const bench = new Bench(["a"]);
-  bench.beats(["a", EPOCH]);
+  bench.heartbeats(["a", EPOCH]);
   const before = bench.machine.save();
-  expect(bench.drops(bench.beats(["nobody", EPOCH]))).toEqual(["unknownMember"]);
-  expect(bench.drops(bench.beats(["a", LARGEST_HEARTBEAT]))).toEqual(["farAhead"]);
+  expect(bench.drops(bench.heartbeats(["nobody", EPOCH]))).toEqual(["unknownMember"]);
+  expect(bench.drops(bench.heartbeats(["a", LARGEST_HEARTBEAT]))).toEqual(["farAhead"]);
   const entries = [{ name: "a", heartbeat: EPOCH + 9 }];
   expect(bench.drops(bench.hears({ type: "heartbeats", entries }, NO_PEER))).toEqual(["stranger"]);
   expect(bench.machine.save()).toEqual(before);
@@ -155,7 +155,7 @@ test("heartbeats of unknown peers, of nobody's and far ahead of all are counted 
 
 test("who is said to be further than it is goes beyond it", () => {
   const bench = new Bench(["a"]);
-  bench.beats(["self", EPOCH + 1000]);
+  bench.heartbeats(["self", EPOCH + 1000]);
   const sent = bench.runTo(1000).find((effect) => effect.type === "send");
   expect(sent).toMatchObject({
     message: { entries: [{ name: "self", heartbeat: EPOCH + 1001 }] },
@@ -164,11 +164,11 @@ test("who is said to be further than it is goes beyond it", () => {
 
 test("who begins anew behind its earlier life is told how far it was, and nobody else is", () => {
   const bench = new Bench(["a", "b"]);
-  bench.beats(["a", EPOCH + 50], ["b", EPOCH + 50]);
-  expect(bench.beats(["a", EPOCH + 10])).toMatchObject([
+  bench.heartbeats(["a", EPOCH + 50], ["b", EPOCH + 50]);
+  expect(bench.heartbeats(["a", EPOCH + 10])).toMatchObject([
     { type: "send", message: { entries: [{ name: "a", heartbeat: EPOCH + 50 }] } },
   ]);
-  expect(bench.beats(["b", EPOCH + 10])).toEqual([]);
+  expect(bench.heartbeats(["b", EPOCH + 10])).toEqual([]);
 });
 
 test.each([0, EPOCH])(
@@ -176,10 +176,10 @@ test.each([0, EPOCH])(
   (epoch) => {
     const bench = new Bench(["a"], { intervalMs: 10 }, epoch);
     const [low, high] = [5, 100 * EPOCH];
-    expect(bench.drops(bench.beats(["a", low]))).toEqual([]);
+    expect(bench.drops(bench.heartbeats(["a", low]))).toEqual([]);
     // It was started again, with the right time; and an earlier run of this node had the high one,
     // too.
-    expect(bench.drops(bench.beats(["a", high], ["self", high]))).toEqual([]);
+    expect(bench.drops(bench.heartbeats(["a", high], ["self", high]))).toEqual([]);
     expect(bench.machine.judgement("a", bench.now)).toMatchObject({ heartbeat: high });
     const sent = bench.runTo(10).find((effect) => effect.type === "send");
     expect(sent).toMatchObject({ message: { entries: [{ heartbeat: high + 1 }, {}] } });
@@ -189,7 +189,7 @@ test.each([0, EPOCH])(
 test("a table larger than a packet goes in several, and of too many others go in each round", () => {
   const names = Array.from({ length: 100 }, (_, i) => `member-${i}`);
   const bench = new Bench(names, { packetBytes: 512, maxPackets: 2 });
-  bench.beats(...names.map((name) => [name, EPOCH] as const));
+  bench.heartbeats(...names.map((name) => [name, EPOCH] as const));
   const told = new Set<string>();
   for (let round = 1; round <= 5; round++) {
     const sent = bench.runTo(1000 * round).flatMap((effect) => {
@@ -210,7 +210,7 @@ test("a table larger than a packet goes in several, and of too many others go in
 test("who has left is forgotten at once, who failed when T_cleanup is over, and nobody holds their peers", () => {
   const bench = new Bench(["a", "b"], { detector: "heartbeat", failMs: 5000 });
   const [a, b] = bench.ids as [PeerId, PeerId];
-  bench.beats(["a", EPOCH], ["b", EPOCH]);
+  bench.heartbeats(["a", EPOCH], ["b", EPOCH]);
   bench.signal({ type: "peerDown", peer: a, reason: "left" });
   bench.signal({ type: "peerDown", peer: b, reason: "failed" });
   expect(bench.machine.judgements(bench.now).map(({ name }) => name)).toEqual(["b"]);
@@ -235,7 +235,7 @@ test("members that do not speak heartbeats are not watched", () => {
 
 test("gems: suspicions need every voter, and the word of one is not enough", () => {
   const bench = new Bench(["a", "b", "c"], { detector: "gems", failMs: 3000 });
-  bench.beats(["a", EPOCH], ["b", EPOCH], ["c", EPOCH]);
+  bench.heartbeats(["a", EPOCH], ["b", EPOCH], ["c", EPOCH]);
   // A node does not accept a decision about a member from which it still receives heartbeats.
   const decision: HeartbeatMessage = {
     type: "suspicions",
@@ -244,7 +244,8 @@ test("gems: suspicions need every voter, and the word of one is not enough", () 
     decided: ["c"],
   };
   expect(bench.told(bench.hears(decision))).toEqual([]);
-  const keep = (): void => void bench.beats(["a", EPOCH + bench.now], ["b", EPOCH + bench.now]);
+  const keep = (): void =>
+    void bench.heartbeats(["a", EPOCH + bench.now], ["b", EPOCH + bench.now]);
   for (let ms = 1000; ms <= 5000; ms += 1000) {
     bench.runTo(ms);
     keep();

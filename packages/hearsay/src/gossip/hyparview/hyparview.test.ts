@@ -283,7 +283,7 @@ describe("a neighbour that is lost", () => {
     const bench = withNeighbours("ab", { keepAliveMs: 100 });
     for (let ms = 100; ms <= 300; ms += 100) {
       bench.at(ms);
-      bench.hears("b", { type: "beat", isAnswer: true });
+      bench.hears("b", { type: "keepAlive", isAnswer: true });
     }
     expect(bench.at(400)).toContain("unlink a");
     expect(bench.active).toEqual(["b"]);
@@ -407,7 +407,7 @@ test("every message reads as it was written", () => {
     { type: "accepted" },
     { type: "refused" },
     { type: "disconnect" },
-    { type: "beat", isAnswer: false },
+    { type: "keepAlive", isAnswer: false },
     { type: "forwardJoin", newcomer: entry("n"), hops: 6 },
     { type: "shuffle", origin: entry("o"), hops: 6, entries: [entry("p"), entry("q")] },
     {

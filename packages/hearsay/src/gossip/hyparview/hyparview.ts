@@ -75,7 +75,7 @@ import { Speakers } from "../overlay/speakers.ts";
 import { sampleOf, View } from "../overlay/view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
 import type { HyParViewConfig } from "./config.ts";
-import { BEAT_PERIODS, KeepAlive } from "./keep-alive.ts";
+import { KEEP_ALIVE_PERIODS, KeepAlive } from "./keep-alive.ts";
 import { HYPARVIEW_CHANNEL, HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
 import type { ForwardJoin, HyParViewMessage, Shuffle } from "./wire.ts";
 import type { BiasedOverlay, ZoneBias } from "./zone-bias.ts";
@@ -255,7 +255,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
 
   /** Returns the interval between heartbeats from a peer, or 0 if the peer sends none. @internal */
   heartbeatMs(peer: PeerId): number {
-    return this.activeView.has(peer) ? BEAT_PERIODS * this.#config.keepAliveMs : 0;
+    return this.activeView.has(peer) ? KEEP_ALIVE_PERIODS * this.#config.keepAliveMs : 0;
   }
 
   save(): Saved {
@@ -355,7 +355,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
         return this.#onShuffleReply(message.entries, now, rng, effects);
       case "disconnect":
         return this.#onDisconnect(peer, now, rng, effects);
-      case "beat":
+      case "keepAlive":
         return message.isAnswer ? undefined : this.#answerHeartbeat(peer, effects);
       case "bridges":
         return this.#bias?.onReport(peer, message.bridges);
@@ -666,7 +666,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   #exchangeHeartbeats(now: Instant, rng: Rng, effects: Effects): void {
     if (this.keepAlive === undefined || now < this.keepAlive.deadline) return;
     const { due, silent } = this.keepAlive.onDeadline(now);
-    for (const peer of due) effects.sendLinked(peer, { type: "beat", isAnswer: false });
+    for (const peer of due) effects.sendLinked(peer, { type: "keepAlive", isAnswer: false });
     for (const peer of silent) {
       this.contacts.lose(entryOf(peer, this.#peers), now, rng);
       this.#removeActive(peer, effects);
@@ -679,7 +679,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
    * then times out, and removes this node.
    */
   #answerHeartbeat(peer: PeerId, effects: Effects): void {
-    if (this.activeView.has(peer)) effects.sendLinked(peer, { type: "beat", isAnswer: true });
+    if (this.activeView.has(peer)) effects.sendLinked(peer, { type: "keepAlive", isAnswer: true });
   }
 
   /** Closes redundant links between zones, and opens a link that the node or its zone lacks. */

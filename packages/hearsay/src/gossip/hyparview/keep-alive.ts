@@ -10,7 +10,7 @@ import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { HyParViewMessage } from "./wire.ts";
 
 /** The number of periods from one exchange of heartbeats to the next. */
-export const BEAT_PERIODS = 2;
+export const KEEP_ALIVE_PERIODS = 2;
 /**
  * The number of silent periods after which a neighbour is removed. The values tolerate a pause of
  * about two periods.
@@ -19,7 +19,7 @@ const SILENT_PERIODS = { afterExchange: 4, afterOtherMessage: 3.5 } as const;
 
 interface Pulse {
   silentAt: Instant;
-  periodsSinceBeat: number;
+  periodsSinceKeepAlive: number;
 }
 
 export class KeepAlive {
@@ -44,12 +44,12 @@ export class KeepAlive {
    * message that makes the peer a neighbour.
    */
   onMessage(neighbour: PeerId, message: HyParViewMessage, now: Instant): void {
-    const pulse = this.pulses.get(neighbour) ?? { silentAt: now, periodsSinceBeat: 1 };
-    const isExchange = message.type === "beat";
+    const pulse = this.pulses.get(neighbour) ?? { silentAt: now, periodsSinceKeepAlive: 1 };
+    const isExchange = message.type === "keepAlive";
     const periods = isExchange ? SILENT_PERIODS.afterExchange : SILENT_PERIODS.afterOtherMessage;
     const silentAt = later(now, periods * this.#periodMs);
     if (isExchange || silentAt > pulse.silentAt) pulse.silentAt = silentAt;
-    if (isExchange) pulse.periodsSinceBeat = 0;
+    if (isExchange) pulse.periodsSinceKeepAlive = 0;
     this.pulses.set(neighbour, pulse);
   }
 
@@ -76,8 +76,8 @@ export class KeepAlive {
       this.deadline = earlier(this.deadline, pulse.silentAt);
       // The node that does not lead sends its own heartbeat one period later, because the leading
       // node may be configured with a longer period.
-      const periods = this.#leads(peer) ? BEAT_PERIODS : BEAT_PERIODS + 1;
-      if (isNewPeriod && ++pulse.periodsSinceBeat >= periods) due.push(peer);
+      const periods = this.#leads(peer) ? KEEP_ALIVE_PERIODS : KEEP_ALIVE_PERIODS + 1;
+      if (isNewPeriod && ++pulse.periodsSinceKeepAlive >= periods) due.push(peer);
     }
     return { due, silent };
   }

@@ -9,7 +9,7 @@
  *     08 76 05 [newcomer, hops]         forwardJoin   a random walk
  *     08 76 06 [origin, hops, entries]  shuffle       a random walk
  *     08 76 07 [entries]                shuffleReply  from the walk's last node to the origin
- *     08 76 08 [isAnswer]               beat          a heartbeat
+ *     08 76 08 [isAnswer]               keepAlive     a heartbeat
  *     08 76 09 [bridges]                bridges       only to a neighbour that has stated a zone
  *
  * @module
@@ -60,8 +60,8 @@ interface Disconnect {
   readonly type: "disconnect";
 }
 
-interface NeighbourBeat {
-  readonly type: "beat";
+interface KeepAliveMessage {
+  readonly type: "keepAlive";
   readonly isAnswer: boolean;
 }
 
@@ -99,7 +99,7 @@ export type HyParViewMessage =
   | Neighbour
   | NeighbourReply
   | Disconnect
-  | NeighbourBeat
+  | KeepAliveMessage
   | BridgeReport
   | ForwardJoin
   | Shuffle
@@ -132,7 +132,7 @@ export const HYPARVIEW_MESSAGES: readonly MessageType<HyParViewMessage>[] = [
   channelMessage<ShuffleReply>(HYPARVIEW_CHANNEL, 7, "shuffleReply", {
     entries: list(ZONED_ENTRY, MAX_SHUFFLED),
   }),
-  channelMessage<NeighbourBeat>(HYPARVIEW_CHANNEL, 8, "beat", { isAnswer: bool() }),
+  channelMessage<KeepAliveMessage>(HYPARVIEW_CHANNEL, 8, "keepAlive", { isAnswer: bool() }),
   channelMessage<BridgeReport>(HYPARVIEW_CHANNEL, 9, "bridges", {
     bridges: list(
       record<Bridge>({ zone: uint32(), rank: uint32(), hops: uint8() }),

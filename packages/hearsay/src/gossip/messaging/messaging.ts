@@ -18,7 +18,7 @@ import {
   retransmitLimit,
   saveState,
   SeenOrigins,
-  unknownMemberWords,
+  unknownMemberMessage,
 } from "../../core/kernel/index.ts";
 import { wiring } from "../../core/kernel/index.ts";
 import type {
@@ -198,7 +198,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
       effects.notify({ type: "sendFailed", id, code, message } satisfies SendOutcome);
     };
     const peer = this.members.get(to);
-    if (peer === undefined) return fail("ERR_UNKNOWN_MEMBER", unknownMemberWords(to));
+    if (peer === undefined) return fail("ERR_UNKNOWN_MEMBER", unknownMemberMessage(to));
     if (!this.#peers.understands(peer, MESSAGING_CHANNEL)) {
       return fail("ERR_PEER_INCAPABLE", `${to} does not read hearsay's user messages`);
     }

@@ -4,7 +4,7 @@ import type { Explanation } from "./explanation.ts";
 import type { Reason } from "./reasons.ts";
 import { Hands } from "./test/hands.ts";
 import { failedRound } from "./test/members.ts";
-import { explainInWords, reasonWords } from "./explanation.ts";
+import { explainInWords, reasonText } from "./explanation.ts";
 
 const address = "10.0.0.7:7946" as Address;
 const gossip = { via: "gossip", address, name: "b" } as const;
@@ -73,11 +73,11 @@ test.each<[Reason, string]>([
   [{ type: "forcedOut" }, "an operator removed it"],
   [{ type: "nameTaken", from: gossip }, "another node uses its name (gossip from b)"],
 ])("%j", (reason, words) => {
-  expect(reasonWords(reason)).toBe(words);
+  expect(reasonText(reason)).toBe(words);
 });
 
 test("a reason of a newer library is named", () => {
-  expect(reasonWords({ type: "eclipse" } as unknown as Reason)).toBe("eclipse");
+  expect(reasonText({ type: "eclipse" } as unknown as Reason)).toBe("eclipse");
 });
 
 /** `a` knows `b` and `c`, and reports what it knows about `b`. */

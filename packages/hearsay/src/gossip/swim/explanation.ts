@@ -96,7 +96,7 @@ type ProbeFailed = Extract<Reason, { readonly type: "probeFailed" }>;
  * Describes a reason in one clause, such as `no answer to probe 17 within 1.0 s, nor through d, e,
  * nor over TCP`.
  */
-export function reasonWords(reason: Reason): string {
+export function reasonText(reason: Reason): string {
   switch (reason.type) {
     case "started":
       return "started here";
@@ -150,7 +150,7 @@ export function explainInWords(explanation: Explanation, now: Instant): string[]
   const lines = [describeState(explanation, since)];
   for (const entry of history) {
     lines.push(
-      `${since(entry.at)} ago ${describeChange(name, entry)}: ${reasonWords(entry.reason)}.`,
+      `${since(entry.at)} ago ${describeChange(name, entry)}: ${reasonText(entry.reason)}.`,
     );
   }
   if (suspicion !== undefined) lines.push(describeSuspicion(name, suspicion, now, since));

@@ -51,6 +51,6 @@ export type { PathTried } from "./probing/path-trials.ts";
 export type { UdpBlockedEvent, UdpRestoredEvent } from "./probing/udp-watch.ts";
 export { areSerfs, LATEST_PROTOCOL, ownVersions } from "./versions.ts";
 export type { ApplicationVersions } from "./versions.ts";
-export { explainInWords, reasonWords } from "./explanation.ts";
+export { explainInWords, reasonText } from "./explanation.ts";
 export * from "./wire.ts";
 export { MAX_NAME_BYTES } from "../../core/kernel/index.ts";

@@ -24,7 +24,7 @@ import {
   restoreState,
   saveState,
 } from "../../../core/kernel/index.ts";
-import { unknownMemberWords, wiring } from "../../../core/kernel/index.ts";
+import { unknownMemberMessage, wiring } from "../../../core/kernel/index.ts";
 import type {
   ErrorCode,
   Instant,
@@ -137,7 +137,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   refusalOf(name: string, member: string): readonly [ErrorCode, string] | undefined {
     const conversation = this.conversations.of(name)?.get(member);
     const peer = conversation?.peer ?? this.members.get(member);
-    if (peer === undefined) return ["ERR_UNKNOWN_MEMBER", unknownMemberWords(member)];
+    if (peer === undefined) return ["ERR_UNKNOWN_MEMBER", unknownMemberMessage(member)];
     if (!this.#peers.understands(peer, CHANNELS_ID)) {
       return ["ERR_PEER_INCAPABLE", `${member} has no channels: it runs plain memberlist or Serf`];
     }

@@ -3,7 +3,7 @@
  * attempt follows.
  * @module
  */
-import { later, unknownMemberWords } from "../../../core/kernel/index.ts";
+import { later, unknownMemberMessage } from "../../../core/kernel/index.ts";
 import type { ErrorCode, Instant, PeerId, SessionEnd } from "../../../core/kernel/index.ts";
 import type { KeyLine, RequestCommand, RequestFailed } from "./events.ts";
 import { SELF } from "./partners.ts";
@@ -110,7 +110,7 @@ export function isRetriedLoss({ command }: PendingCall, { code }: AttemptFailure
 }
 
 export function unknownMember(name: string): Rejection {
-  return ["ERR_UNKNOWN_MEMBER", unknownMemberWords(name)];
+  return ["ERR_UNKNOWN_MEMBER", unknownMemberMessage(name)];
 }
 
 export function sessionFailure(

@@ -60,7 +60,8 @@ function scripted() {
   );
   const publish = (topic: string, bytes = 1, delivery: Delivery = "tree", trace?: string) =>
     publications.publish(topic, new Uint8Array(bytes), { delivery } as never, trace);
-  const handOn = (topic?: string) => void publications.flush(topic).then(() => lines.push("done"));
+  const startFlush = (topic?: string) =>
+    void publications.flush(topic).then(() => lines.push("done"));
   /** Describes the effects up to the end of the next `ms`. */
   const run = async (ms = 0): Promise<string[]> => {
     for (const end = state.now + ms; ;) {
@@ -72,7 +73,7 @@ function scripted() {
       timer.callback();
     }
   };
-  return { publications, node, state, timers, lines, publish, handOn, run };
+  return { publications, node, state, timers, lines, publish, startFlush, run };
 }
 
 describe("a batch", () => {
@@ -188,12 +189,12 @@ describe("the queue", () => {
   });
 
   test("leaves no timer and no waiting hand-over when it closes", async () => {
-    const { publications, publish, handOn, run, node, state, timers } = scripted();
+    const { publications, publish, startFlush, run, node, state, timers } = scripted();
     state.blocked.add("t");
     node.broadcast.canFlood = false;
     node.machine.unflushed = () => [];
     const waiting = Promise.allSettled([publish("t"), publish("u", 1, "flood")]);
-    handOn();
+    startFlush();
     publications.close(new Error("closed"));
     await waiting;
     expect([timers.size, (await run()).at(-1)]).toEqual([0, "done"]);
@@ -202,17 +203,17 @@ describe("the queue", () => {
 
 describe("a hand-over", () => {
   test("does nothing at a node that has never published", async () => {
-    const { handOn, run } = scripted();
-    handOn();
+    const { startFlush, run } = scripted();
+    startFlush();
     expect(await run()).toEqual(["done"]);
   });
 
   test("waits for the queue, the directory, the direct receivers and the multicast", async () => {
-    const { publications, publish, handOn, run, node, state } = scripted();
+    const { publications, publish, startFlush, run, node, state } = scripted();
     state.blocked.add("t").add("u");
     node.directory.isComplete = false;
     for (const topic of ["t", "u"]) void publish(topic);
-    handOn("t");
+    startFlush("t");
     expect(await run()).toEqual([]);
     state.blocked.delete("t");
     expect(await run(200)).toEqual(["publish t 1 x1 2"]);
@@ -228,18 +229,18 @@ describe("a hand-over", () => {
   });
 
   test("sends the open batch first, and flushes the neighbours once rumors have left", async () => {
-    const { publications, publish, handOn, run, node, state } = scripted();
+    const { publications, publish, startFlush, run, node, state } = scripted();
     node.machine.unflushed = () => [];
     state.rumorsLeaveAt = 100;
     void publish("t", 1, "rumor");
     void publish("u");
-    handOn();
+    startFlush();
     expect(await run(100)).toEqual(["rumor publish t", "publish u 1 x1 2", "drain", "handOver 1"]);
     publications.onHandedOver(1);
     expect(await run(1)).toEqual(["flush c"]);
     state.flushes[0]!();
     expect(await run()).toEqual(["done"]);
-    handOn();
+    startFlush();
     expect(await run(100)).toEqual(["drain", "handOver 2"]);
   });
 });

@@ -49,10 +49,10 @@ export class StreamHandOvers {
         return groupTree(directory, "topic", stream.topic);
       },
       send: (peer, id, reach, { stream, head, number, ageMs }, { effects }) => {
-        effects.post(peer, { type: "streamWave", stream, head, number, ageMs, id, reach });
+        effects.post(peer, { type: "streamMulticast", stream, head, number, ageMs, id, reach });
       },
       ack: (peer, id, _findings, context) => {
-        if (peer !== NO_PEER) context.effects.post(peer, { type: "streamEcho", id });
+        if (peer !== NO_PEER) context.effects.post(peer, { type: "streamAck", id });
         else if (id > 0) this.#countDown(id, context);
         else this.#onConfirmed(Math.abs(id));
       },

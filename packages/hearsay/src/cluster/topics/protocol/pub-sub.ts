@@ -316,9 +316,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         const stream = this.streams.get(message.id);
         return stream === undefined ? undefined : this.eager.onPrune(stream, peer);
       }
-      case "streamEcho":
+      case "streamAck":
         return this.handOvers.multicasts.onAck(peer, message.id, [], context);
-      case "streamWave": {
+      case "streamMulticast": {
         const { type: _, id, reach, ...end } = message;
         this.#receive(message, peer, context);
         return this.handOvers.onMulticast({ peer, id, reach }, end, context);

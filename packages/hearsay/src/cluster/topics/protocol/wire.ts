@@ -123,13 +123,13 @@ interface PruneMessage {
 }
 
 export interface StreamMulticastMessage extends StreamEnd {
-  readonly type: "streamWave";
+  readonly type: "streamMulticast";
   readonly id: number;
   readonly reach: number;
 }
 
 interface StreamAckMessage {
-  readonly type: "streamEcho";
+  readonly type: "streamAck";
   readonly id: number;
 }
 
@@ -189,7 +189,7 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     ageMs: count,
   }),
   channelMessage<PruneMessage>(CHANNEL, 68, "pruneStream", { id: count }),
-  channelMessage<StreamMulticastMessage>(CHANNEL, 69, "streamWave", {
+  channelMessage<StreamMulticastMessage>(CHANNEL, 69, "streamMulticast", {
     stream,
     head: count,
     number: count,
@@ -197,7 +197,7 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     id: count,
     reach: count,
   }),
-  channelMessage<StreamAckMessage>(CHANNEL, 70, "streamEcho", { id: count }),
+  channelMessage<StreamAckMessage>(CHANNEL, 70, "streamAck", { id: count }),
 ];
 
 /** The context that the components of `PubSub` get with each input. */

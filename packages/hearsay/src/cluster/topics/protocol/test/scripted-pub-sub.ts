@@ -190,14 +190,14 @@ export class ScriptedPubSub {
 
   wave(peer: number, head: number, reach = 0): this {
     const end = { stream: STREAM, head, number: 100 + head, ageMs: 0 };
-    return this.from(peer, { type: "streamWave", ...end, id: 55, reach });
+    return this.from(peer, { type: "streamMulticast", ...end, id: 55, reach });
   }
 
   /** The peers acknowledge the latest multicast that each has received. */
   echo(...peers: number[]): this {
     for (const peer of peers) {
-      const waves = this.posted.filter((message) => message.type === "streamWave");
-      this.from(peer, { type: "streamEcho", id: waves.findLast(({ to }) => to === peer)!.id });
+      const multicasts = this.posted.filter((message) => message.type === "streamMulticast");
+      this.from(peer, { type: "streamAck", id: multicasts.findLast(({ to }) => to === peer)!.id });
     }
     return this;
   }
@@ -268,7 +268,7 @@ function describeMessage(message: PubSubMessage): string {
       return `graft ${message.position}`;
     case "pruneStream":
       return "prune";
-    case "streamWave":
+    case "streamMulticast":
       return `wave ${message.head}${reach}`;
     default:
       return `echo ${message.id}`;
